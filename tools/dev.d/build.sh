@@ -1,25 +1,36 @@
 # shellcheck shell=bash
 # Builds what runs, or everything. dotnet decides what is out of date; two builds of one tree at once would trip over each other.
 
-build_product() { build tools/product.slnf "the hosts (half a minute the first time)"; }
+# Analyzers don't change the output, so only ./dev test runs them.
+build_product() { build "the hosts (up to a minute the first time)" tools/product.slnf -p:RunAnalyzers=false; }
 
-build_solution() { build Pipeline.sln "everything, tests and benchmarks too (some minutes the first time)"; }
+build_solution() { build "everything, including tests and benchmarks (about two minutes the first time)" Pipeline.sln; }
 
-build() { # SOLUTION WHAT
+build() { # DESCRIPTION SOLUTION [OPTION…]
   local log=$STATE/log/build.log started=$SECONDS
   need_dotnet
-  say "building $2 …"
+  say "building $1 …"
+  shift
   (
     exec 8>"$REPO/.dev/lock/build"
     flock -n 8 || { say "another ./dev is building; waiting for it …" && flock -w 900 8; }
-    # No build servers: they would stay behind for minutes after the command ended.
-    cd "$REPO" && tidy_dotnet build "$1" -c Release --disable-build-servers -v quiet -clp:NoSummary >"$log" 2>&1 8>&- 9>&-
+    cd "$REPO" && build_with_compiler_server "$@" >"$log" 2>&1 8>&- 9>&-
   ) || {
     grep -E 'error|warn' "$log" | sort -u | head -n 30 >&2 || true
     die "the build failed; its log: $log"
   }
   say "built ($((SECONDS - started)) s)"
 }
+
+# One compiler process for all projects halves the build time. It has its own pipe name, so stopping it afterwards doesn't
+# affect the compiler server of an editor or of another clone.
+build_with_compiler_server() (
+  pipe=pipeline-build-$BASHPID
+  trap 'stop_part build; rm -f "/tmp/$pipe"' EXIT
+  # The compiler and MSBuild exit before profile-guided optimization pays off, and both allocate heavily.
+  DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x8000000 PIPELINE_DEV_PART="$STATE#build" \
+    tidy_dotnet build "$@" -c Release -v quiet -clp:NoSummary -nodeReuse:false -p:UseSharedCompilation=true -p:SharedCompilationId="$pipe"
+)
 
 # dotnet leaves a folder in the temporary one each time; it gets one of its own, which is deleted. Not one of ours under
 # the repository: the names of its sockets would become too long. Told of a terminal it would also write control codes to it.
