@@ -31,6 +31,15 @@ static class CommandLine
         var (words, settings) = args is ["audit" or "backup" or "restore" or "keys" or "tenants", ..]
             ? HostSettings.Take(args)
             : (args, new([]));
+        var root = CreateRoot(settings);
+        // A word that begins with @ is a name like any other, and no file of more words.
+        var parsed = root.Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        var exitCode = await parsed.InvokeAsync();
+        return parsed.Errors.Count > 0 ? WrongUsage : exitCode;
+    }
+
+    static RootCommand CreateRoot(HostSettings settings)
+    {
         var root = new RootCommand(Description);
         foreach (var host in HostWords.All)
             root.Subcommands.Add(new Command(host.Word, host.Effect));
@@ -51,9 +60,6 @@ static class CommandLine
         root.Subcommands.Add(BackupCommands.MakeBackup(settings));
         root.Subcommands.Add(BackupCommands.MakeRestore(settings));
         root.Subcommands.Add(CompletionCommand.Make());
-        // A word that begins with @ is a name like any other, and no file of more words.
-        var parsed = root.Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
-        var exitCode = await parsed.InvokeAsync();
-        return parsed.Errors.Count > 0 ? WrongUsage : exitCode;
+        return root;
     }
 }
