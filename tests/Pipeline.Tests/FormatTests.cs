@@ -60,6 +60,29 @@ public sealed class FormatTests
         await pipeline.Watch.AssertAlwaysZeroAsync();
     }
 
+    [Fact]
+    public async Task A_database_of_format_2_gives_the_answers_that_its_release_gave()
+    {
+        await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
+        await RestoreAsync(pipeline.Database, TestServers.Fixture("format-2/postgres.dump"));
+        using var recorded = JsonDocument.Parse(
+            await File.ReadAllBytesAsync(TestServers.Fixture("format-2/answers.json"))
+        );
+        // Only migrate: running processors would apply retention, so the result would depend on today's date.
+        var (exitCode, output) = await pipeline.CommandAsync("Processors", ["--migrate"]);
+        Assert.True(exitCode == 0, output);
+        var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
+
+        var differences = new List<string>();
+        foreach (var answer in recorded.RootElement.GetProperty("answers").EnumerateObject())
+        {
+            var now = await StatisticsApiTests.AskAsync(ingest, answer.Name["/api/v1/".Length..]);
+            differences.AddRange(Differences(answer.Name, answer.Value, now).Select(d => d.Text));
+        }
+        Assert.True(differences.Count == 0, string.Join('\n', differences));
+        await pipeline.Watch.AssertAlwaysZeroAsync();
+    }
+
     /// <summary>Of its logs Kafka has nothing: all that a replay reads are rows.</summary>
     [Fact]
     public async Task A_database_of_format_1_is_replayed_and_then_counted_by_the_definitions_of_today()
@@ -185,8 +208,12 @@ public sealed class FormatTests
     {
         var uri = new Uri(database.Uri);
         var user = uri.UserInfo.Split(':', 2);
+        var besideServer = Path.Combine(
+            Environment.GetEnvironmentVariable("PIPELINE_TEST_POSTGRES_BIN") ?? "",
+            "pg_restore"
+        );
         var start = new ProcessStartInfo(
-            "pg_restore",
+            File.Exists(besideServer) ? besideServer : "pg_restore",
             [
                 "--no-owner",
                 "--no-privileges",
