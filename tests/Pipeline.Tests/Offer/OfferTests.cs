@@ -5,17 +5,74 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Offer;
 
 /// <summary>
-/// What a release offered is there in every later one: <c>tests/Fixtures/offer</c> holds its names and settings. New
-/// ones are added by <c>PIPELINE_WRITE_PAGES=1 ./dev test Offer</c>; none is ever taken away.
+/// Every release keeps what earlier releases offered. <c>tests/Fixtures/offer</c> has one file per kind of name.
+/// <c>PIPELINE_WRITE_PAGES=1 ./dev test Offer</c> adds new names and never removes one.
 /// </summary>
 public sealed class OfferTests
 {
-    static readonly string NamesFile = TestServers.Fixture("offer/names.txt");
+    static readonly Dictionary<string, Func<IEnumerable<string>>> Kinds = new()
+    {
+        ["commands"] = CodeNames.Commands,
+        ["compose"] = FileNames.Compose,
+        ["dashboards"] = FileNames.Dashboards,
+        ["dev"] = FileNames.Dev,
+        ["entry-points"] = CodeNames.EntryPoints,
+        ["error-codes"] = CodeNames.ErrorCodes,
+        ["grpc"] = FileNames.Grpc,
+        ["http-handwritten"] = CodeNames.HandwrittenHttp,
+        ["influxdb"] = CodeNames.InfluxDb,
+        ["messaging"] = CodeNames.Messaging,
+        ["metrics"] = MetricNames.All,
+        ["python"] = FileNames.Python,
+        ["settings"] = CodeNames.Settings,
+        ["tracker"] = FileNames.Tracker,
+        ["types-analysis"] = () => CodeNames.PublicTypes("Pipeline.Analysis"),
+        ["types-contracts"] = () => CodeNames.PublicTypes("Pipeline.Contracts"),
+        ["types-hosting"] = () => CodeNames.PublicTypes("Pipeline.Hosting"),
+        ["types-numerics"] = () => CodeNames.PublicTypes("Pipeline.Numerics"),
+    };
+
+    public static TheoryData<string> KindNames => [.. Kinds.Keys];
 
     /// <summary>Some gauges appear at their first look.</summary>
     static readonly TimeSpan Shown = TimeSpan.FromSeconds(60);
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [MemberData(nameof(KindNames))]
+    public void Names_match_the_record(string kind) => AssertRecorded((kind, Kinds[kind]()));
+
+    [Fact]
+    public async Task Http_routes_match_the_record()
+    {
+        await using var pipeline = await PipelineUnderTest.CreateAsync(1);
+        var (routes, openApi) = await HttpNames.ReadAsync(pipeline);
+        AssertRecorded(("http-routes", routes), ("http-openapi", openApi));
+    }
+
+    [Fact]
+    public async Task Sql_views_and_functions_match_the_record()
+    {
+        await using var database = await TestDatabase.CreateAsync(
+            $"t{Guid.NewGuid():N}",
+            options: await MigratedTemplate.OptionsAsync()
+        );
+        const string Sql = """
+            SELECT concat_ws(' ', 'view', table_name || '.' || column_name, data_type)
+            FROM information_schema.columns WHERE table_schema = 'pipeline'
+            UNION ALL
+            SELECT concat_ws(' ', 'function', proname, 'returns', prorettype::regtype)
+            FROM pg_proc WHERE pronamespace = 'pipeline'::regnamespace
+            UNION ALL
+            SELECT concat_ws(' ', 'function', proname,
+                CASE WHEN a.mode IN ('o', 't') THEN 'column' ELSE 'argument ' || a.n END, a.name, a.type::regtype)
+            FROM pg_proc, unnest(coalesce(proallargtypes, proargtypes::oid[]), proargnames, proargmodes)
+                WITH ORDINALITY a(type, name, mode, n)
+            WHERE pronamespace = 'pipeline'::regnamespace
+            """;
+        AssertRecorded(("sql", await database.RowsAsync(Sql, r => r.GetString(0))));
+    }
 
     [Theory]
     [InlineData("Ingest")]
@@ -34,8 +91,12 @@ public sealed class OfferTests
         Assert.True(exitCode == 0, output);
     }
 
+    /// <summary>
+    /// What running hosts report depends on timing and on their servers, so this test only checks for missing names.
+    /// New metrics and health fields are caught by <c>metrics.txt</c> and <c>http-routes.txt</c>.
+    /// </summary>
     [Fact]
-    public async Task Every_name_is_there()
+    public async Task Running_hosts_report_the_recorded_health_fields_and_metrics()
     {
         TestServers.NeedsRealKafka("the metrics of topics with a retention");
         await using var queues = RabbitQueues.Create(consumer: "analysis");
@@ -57,7 +118,7 @@ public sealed class OfferTests
         Assert.True(sent.IsSuccessStatusCode, await sent.Content.ReadAsStringAsync(Stop));
         await pipeline.StoredToTheEndAsync();
 
-        var before = File.Exists(NamesFile) ? await File.ReadAllLinesAsync(NamesFile, Stop) : [];
+        var before = await File.ReadAllLinesAsync(TestServers.Fixture("offer/running-hosts.txt"), Stop);
         var now = new SortedSet<string>(StringComparer.Ordinal);
         await Until.TrueAsync(
             "every name is there",
@@ -65,7 +126,7 @@ public sealed class OfferTests
             async () =>
             {
                 now.UnionWith(
-                    (await NamesAsync(pipeline, ingest, processors)).Select(n =>
+                    (await NamesAsync(ingest, processors)).Select(n =>
                         n.Replace(queues.DeadLetters[..^"dead-letters".Length], "", StringComparison.Ordinal)
                     )
                 );
@@ -73,8 +134,33 @@ public sealed class OfferTests
             },
             missing => missing.Length == 0
         );
-        if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
-            await File.WriteAllLinesAsync(NamesFile, now.Union(before).Order(StringComparer.Ordinal), Stop);
+    }
+
+    static void AssertRecorded(params (string Kind, IEnumerable<string> Names)[] kinds)
+    {
+        var errors = new List<string>();
+        foreach (var (kind, names) in kinds)
+        {
+            var path = TestServers.Fixture($"offer/{kind}.txt");
+            var present = names.Order(StringComparer.Ordinal).ToList();
+            Assert.NotEmpty(present);
+            var recorded = File.Exists(path) ? File.ReadAllLines(path) : [];
+            if (recorded.Except(present).ToList() is [_, ..] missing)
+                errors.AddRange([
+                    $"These names in offer/{kind}.txt are missing. Users depend on them, so restore them:",
+                    .. missing,
+                ]);
+            if (present.Except(recorded).ToList() is not [_, ..] added)
+                continue;
+            if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
+                File.WriteAllLines(path, recorded.Union(added).Order(StringComparer.Ordinal));
+            else
+                errors.AddRange([
+                    $"These names are not in offer/{kind}.txt. Run `PIPELINE_WRITE_PAGES=1 ./dev test Offer` to add them:",
+                    .. added,
+                ]);
+        }
+        Assert.True(errors.Count == 0, string.Join('\n', errors));
     }
 
     static object Event =>
@@ -87,11 +173,7 @@ public sealed class OfferTests
             data = new { action = "click" },
         };
 
-    static async Task<IEnumerable<string>> NamesAsync(
-        PipelineUnderTest pipeline,
-        HostProcess ingest,
-        HostProcess processors
-    )
+    static async Task<IEnumerable<string>> NamesAsync(HostProcess ingest, HostProcess processors)
     {
         Task<JsonElement> JsonAsync(HostProcess host, string path) =>
             PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(new Uri(host.Url, path), Stop);
@@ -99,16 +181,10 @@ public sealed class OfferTests
             PipelineUnderTest.Http.GetStringAsync(new Uri(host.Url, "metrics"), Stop);
         return
         [
-            .. OfferedNames.OfCalls(await JsonAsync(ingest, "openapi/v1.json")),
             .. OfferedNames.OfAnswer(await JsonAsync(ingest, "health"), "ingest /health"),
             .. OfferedNames.OfAnswer(await JsonAsync(processors, "health"), "processors /health"),
             .. OfferedNames.OfMetrics(await TextAsync(ingest)),
             .. OfferedNames.OfMetrics(await TextAsync(processors)),
-            .. await pipeline.Database.RowsAsync(
-                "SELECT concat_ws(' ', 'view', table_name || '.' || column_name, data_type) FROM information_schema.columns WHERE table_schema = 'pipeline'",
-                r => r.GetString(0)
-            ),
-            .. OfferedNames.OfFiles(),
         ];
     }
 }

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Offer;
 
@@ -19,6 +18,8 @@ static partial class OfferedNames
         {
             var call = $"{verb.Name.ToUpperInvariant()} {path.Name}";
             yield return call;
+            foreach (var response in verb.Value.GetProperty("responses").EnumerateObject())
+                yield return $"{call} status {response.Name}";
             foreach (var parameter in Items(verb.Value, "parameters"))
                 yield return $"{call} ?{parameter.GetProperty("name").GetString()}";
             foreach (var field in Contents(verb.Value, "requestBody").SelectMany(c => Fields(c, api, "", 0)))
@@ -55,28 +56,6 @@ static partial class OfferedNames
                     yield return $"metric {sample.Groups["name"].Value} label {label.Groups[1].Value}";
     }
 
-    /// <summary>
-    /// What a reader of these files can call: the lines of a protocol, Python's public functions and classes, commands
-    /// of <c>./dev</c>.
-    /// </summary>
-    public static IEnumerable<string> OfFiles()
-    {
-        string Read(string path) => File.ReadAllText(Path.Combine(TestServers.Repository, path));
-        var proto = Directory
-            .GetFiles(Path.Combine(TestServers.Repository, "src"), "analytics.proto", SearchOption.AllDirectories)
-            .First(f => !f.Contains("/obj/", StringComparison.Ordinal));
-        foreach (
-            var line in File.ReadLines(proto)
-                .Select(l => l.Split("//")[0].Trim())
-                .Where(l => l.Contains('=') || l.StartsWith("rpc ", StringComparison.Ordinal))
-        )
-            yield return "proto " + line;
-        foreach (Match line in PythonName().Matches(Read("python/pipeline_algorithms.py")))
-            yield return $"python {line.Groups[1].Value}";
-        foreach (Match line in Command().Matches(Read("dev")))
-            yield return $"./dev {line.Groups[1].Value}";
-    }
-
     static IEnumerable<JsonElement> Items(JsonElement json, string name) =>
         json.TryGetProperty(name, out var items) ? items.EnumerateArray() : [];
 
@@ -100,6 +79,9 @@ static partial class OfferedNames
         if (schema.TryGetProperty("items", out var items))
             foreach (var field in Fields(items, api, path + "[]", level + 1))
                 yield return field;
+        if (schema.TryGetProperty("additionalProperties", out var values) && values.ValueKind == JsonValueKind.Object)
+            foreach (var field in Fields(values, api, path + ".*", level + 1))
+                yield return field;
         if (schema.TryGetProperty("properties", out var properties))
             foreach (var property in properties.EnumerateObject())
             {
@@ -114,10 +96,4 @@ static partial class OfferedNames
 
     [GeneratedRegex("""(?:^|,)([a-z_]+)=""")]
     private static partial Regex Label();
-
-    [GeneratedRegex(@"^(?:def|class) ([A-Za-z]\w*)", RegexOptions.Multiline)]
-    private static partial Regex PythonName();
-
-    [GeneratedRegex(@"^  ([a-z]+\b(?: (?:--[a-z]+|\[--[a-z]+))?)", RegexOptions.Multiline)]
-    private static partial Regex Command();
 }

@@ -1,0 +1,154 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Pipeline.Support;
+
+namespace Pipeline.Pipeline.Tests.Offer;
+
+/// <summary>
+/// The HTTP routes of both hosts. The hosts are built in this process but not started, because only the routing table
+/// has the routes that OpenAPI omits.
+/// </summary>
+static class HttpNames
+{
+    /// <summary>
+    /// Together these enable every route. The demo needs authentication off, and key management needs it on.
+    /// </summary>
+    static readonly (string Host, string[] Settings)[] Configurations =
+    [
+        ("Ingest", ["--Pipeline:Ingest:Operations=true", "--Pipeline:Ingest:Demo=true"]),
+        ("Ingest", ["--Pipeline:Auth:Mode=Keys"]),
+        ("Processors", ["--Pipeline:Processors:Roles=engine", "--Pipeline:Analysis:Python=off"]),
+    ];
+
+    public static async Task<(List<string> Routes, List<string> OpenApi)> ReadAsync(PipelineUnderTest pipeline)
+    {
+        var (routes, openApi) = (new List<string>(), new List<string>());
+        foreach (var (host, settings) in Configurations)
+        {
+            await using var app = await BuildAsync(host, settings, pipeline);
+            foreach (
+                var endpoint in app.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
+            )
+            {
+                var path = "/" + endpoint.RoutePattern.RawText!.Trim('/');
+                // The gRPC library adds these fallback routes.
+                if (path.Contains("{unimplemented", StringComparison.Ordinal))
+                    continue;
+                var methods = endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? ["*"];
+                var http = new DefaultHttpContext { RequestServices = app.Services };
+                List<string> details = [""];
+                if (path.StartsWith("/openapi/", StringComparison.Ordinal))
+                    openApi.AddRange(await OpenApiAsync(endpoint, http));
+                else if (host != "Ingest" || !HasOpenApiResponse(endpoint))
+                    details.AddRange(await UndocumentedAsync(endpoint, http, isGet: methods is ["GET"]));
+                routes.AddRange(
+                    methods.SelectMany(_ => details, (method, detail) => $"{host} {method} {path}{detail}")
+                );
+            }
+        }
+        return (routes, openApi);
+    }
+
+    static bool HasOpenApiResponse(Endpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<IExcludeFromDescriptionMetadata>() is null
+        && endpoint.Metadata.OfType<IProducesResponseTypeMetadata>().Any(r => r.StatusCode < 300);
+
+    static async Task<WebApplication> BuildAsync(string host, string[] settings, PipelineUnderTest pipeline)
+    {
+        WebApplication? built = null;
+        var program = ProductAssemblies.Host(host);
+        var exitsAfterMapping = program with
+        {
+            Map = app =>
+            {
+                app.UseRouting();
+                program.Map(app);
+                // Publishes the routes to EndpointDataSource and OpenAPI, as starting the host would.
+                app.UseEndpoints(_ => { });
+                built = app;
+                throw new OperationCanceledException();
+            },
+        };
+        await Assert.ThrowsAsync<OperationCanceledException>(() =>
+            exitsAfterMapping.RunAsync([
+                $"--Pipeline:Kafka:BootstrapServers={pipeline.Topic.Servers}",
+                $"--Pipeline:Postgres:ConnectionString={pipeline.Database.Uri}",
+                "--urls=http://127.0.0.1:0",
+                "--Logging:LogLevel:Default=None",
+                .. settings,
+            ])
+        );
+        return built!;
+    }
+
+    static async Task<IEnumerable<string>> OpenApiAsync(RouteEndpoint endpoint, HttpContext http)
+    {
+        using var body = new MemoryStream();
+        http.Request.RouteValues["documentName"] = "v1";
+        http.Response.Body = body;
+        await endpoint.RequestDelegate!(http);
+        await http.Response.CompleteAsync();
+        return OfferedNames.OfCalls(JsonElement.Parse(body.ToArray()));
+    }
+
+    /// <summary>
+    /// Parameters and response fields of a route that OpenAPI omits, such as <c>/health</c>. Its handler is called only
+    /// to learn the type of the response, so the state of the servers does not matter.
+    /// </summary>
+    static async Task<IEnumerable<string>> UndocumentedAsync(RouteEndpoint endpoint, HttpContext http, bool isGet)
+    {
+        if (endpoint.Metadata.GetMetadata<MethodInfo>() is not { } handler)
+            return [];
+        var parameters = handler.GetParameters();
+        var query = parameters.Where(p => p.ParameterType == typeof(string)).Select(p => $" ?{p.Name}");
+        // The handlers that serve files capture variables, which cannot be supplied here. They return no JSON.
+        if (!isGet || (!handler.IsStatic && handler.DeclaringType!.GetFields().Any(f => !f.IsStatic)))
+            return query;
+        object? Argument(Type type) =>
+            type == typeof(HttpContext) ? http
+            : type == typeof(HttpResponse) ? http.Response
+            : http.RequestServices.GetService(type);
+        var result = handler.Invoke(
+            handler.IsStatic ? null : RuntimeHelpers.GetUninitializedObject(handler.DeclaringType!),
+            [.. parameters.Select(p => Argument(p.ParameterType))]
+        );
+        if (result is Task task)
+        {
+            await task;
+            result = task.GetType().GetProperty("Result")?.GetValue(task);
+        }
+        if (result is not IValueHttpResult { Value: { } value })
+            return query;
+        var options = result.GetType().GetProperty("JsonSerializerOptions")?.GetValue(result) as JsonSerializerOptions;
+        options ??= JsonSerializerOptions.Web;
+        options.MakeReadOnly(populateMissingResolver: true);
+        return query.Concat(Fields(value.GetType(), value, " answers", options));
+    }
+
+    /// <summary>
+    /// Walks declared types, so nulls and empty lists hide nothing. The value is used only for <c>object</c>.
+    /// </summary>
+    static IEnumerable<string> Fields(Type type, object? value, string path, JsonSerializerOptions options)
+    {
+        type = type == typeof(object) && value is not null ? value.GetType() : Nullable.GetUnderlyingType(type) ?? type;
+        var info = options.GetTypeInfo(type);
+        return info.Kind switch
+        {
+            JsonTypeInfoKind.Enumerable => Fields(info.ElementType!, null, path + "[]", options),
+            JsonTypeInfoKind.Dictionary => Fields(info.ElementType!, null, path + ".*", options),
+            _ => info
+                .Properties.Where(p => p.Get is not null)
+                .SelectMany(p =>
+                    Fields(p.PropertyType, value is null ? null : p.Get!(value), $"{path}.{p.Name}", options)
+                        .Prepend($"{path}.{p.Name}")
+                ),
+        };
+    }
+}
