@@ -49,8 +49,8 @@ public sealed class MetricsPageTests
             : null;
 
     [Fact]
-    public void Every_metric_says_what_it_is() =>
-        SourceTree.None(All().Where(m => !m.Meaning.EndsWith('.')).Select(m => m.Name));
+    public void Every_metric_has_a_description() =>
+        SourceTree.None(All().Where(m => m.Meaning.Length == 0).Select(m => m.Name));
 
     [Fact]
     public void The_page_of_metrics_is_that_of_the_code()

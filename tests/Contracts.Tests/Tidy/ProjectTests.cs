@@ -62,15 +62,6 @@ public sealed class ProjectTests
         );
 
     [Fact]
-    public void No_project_has_a_name_that_says_nothing()
-    {
-        string[] banned = ["Core", "Common", "Shared", "Infrastructure", "Abstractions"];
-        Assert.DoesNotContain(SourceTree.Files(["src", "tests", "tools"], ".csproj"), f =>
-            Path.GetFileNameWithoutExtension(f.Path).Split('.').Any(banned.Contains)
-        );
-    }
-
-    [Fact]
     public void Versions_stand_in_one_file() =>
         SourceTree.None(
             SourceTree

@@ -9,9 +9,6 @@ sealed record SourceFile(string Path, string Text)
 {
     public string[] Lines { get; } = Text.Split('\n');
 
-    /// <summary>Without a last empty line, as <c>wc -l</c> counts.</summary>
-    public int LineCount => Lines.Length - (Lines[^1].Length == 0 ? 1 : 0);
-
     public SyntaxNode Syntax =>
         field ??= CSharpSyntaxTree.ParseText(Text, new CSharpParseOptions(LanguageVersion.Preview)).GetRoot();
 
@@ -44,17 +41,5 @@ static class SourceTree
         orderby relative
         select new SourceFile(relative, File.ReadAllText(path));
 
-    /// <summary>From where one node begins to where the other ends.</summary>
-    public static (int First, int Count) Lines(SyntaxNode begin, SyntaxNode end)
-    {
-        var (first, last) = (
-            begin.GetLocation().GetLineSpan().Span.Start.Line,
-            end.GetLocation().GetLineSpan().Span.End.Line
-        );
-        return (first + 1, last - first + 1);
-    }
-
-    public static IEnumerable<SourceFile> Code => Files(["src", "tests", "bench", "tools"], ".cs");
-
-    public static IEnumerable<SourceFile> Product => Files(["src"], ".cs");
+    public static IReadOnlyList<SourceFile> Product { get; } = [.. Files(["src"], ".cs")];
 }
