@@ -5,6 +5,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Faults;
 
 /// <summary>A check that cannot fail proves nothing: each is shown what it is there for.</summary>
+[Slow]
 public sealed class ChecksTests
 {
     readonly Traffic _traffic = new(new Random(1));

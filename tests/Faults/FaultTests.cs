@@ -7,6 +7,7 @@ using Pipeline.Support;
 namespace Pipeline.Faults;
 
 /// <summary>Two lanes of the same test, side by side. Their cases exist only at run time.</summary>
+[Slow]
 public sealed class FirstLaneTests(Lane lane) : FaultTests(lane), IClassFixture<Lane>
 {
     public static IEnumerable<TheoryDataRow<string, int>> Cases() => CasesOf(0);
@@ -16,6 +17,7 @@ public sealed class FirstLaneTests(Lane lane) : FaultTests(lane), IClassFixture<
     public Task Holds(string fault, int seed) => HoldsAsync(fault, seed);
 }
 
+[Slow]
 public sealed class SecondLaneTests(Lane lane) : FaultTests(lane), IClassFixture<Lane>
 {
     public static IEnumerable<TheoryDataRow<string, int>> Cases() => CasesOf(1);
@@ -45,7 +47,7 @@ public abstract class FaultTests(Lane lane)
             return;
         var fault = Catalogue.Faults.Named(name);
         if (Missing(fault.Needs) is { } missing)
-            Assert.Skip($"{name}: {missing}");
+            Assert.Skip(missing);
         Seeds.Say($"seed {seed} (PIPELINE_FAULTS='{name}' PIPELINE_TEST_SEED={seed} repeats it)");
         CourseReport report;
         try

@@ -1,9 +1,11 @@
 using Pipeline.Faults.Harness;
 using Pipeline.Faults.Requests;
+using Pipeline.Support;
 
 namespace Pipeline.Faults;
 
 /// <summary>Each check of requests is shown what it is there for.</summary>
+[Slow]
 public sealed class RequestChecksTests
 {
     static readonly DateTime At = new(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc);

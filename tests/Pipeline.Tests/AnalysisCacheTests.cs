@@ -7,6 +7,7 @@ using static Pipeline.Pipeline.Tests.AnalysisCalls;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>Results that engines remember, alone and for each other, and how an operator empties them.</summary>
+[Slow]
 public sealed class AnalysisCacheTests
 {
     static readonly (string, string) Engine = ("Pipeline__Processors__Roles", "engine");

@@ -7,6 +7,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// Requests whose processors, workers or queues die on the way: each ends in exactly one final state.
 /// </summary>
+[Slow]
 public sealed class AnalysisDeathsTests
 {
     static CancellationToken Stop => TestContext.Current.CancellationToken;

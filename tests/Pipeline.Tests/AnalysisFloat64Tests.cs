@@ -9,6 +9,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// Bodies of raw float64, through Ingest and directly: the answers are those of the same numbers as JSON.
 /// </summary>
+[Slow]
 public sealed class AnalysisFloat64Tests
 {
     static CancellationToken Stop => TestContext.Current.CancellationToken;

@@ -6,6 +6,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// The engine of a real processor by gRPC, called by Debian's grpcio and, as the docs show it, by npm's grpc-js.
 /// </summary>
+[Slow]
 public sealed class AnalysisGrpcTests
 {
     const string Python = "/usr/bin/python3";

@@ -7,6 +7,7 @@ using static Pipeline.Pipeline.Tests.AnalysisCalls;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>Analyses from the client's body over Ingest to an engine and back, with engines that die.</summary>
+[Slow]
 public sealed class AnalysisHttpTests
 {
     static readonly (string, string) Engine = ("Pipeline__Processors__Roles", "engine");

@@ -5,6 +5,7 @@ using static Pipeline.Pipeline.Tests.AnalysisTasks;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>Tasks by HTTP: asked for, waited for, listed and cancelled.</summary>
+[Slow]
 public sealed class AnalysisTaskTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using static Pipeline.Pipeline.Tests.AnalysisTasks;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>Requests by the topic: each is answered once, and what cannot be executed holds nobody.</summary>
+[Slow]
 public sealed class AnalysisTopicTests
 {
     [Fact]

@@ -10,6 +10,7 @@ namespace Pipeline.Pipeline.Tests;
 /// Whatever is published to the topic directly: it becomes a dead letter with its reason and everything that came with
 /// it, and the partition goes on.
 /// </summary>
+[Slow]
 public sealed class BadInputTests
 {
     const int Partitions = 2;

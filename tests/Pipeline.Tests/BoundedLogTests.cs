@@ -9,6 +9,7 @@ namespace Pipeline.Pipeline.Tests;
 /// a small
 /// <c>retention.bytes</c>. Accepted means kept there too.
 /// </summary>
+[Slow]
 public sealed class BoundedLogTests
 {
     const int Partitions = 2;

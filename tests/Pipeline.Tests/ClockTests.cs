@@ -10,6 +10,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// Clocks that are wrong, and delays that only look like them: when an event happened is one time, in both stores.
 /// </summary>
+[Slow]
 public sealed class ClockTests
 {
     static readonly DateTime Now = Seconds(DateTime.UtcNow);

@@ -5,6 +5,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>The program <c>pipeline</c>, as it is typed.</summary>
+[Slow]
 public sealed class CommandLineTests
 {
     [Fact]

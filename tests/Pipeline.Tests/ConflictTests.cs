@@ -9,6 +9,7 @@ namespace Pipeline.Pipeline.Tests;
 /// The same id with other content is no duplicate: the first committed stays, the other is dead-lettered with its
 /// bytes.
 /// </summary>
+[Slow]
 public sealed class ConflictTests
 {
     const int Partitions = 4;

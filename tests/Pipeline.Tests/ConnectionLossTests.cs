@@ -7,6 +7,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// PostgreSQL's connections break at any moment: a lost COMMIT is decided by what is stored, never guessed.
 /// </summary>
+[Slow]
 public sealed class ConnectionLossTests
 {
     const int Copies = 2;

@@ -6,6 +6,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>However the network cuts a request, it is the same request.</summary>
+[Slow]
 public sealed class CutBodyTests
 {
     const int Cuts = 1024,

@@ -8,6 +8,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary><c>pipeline doctor</c> and <c>pipeline lag</c>, asked at night.</summary>
+[Slow]
 public sealed class DoctorCommandTests
 {
     [Fact]

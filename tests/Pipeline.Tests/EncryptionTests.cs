@@ -8,6 +8,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>HTTPS to the hosts, and TLS from them to every server (docs/tls.md).</summary>
+[Slow]
 public sealed class EncryptionTests
 {
     const string Events = """

@@ -6,6 +6,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>A user asks to be forgotten while their events go on arriving and processors are killed.</summary>
+[Slow]
 public sealed class ErasureTests
 {
     const string User = "é \"quoted\\\" '; DROP TABLE control.erasures;--",

@@ -7,6 +7,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// Records that retention removed before they were stored are named and counted, never skipped in silence.
 /// </summary>
+[Slow]
 public sealed class ExpiredRecordsTests
 {
     const int Partitions = 4,

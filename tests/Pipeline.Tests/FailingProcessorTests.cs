@@ -7,6 +7,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// The retry queues's first user: a processor whose records say how they fail (tests/FailingProcessor).
 /// </summary>
+[Slow]
 public sealed class FailingProcessorTests
 {
     static TopicRecord Record(string value, int partition = 0) =>

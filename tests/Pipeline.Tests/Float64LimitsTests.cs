@@ -7,6 +7,7 @@ using static Pipeline.Pipeline.Tests.Float64Calls;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>Bodies of raw float64 in pieces: too long, too slow, too many, and engines that go away.</summary>
+[Slow]
 public sealed class Float64LimitsTests
 {
     static CancellationToken Stop => TestContext.Current.CancellationToken;

@@ -7,6 +7,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>A client whose events all become dead letters is told of, and holds up nobody.</summary>
+[Slow]
 public sealed class FloodTests
 {
     const int BatchEvents = 100,

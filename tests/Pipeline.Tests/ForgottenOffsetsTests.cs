@@ -7,6 +7,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// A consumer that was away for so long that Kafka has forgotten its offsets, which takes a week by default.
 /// </summary>
+[Slow]
 public sealed class ForgottenOffsetsTests
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(60);

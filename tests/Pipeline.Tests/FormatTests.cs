@@ -85,6 +85,7 @@ public sealed class FormatTests
 
     /// <summary>Of its logs Kafka has nothing: all that a replay reads are rows.</summary>
     [Fact]
+    [Slow]
     public async Task A_database_of_format_1_is_replayed_and_then_counted_by_the_definitions_of_today()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(3, isEmpty: true);
@@ -208,12 +209,9 @@ public sealed class FormatTests
     {
         var uri = new Uri(database.Uri);
         var user = uri.UserInfo.Split(':', 2);
-        var besideServer = Path.Combine(
-            Environment.GetEnvironmentVariable("PIPELINE_TEST_POSTGRES_BIN") ?? "",
-            "pg_restore"
-        );
+        TestServers.NeedsPostgresClient();
         var start = new ProcessStartInfo(
-            File.Exists(besideServer) ? besideServer : "pg_restore",
+            "pg_restore",
             [
                 "--no-owner",
                 "--no-privileges",
@@ -234,20 +232,9 @@ public sealed class FormatTests
             RedirectStandardError = true,
             Environment = { ["PGPASSWORD"] = Uri.UnescapeDataString(user[^1]) },
         };
-        Process? process = null;
-        try
-        {
-            process = Process.Start(start);
-        }
-        catch (System.ComponentModel.Win32Exception)
-        {
-            Assert.Skip("There is no pg_restore: it comes with PostgreSQL's client package.");
-        }
-        using (process!)
-        {
-            var errors = await process!.StandardError.ReadToEndAsync();
-            await process.WaitForExitAsync();
-            Assert.True(process.ExitCode == 0, errors);
-        }
+        using var process = Process.Start(start)!;
+        var errors = await process.StandardError.ReadToEndAsync();
+        await process.WaitForExitAsync();
+        Assert.True(process.ExitCode == 0, errors);
     }
 }

@@ -7,6 +7,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>What ordinary clients write, from the request to the figures.</summary>
+[Slow]
 public sealed class FormsTests
 {
     const string Click =

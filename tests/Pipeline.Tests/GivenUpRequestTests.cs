@@ -7,6 +7,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// Requests whose record comes late, or twice: each is executed once, and an old record answers no new submission.
 /// </summary>
+[Slow]
 public sealed class GivenUpRequestTests
 {
     const string Body = """{"request_id":"late","algorithm":"sum","input":{"values":[1,1]}}""";

@@ -8,6 +8,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>SIGTERM under load: the host ends in order, within its budget, and the next one goes on.</summary>
+[Slow]
 public sealed class GracefulStopTests
 {
     /// <summary>Both hosts' default budget is 15 s; without anything that hangs the end comes much sooner.</summary>

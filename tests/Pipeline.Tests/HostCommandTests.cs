@@ -6,6 +6,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>What an operator types.</summary>
+[Slow]
 public sealed class HostCommandTests
 {
     [Theory]

@@ -8,6 +8,7 @@ namespace Pipeline.Pipeline.Tests;
 /// Ids that are injections into SQL, Flux, InfluxQL and the predicate of a delete, from the batch to the answers and to
 /// the erasure: each is nothing but a text.
 /// </summary>
+[Slow]
 public sealed class HostileIdTests
 {
     static readonly string[] Ids =

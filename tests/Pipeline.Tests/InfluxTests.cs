@@ -7,6 +7,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// InfluxDB is derived: it never holds up PostgreSQL, catches up by itself, and what it refuses is named.
 /// </summary>
+[Slow]
 public sealed class InfluxTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>An installation that asks for keys, from the first one on.</summary>
+[Slow]
 public sealed class KeyCommandTests
 {
     static readonly (string, string)[] Guarded =

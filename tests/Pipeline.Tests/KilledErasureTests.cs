@@ -10,6 +10,7 @@ namespace Pipeline.Pipeline.Tests;
 /// The processor dies inside an erasure and is started again, while the user goes on working and a client sends again
 /// what is being erased.
 /// </summary>
+[Slow]
 public sealed class KilledErasureTests
 {
     const string User = "to be \"forgotten\"",

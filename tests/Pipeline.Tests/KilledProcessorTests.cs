@@ -6,6 +6,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>A processor that dies by SIGKILL, anywhere, loses nothing and stores nothing twice.</summary>
+[Slow]
 public sealed class KilledProcessorTests
 {
     const int Copies = 2;

@@ -8,6 +8,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// Partitions wander between processes all the time: nothing is lost, stored twice, or left without an owner.
 /// </summary>
+[Slow]
 public sealed class MembershipTests
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(60);

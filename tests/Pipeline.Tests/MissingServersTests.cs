@@ -9,6 +9,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// A machine with PostgreSQL and a broker alone: every role is listed, and neither RabbitMQ nor InfluxDB is configured.
 /// </summary>
+[Slow]
 public sealed class MissingServersTests
 {
     const string EveryRole = "events-postgres,events-influx,failures,analysis,results-postgres,schedules";

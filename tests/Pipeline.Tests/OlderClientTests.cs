@@ -4,6 +4,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>The documented request of an older client, byte for byte.</summary>
+[Slow]
 public sealed class OlderClientTests
 {
     [Theory]

@@ -3,6 +3,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>Dead letters of the consumer of events are told to RabbitMQ, whatever ends in between.</summary>
+[Slow]
 public sealed class OutboxTests
 {
     const int DeadLetters = 1700;

@@ -4,6 +4,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>The program <c>pipeline</c> as others get it.</summary>
+[Slow]
 public sealed class PackedToolTests
 {
     [Fact]

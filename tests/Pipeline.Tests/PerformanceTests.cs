@@ -7,6 +7,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>What a tool measured comes back as the series of its project.</summary>
+[Slow]
 public sealed class PerformanceTests
 {
     static readonly string[] Metrics =

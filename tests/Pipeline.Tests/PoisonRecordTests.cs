@@ -8,6 +8,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// A record that throws, hangs, takes all memory or ends the process that reads it: it alone becomes a dead letter.
 /// </summary>
+[Slow]
 public sealed class PoisonRecordTests
 {
     const int Events = 900,

@@ -6,6 +6,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>With every option of privacy, an event goes the same way to the same end.</summary>
+[Slow]
 public sealed class PrivacyTests
 {
     const string Event =

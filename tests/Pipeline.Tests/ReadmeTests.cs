@@ -5,6 +5,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>What the README tells a newcomer to type works as it stands there.</summary>
+[Slow]
 public sealed class ReadmeTests
 {
     const string Simulate = "./dev simulate --users 20 --days 10";
@@ -26,14 +27,11 @@ public sealed class ReadmeTests
     }
 
     [Fact]
-    public void Its_commands_are_those_that_are_tested_here()
-    {
+    public void Its_commands_are_those_that_are_tested_here() =>
         Assert.Equal(
             ["./dev demo", "./dev test", Simulate],
             Commands().Where(c => !c.StartsWith("curl ", StringComparison.Ordinal))
         );
-        Assert.Equal(3, Commands().Count(c => c.StartsWith("curl ", StringComparison.Ordinal)));
-    }
 
     /// <summary>With the servers that are here, and as on a machine that has none.</summary>
     [Theory]

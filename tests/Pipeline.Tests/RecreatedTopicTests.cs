@@ -7,6 +7,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// A topic that was deleted and made anew is another log: its offsets mean other records, so an operator decides.
 /// </summary>
+[Slow]
 public sealed class RecreatedTopicTests
 {
     const int Partitions = 4;

@@ -9,6 +9,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// A user is erased while a redrive has their dead letter in hand: its record comes into the topic after the erasure.
 /// </summary>
+[Slow]
 public sealed class RedriveErasureTests
 {
     static readonly IngestHeader Received = new(1_714_521_600_000, Topics.DefaultTenant, "b", 0, null, null, null);

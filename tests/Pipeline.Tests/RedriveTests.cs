@@ -7,6 +7,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>Dead letters that come back through the topic, or are discarded.</summary>
+[Slow]
 public sealed class RedriveTests
 {
     const string Mended = """{"patch":[{"op":"add","path":"/project_id","value":"p"}]}""";

@@ -9,6 +9,7 @@ namespace Pipeline.Pipeline.Tests;
 /// What PostgreSQL itself refuses as data: here by a trigger, because nothing that passes the contract is refused
 /// otherwise.
 /// </summary>
+[Slow]
 public sealed class RefusedRecordTests
 {
     const int Events = 300;

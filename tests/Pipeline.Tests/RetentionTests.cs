@@ -5,6 +5,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>What has become old goes while the processors run; what was counted stays.</summary>
+[Slow]
 public sealed class RetentionTests
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(60);

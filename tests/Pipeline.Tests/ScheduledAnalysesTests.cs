@@ -7,6 +7,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>The shipped examples, due every minute, on work of which the unusual day is known.</summary>
+[Slow]
 public sealed class ScheduledAnalysesTests
 {
     const int Days = 60,

@@ -8,6 +8,7 @@ namespace Pipeline.Pipeline.Tests;
 /// What <c>./dev simulate</c> sends arrives as what it is. Its time is the past, so that the events are never later
 /// than the machine's clock.
 /// </summary>
+[Slow]
 public sealed class SimulateTests : IDisposable
 {
     const string Work = "--users 8 --days 4 --rate 60 --seed 3 --until 2024-06-14T20:00:00Z";

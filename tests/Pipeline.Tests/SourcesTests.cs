@@ -8,6 +8,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>What other tools send and export, from HTTP to the figures.</summary>
+[Slow]
 public sealed partial class SourcesTests
 {
     /// <summary>A tool that sends once gives up after a second.</summary>
@@ -235,7 +236,7 @@ public sealed partial class SourcesTests
     }
 
     /// <summary>In Label Studio's form, made here.</summary>
-    static string Webhook(string action, string updated, int leadTimeS) =>
+    internal static string Webhook(string action, string updated, int leadTimeS) =>
         $$"""{"action":"{{action}}","project":{"id":7,"title":"Streets"},"task":{"id":31,"project":7},"annotation":{{Annotation(updated, leadTimeS)}}}""";
 
     /// <summary>The same of another person's task.</summary>

@@ -12,6 +12,7 @@ namespace Pipeline.Pipeline.Tests;
 /// What a stop promises when something does not go along: readiness first, the budget kept, and an end at the second
 /// signal.
 /// </summary>
+[Slow]
 public sealed class StopInTroubleTests
 {
     const int SigInt = 2;

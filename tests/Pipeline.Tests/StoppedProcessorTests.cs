@@ -9,6 +9,7 @@ namespace Pipeline.Pipeline.Tests;
 /// A processor that stands still past its session timeout and wakes up again: a second one has taken over meanwhile,
 /// and the fence refuses what the first still wants to write.
 /// </summary>
+[Slow]
 public sealed class StoppedProcessorTests
 {
     const int Copies = 2;

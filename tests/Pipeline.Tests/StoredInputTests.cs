@@ -9,6 +9,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>Analyses of stored events: what the statistics say of them is what an algorithm is given.</summary>
+[Slow]
 public sealed class StoredInputTests
 {
     static CancellationToken Stop => TestContext.Current.CancellationToken;

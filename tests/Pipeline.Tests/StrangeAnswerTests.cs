@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
+using Pipeline.Support;
 using Pipeline.Support.Fuzzing;
 
 namespace Pipeline.Pipeline.Tests;
@@ -14,6 +15,7 @@ namespace Pipeline.Pipeline.Tests;
 /// What users wrote comes to an operator's terminal and browser in Ingest's answers. There it is a text, whatever it
 /// holds.
 /// </summary>
+[Slow]
 public sealed partial class StrangeAnswerTests : IAsyncLifetime
 {
     /// <summary>None begins like a time, which operators are shown in a form of its own.</summary>

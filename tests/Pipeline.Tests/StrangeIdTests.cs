@@ -9,6 +9,7 @@ namespace Pipeline.Pipeline.Tests;
 /// Ids are any text without control characters. Those of users and projects arrive in the one spelling of texts that
 /// look the same, all others as they were sent.
 /// </summary>
+[Slow]
 public sealed class StrangeIdTests
 {
     static readonly string[] Ids =

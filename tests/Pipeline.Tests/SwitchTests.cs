@@ -7,6 +7,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>Operators pause consumers and keep events from being stored; nothing of it is lost from the counts.</summary>
+[Slow]
 public sealed class SwitchTests
 {
     static CancellationToken Stop => TestContext.Current.CancellationToken;

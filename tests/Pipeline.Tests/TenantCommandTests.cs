@@ -6,6 +6,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>What <c>pipeline tenants add</c> makes lets Grafana in, to one tenant.</summary>
+[Slow]
 public sealed class TenantCommandTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>One trace shows the whole way of an event or a request, in a real Jaeger.</summary>
+[Slow]
 public sealed class TraceTests(TracedPipeline pipeline) : IClassFixture<TracedPipeline>
 {
     const string Compute = "ingest: POST /api/v1/compute > processors: process requests > processors: ";

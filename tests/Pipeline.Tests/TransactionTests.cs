@@ -9,6 +9,7 @@ namespace Pipeline.Pipeline.Tests;
 /// Producers may use transactions: what was aborted is never stored, and every offset without a record is counted as
 /// absent.
 /// </summary>
+[Slow]
 public sealed class TransactionTests
 {
     const int Partitions = 3,

@@ -10,6 +10,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <summary>
 /// Requests by the topic while Ingest cannot reach the broker, which takes connections and says nothing.
 /// </summary>
+[Slow]
 public sealed class UnreachableBrokerTests
 {
     const string Request = """{"request_id":"a","algorithm":"sum","input":{"values":[1,1]}}""";

@@ -9,6 +9,7 @@ namespace Pipeline.Pipeline.Tests;
 /// A topic to which others than Ingest publish: what its headers claim is not believed, and it is seen that they claim
 /// it.
 /// </summary>
+[Slow]
 public sealed class UntrustedHeadersTests
 {
     [Fact]

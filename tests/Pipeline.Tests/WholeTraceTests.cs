@@ -8,6 +8,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>The whole trace, every event three times in shuffled batches, part of the copies respelled.</summary>
+[Slow]
 public sealed class WholeTraceTests
 {
     const int Copies = 3,

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Npgsql;
 
 namespace Pipeline.Support;
@@ -8,15 +9,15 @@ namespace Pipeline.Support;
 /// </summary>
 public sealed class ConservationWatch : IAsyncDisposable
 {
-    static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-
     readonly CancellationTokenSource _end = new();
     readonly List<string> _differences = [];
+    readonly TestDatabase _database;
     readonly Task _watching;
     int _looks,
         _looksOnTheWay;
 
-    public ConservationWatch(TestDatabase database) => _watching = Task.Run(() => WatchAsync(database));
+    public ConservationWatch(TestDatabase database) =>
+        (_database, _watching) = (database, Task.Run(() => WatchAsync(database)));
 
     /// <summary>
     /// Ends the watch and fails if any look found a difference, or if there were no looks while offsets moved.
@@ -25,6 +26,8 @@ public sealed class ConservationWatch : IAsyncDisposable
     {
         await DisposeAsync();
         await _watching;
+        // The last offsets may have moved after the last poll.
+        await LookAsync(_database);
         Seeds.Say(
             $"conservation: {_looks} looks, {_looksOnTheWay} of them at a new state, {_differences.Count} with a difference"
         );
@@ -34,17 +37,17 @@ public sealed class ConservationWatch : IAsyncDisposable
 
     async Task WatchAsync(TestDatabase database)
     {
-        var last = -1L;
+        var (last, movedAt) = (-1L, Stopwatch.GetTimestamp());
         while (!_end.IsCancellationRequested)
         {
             try
             {
                 if (await LookAsync(database) is { } passed && passed != last)
                 {
-                    last = passed;
+                    (last, movedAt) = (passed, Stopwatch.GetTimestamp());
                     _looksOnTheWay++;
                 }
-                await Task.Delay(Pause, _end.Token);
+                await Task.Delay(Until.PollInterval(movedAt), _end.Token);
             }
             catch (OperationCanceledException) when (_end.IsCancellationRequested)
             {

@@ -36,10 +36,19 @@ public sealed class HostBuild : IDisposable
     {
         Directory.CreateDirectory(to);
         foreach (var file in Directory.GetFiles(from))
-            File.Copy(file, Path.Combine(to, Path.GetFileName(file)));
+            File.Copy(Precompiled(file) ?? file, Path.Combine(to, Path.GetFileName(file)));
         foreach (var folder in Directory.GetDirectories(from))
             CopyFolder(folder, Path.Combine(to, Path.GetFileName(folder)));
     }
+
+    /// <summary>The ReadyToRun version of an assembly, if <c>./dev test</c> compiled one for this run.</summary>
+    static string? Precompiled(string file) =>
+        Environment.GetEnvironmentVariable("PIPELINE_TEST_PRECOMPILED") is { Length: > 0 } folder
+        && Path.GetExtension(file) == ".dll"
+        && Path.Combine(folder, Path.GetFileName(file)) is var precompiled
+        && File.Exists(precompiled)
+            ? precompiled
+            : null;
 
     public void Dispose()
     {

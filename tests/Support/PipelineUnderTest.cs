@@ -25,7 +25,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
 
     public TestTopic Topic { get; }
 
-    /// <summary>Topics of analyses: there where <see cref="WithAnalysisAsync"/> was called.</summary>
+    /// <summary>Topics of analyses: there where <see cref="WithAnalysisAsync(int)"/> was called.</summary>
     public TestTopic Requests { get; private set; } = null!;
 
     /// <inheritdoc cref="Requests"/>
@@ -65,10 +65,13 @@ public sealed class PipelineUnderTest : IAsyncDisposable
         );
     }
 
-    public async Task<PipelineUnderTest> WithAnalysisAsync(int partitions)
+    public Task<PipelineUnderTest> WithAnalysisAsync(int partitions) =>
+        WithAnalysisAsync(name => TestTopic.CreateAsync(name, partitions));
+
+    public async Task<PipelineUnderTest> WithAnalysisAsync(Func<string, Task<TestTopic>> newTopic)
     {
-        Requests = await TestTopic.CreateAsync(RequestsName, partitions);
-        Results = await TestTopic.CreateAsync(ResultsName, partitions);
+        Requests = await newTopic(RequestsName);
+        Results = await newTopic(ResultsName);
         return this;
     }
 

@@ -22,6 +22,10 @@ public static class TestServers
 
     public static string RabbitMq => Server("PIPELINE_TEST_RABBITMQ", ServerContainers.RabbitMq);
 
+    public static bool HasRabbitMq => Environment.GetEnvironmentVariable("PIPELINE_TEST_RABBITMQ") is not "";
+
+    public static bool HasInflux => Environment.GetEnvironmentVariable("PIPELINE_TEST_INFLUX_URL") is not "";
+
     public static Uri InfluxUrl => new(Server("PIPELINE_TEST_INFLUX_URL", ServerContainers.Influx));
 
     public static string InfluxToken =>
@@ -84,9 +88,21 @@ public static class TestServers
 
     public static void NeedsRealKafka(string what)
     {
-        if (IsEmbedded)
-            Assert.Skip($"{what}: the embedded broker has none of that; run with Apache Kafka.");
+        if (!IsEmbedded)
+            return;
+        // The skip reason is the same for all tests, so the summary has one line for them.
+        Seeds.Say($"The embedded broker doesn't support: {what}.");
+        Assert.Skip("These tests need Apache Kafka. Install Java 17 or Docker, or set KAFKA_HOME or PIPELINE_KAFKA.");
     }
+
+    /// <summary>The PostgreSQL bundle that <c>./dev</c> falls back to has only the server.</summary>
+    public static void NeedsPostgresClient() =>
+        Assert.SkipUnless(
+            (Environment.GetEnvironmentVariable("PATH") ?? "")
+                .Split(Path.PathSeparator)
+                .Any(folder => File.Exists(Path.Combine(folder, "pg_restore"))),
+            "These tests need pg_dump and pg_restore: apt-get install postgresql-client"
+        );
 
     /// <summary>A <c>postgres://</c> URI as Npgsql's settings.</summary>
     public static NpgsqlConnectionStringBuilder PostgresSettings(string database, string? server = null)

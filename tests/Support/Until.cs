@@ -11,8 +11,11 @@ public static class Until
 {
     const int Slower = 4;
 
-    static readonly TimeSpan Step = TimeSpan.FromMilliseconds(50),
-        AtLeast = TimeSpan.FromMinutes(1);
+    static readonly TimeSpan AtLeast = TimeSpan.FromMinutes(1);
+
+    /// <summary>Polls less often as a wait gets longer, because each poll takes CPU time from the work it waits for.</summary>
+    public static TimeSpan PollInterval(long waitingSince) =>
+        TimeSpan.FromMilliseconds(Math.Clamp(Stopwatch.GetElapsedTime(waitingSince).TotalMilliseconds / 10, 50, 250));
 
     static readonly JsonSerializerOptions Whole = new() { IncludeFields = true };
 
@@ -52,7 +55,7 @@ public static class Until
                 throw new TimeoutException(
                     $"still not after {patience.InAll.TotalSeconds} s, though something moves: {what}; seen last: {now}"
                 );
-            await Task.Delay(Step);
+            await Task.Delay(PollInterval(started));
         }
     }
 
@@ -66,7 +69,7 @@ public static class Until
                 return seen;
             if (Stopwatch.GetElapsedTime(started) > most)
                 throw new TimeoutException($"not within {most.TotalSeconds} s: {what}; seen last: {seen}");
-            await Task.Delay(Step);
+            await Task.Delay(PollInterval(started));
         }
     }
 

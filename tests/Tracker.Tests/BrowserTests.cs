@@ -3,6 +3,7 @@ using Pipeline.Support;
 namespace Pipeline.Tracker.Tests;
 
 /// <summary>What happens to pages: they close, die, go offline, are several or many events.</summary>
+[Slow]
 public sealed class PageTests(Stage stage)
 {
     public static IEnumerable<TheoryDataRow<string, int>> Scenarios => Scenario.In("Pages");
@@ -14,6 +15,7 @@ public sealed class PageTests(Stage stage)
 }
 
 /// <summary>Who does not take events: a server, somebody before it, or the browser's own storage.</summary>
+[Slow]
 public sealed class RefusalTests(Stage stage)
 {
     const string RepeatedDrops = "Refusals/repeatedDrops";

@@ -1,28 +1,24 @@
 namespace Pipeline.DevTool;
 
-/// <summary>Adds up test reports: failures and the reasons of skips above, the counts in the last line.</summary>
+/// <summary>Summarizes test reports: one line per skip reason, each failure, and the totals in the last line.</summary>
 static class TestSummary
 {
     public static int Run(Arguments arguments)
     {
         var tests = arguments.Words.SelectMany(TestReport.Read).ToList();
-        foreach (
-            var test in tests
-                .Where(test => test.Result != TestResult.Passed)
-                .OrderBy(test => test.Result == TestResult.Failed)
-        )
-            Console.WriteLine(
-                $"{(test.Result == TestResult.Failed ? "FAILED " : "skipped")} {test.Name}: {Beginning(test.Message)}"
-            );
+        foreach (var reason in tests.Where(test => test.Result == TestResult.Skipped).GroupBy(test => test.Message))
+            Console.WriteLine($"skipped {reason.Count(), 4}: {reason.Key.ReplaceLineEndings(" ").Trim()}");
+        foreach (var test in tests.Where(test => test.Result == TestResult.Failed))
+            Console.WriteLine($"FAILED {test.Name}: {Beginning(test.Message)}");
         int passed = Count(TestResult.Passed),
             failed = Count(TestResult.Failed),
             skipped = Count(TestResult.Skipped);
         var nothingRan = passed + failed == 0;
-        var skipsFail = Environment.GetEnvironmentVariable("CI") is "true" or "1";
+        var skipsFail = Environment.GetEnvironmentVariable("PIPELINE_NO_SKIPS") == "1";
         if (nothingRan)
             Console.Error.WriteLine("no test ran");
         else if (failed == 0 && skipsFail && skipped > 0)
-            Console.Error.WriteLine("a skipped test fails here, because CI is set");
+            Console.Error.WriteLine("Skipped tests count as a failure because PIPELINE_NO_SKIPS=1.");
         Console.WriteLine($"{passed} passed, {failed} failed" + (skipped > 0 ? $", {skipped} skipped" : ""));
         return nothingRan || failed > 0 || (skipsFail && skipped > 0) ? 1 : 0;
 

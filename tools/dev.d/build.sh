@@ -32,6 +32,17 @@ build_with_compiler_server() (
     tidy_dotnet build "$@" -c Release -v quiet -clp:NoSummary -nodeReuse:false -p:UseSharedCompilation=true -p:SharedCompilationId="$pipe"
 )
 
+# Optional: without it the tests start the hosts as they were built.
+precompile_hosts() {
+  local folder=$REPO/tools/Precompile/bin/publish log=$STATE/log/precompile.log
+  say "precompiling the hosts …"
+  if tidy_dotnet publish "$REPO/tools/Precompile" -o "$folder" --disable-build-servers >"$log" 2>&1 9>&-; then
+    export PIPELINE_TEST_PRECOMPILED=$folder
+  else
+    say "note: the hosts could not be precompiled, so the tests take longer; see $log"
+  fi
+}
+
 # dotnet leaves a folder in the temporary one each time; it gets one of its own, which is deleted. Not one of ours under
 # the repository: the names of its sockets would become too long. Told of a terminal it would also write control codes to it.
 tidy_dotnet() {

@@ -4,18 +4,23 @@
 TEST_SERVERS=(postgres rabbitmq kafka influx)
 
 test_command() {
-  local coverage='' faults='' compose='' filters=() options=() projects=() words=()
+  local tier='' coverage='' faults='' compose='' filters=() options=() projects=() words=()
   while [ $# -gt 0 ]; do
     case $1 in
+      --slow) tier=slow ;;
+      --all) tier=all ;;
       --coverage) coverage=yes ;;
       --faults) faults=yes && TEST_SERVERS=() ;;
       --compose) compose=yes && TEST_SERVERS=() ;;
       --) shift && options=("$@") && break ;;
-      -*) die "test knows only --coverage, --faults and --compose; options of the test runner come after --" ;;
+      -*) die "unknown option $1. test accepts --slow, --all, --coverage, --faults and --compose; test runner options go after --" ;;
       *) filters+=("$1") ;;
     esac
     shift
   done
+  # Tests that are selected by name run whichever tier they are in.
+  [ -z "$faults$compose${filters[*]}${options[*]}" ] || tier=${tier:-all}
+  tier=${tier:-fast}
   test_environment test
   test_selection "${filters[@]}"
   test_run
@@ -34,12 +39,23 @@ test_environment() {
   [ -e /usr/share/zoneinfo/Asia/Kathmandu ] || ! is_root || need_package tzdata -- "time zones are missing (statistics by time zone)"
   python_ensure
   command -v shellcheck >/dev/null || ! is_root || need_package shellcheck -- "shellcheck is missing (a test lints the scripts)"
-  grpc_client_ensure
-  [ "$1" != test ] || node_ensure
+  node_ensure
   servers_find "${TEST_SERVERS[@]}"
-  [ "$1" != test ] || { faults_find && own_servers_find; }
+  if [ "$1" = test ]; then
+    own_servers_find
+    [ "$tier" = fast ] || { browser_ensure && faults_find; }
+  fi
+  build_started=$SECONDS
   build_solution
+  [ "$1" != test ] || test_tuning
   [ ${#TEST_SERVERS[@]} -eq 0 ] || test_servers
+}
+
+# Test runs are limited by the CPU, and most of their processes live for seconds. Benchmarks don't get these settings.
+test_tuning() {
+  export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
+  export KAFKA_OPTS=-XX:TieredStopAtLevel=1
+  [ "$tier" = fast ] || [ ${#filters[@]} -gt 0 ] || [ -n "$faults$compose" ] || precompile_hosts
 }
 
 test_servers() {
@@ -74,6 +90,8 @@ own_servers_find() {
   fi
   bin=$(postgres_installed) || { (conda_ensure) && bin=$(conda_bin); } || { (bundle_ensure) && bin=$(bundle_bin); } || bin=''
   export PIPELINE_TEST_POSTGRES_BIN=$bin
+  # The client programs must not be older than the server.
+  [ ! -x "$bin/pg_restore" ] || PATH=$bin:$PATH
 }
 
 servers_in_words() {
@@ -94,6 +112,10 @@ server_words() {
 # name contains it. Sets projects, words and options.
 test_selection() {
   local filter name hit matched=()
+  case $tier in
+    fast) options+=(-trait- Tier=Slow) ;;
+    slow) options+=(-trait Tier=Slow) ;;
+  esac
   if [ -n "$faults" ]; then
     # Every fault, or those whose name contains a filter.
     projects=(Faults)
@@ -139,6 +161,7 @@ test_run() {
     devtool coverage "${covered[@]}"
     say
   fi
+  say "Tests ($tier) took $((SECONDS - build_started)) s, including the build and excluding installs."
   devtool test-summary "${reports[@]}" || exit 1
 }
 
@@ -176,7 +199,12 @@ test_project() {
 test_covered() {
   local collector filter=()
   collector=$(printf '%s\n' "${NUGET_PACKAGES:-$HOME/.nuget/packages}"/microsoft.codecoverage/*/build/netstandard2.0 | sort -V | tail -n 1)
-  [ ${#words[@]} -eq 0 ] || filter=(--filter "$(printf '|FullyQualifiedName~%s' "${words[@]}" | cut -c2-)")
+  [ ${#words[@]} -eq 0 ] || filter+=("($(join '|' "${words[@]/#/FullyQualifiedName~}"))")
+  case $tier in
+    fast) filter+=('Tier!=Slow') ;;
+    slow) filter+=('Tier=Slow') ;;
+  esac
+  [ ${#filter[@]} -eq 0 ] || filter=(--filter "$(join '&' "${filter[@]}")")
   PIPELINE_DEV_PART="$STATE#tests" tidy_dotnet test "$(built "tests/$1")/Pipeline.$1.dll" --test-adapter-path "$collector" "${filter[@]}" \
     --collect 'Code Coverage;Format=cobertura' --results-directory "$STATE/results/$1" --logger 'trx;LogFileName=report.trx' 9>&-
 }

@@ -5,6 +5,7 @@ namespace Pipeline.Analysis.Tests.Python;
 
 /// <summary>Workers that are programs of their own, as every system can have them.</summary>
 [Collection(PythonFolder.Collection)]
+[Slow]
 public sealed class EmbeddedWorkerTests
 {
     static readonly TimeSpan Plenty = TimeSpan.FromMinutes(2),

@@ -4,6 +4,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Alerts;
 
 /// <summary>Debian's Alertmanager with our configuration, which tells a web server of the test.</summary>
+[Slow]
 public sealed class AlertmanagerTests
 {
     const string Program = "prometheus-alertmanager";

@@ -13,6 +13,7 @@ sealed class BackupFolder(PipelineUnderTest pipeline) : IDisposable
     /// <returns>The file.</returns>
     public async Task<string> BackUpAsync(params (string Name, string Value)[] settings)
     {
+        TestServers.NeedsPostgresClient();
         var (code, output) = await pipeline.CommandAsync("Cli", ["backup", Name], settings);
         Assert.True(code == 0, output);
         return Directory.GetFiles(Name, "*.dump").Order(StringComparer.Ordinal).Last();

@@ -4,6 +4,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Backups;
 
 /// <summary>What is typed wrongly, is missing or is broken changes nothing and is told.</summary>
+[Slow]
 public sealed class BackupRefusalTests
 {
     [Fact]

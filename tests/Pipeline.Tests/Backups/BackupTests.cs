@@ -6,6 +6,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Backups;
 
 /// <summary>PostgreSQL is lost, and what was backed up goes on.</summary>
+[Slow]
 public sealed class BackupTests
 {
     const int Partitions = 3;

@@ -7,6 +7,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Backups;
 
 /// <summary>PostgreSQL's own programs do a part of it: they go on without us, and may be later ones than the server.</summary>
+[Slow]
 public sealed class ClientProgramTests
 {
     [Fact]

@@ -9,6 +9,7 @@ namespace Pipeline.Pipeline.Tests.Dashboards;
 /// What panels show is what the API answers for the same window and time zone: a column against the figure of its name.
 /// </summary>
 [Collection(nameof(LoadedQuarter))]
+[Slow]
 public sealed class PanelFiguresTests(LoadedQuarter quarter)
 {
     /// <summary>Exact over exact, and within 1 % where either comes from a histogram.</summary>

@@ -8,6 +8,7 @@ namespace Pipeline.Pipeline.Tests.Dashboards;
 
 /// <summary>Every query of every panel, asked as Grafana would, and the figures against the API's.</summary>
 [Collection(nameof(LoadedQuarter))]
+[Slow]
 public sealed class PanelQueryTests(LoadedQuarter quarter)
 {
     internal static readonly GrafanaMacros Quarter = new(

@@ -1,9 +1,11 @@
 using Npgsql;
+using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
 /// <summary>What stands in panels, and what does not, of days and names that are no everyday ones.</summary>
 [Collection(nameof(LoadedQuarter))]
+[Slow]
 public sealed class PanelRowsTests(LoadedQuarter quarter)
 {
     [Fact]

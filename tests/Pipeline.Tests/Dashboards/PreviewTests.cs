@@ -4,6 +4,7 @@ namespace Pipeline.Pipeline.Tests.Dashboards;
 
 /// <summary>The pictures that somebody looks at who has no Grafana.</summary>
 [Collection(nameof(LoadedQuarter))]
+[Slow]
 public sealed class PreviewTests(LoadedQuarter quarter)
 {
     static readonly TimeSpan Deadline = TimeSpan.FromMinutes(4);

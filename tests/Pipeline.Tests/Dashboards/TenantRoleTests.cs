@@ -7,6 +7,7 @@ namespace Pipeline.Pipeline.Tests.Dashboards;
 
 /// <summary>Whoever writes SQL in a tenant's data source sees that tenant's rows, and no way to others.</summary>
 [Collection(nameof(LoadedQuarter))]
+[Slow]
 public sealed class TenantRoleTests(LoadedQuarter quarter)
 {
     /// <summary>Functions that read no figures.</summary>

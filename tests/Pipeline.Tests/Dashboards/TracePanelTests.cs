@@ -5,6 +5,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
 /// <summary>Panels beside all years of the real trace, with many more persons and projects than one team has.</summary>
+[Slow]
 public sealed class TracePanelTests
 {
     /// <summary>A quarter.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Pipeline.Oracle;
+using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Metrics;
 
@@ -77,6 +78,7 @@ public sealed class HandMadeDayTests
 }
 
 /// <summary>How an answer of the product is held to the oracle's figures.</summary>
+[Slow]
 public sealed class DifferenceTests
 {
     [Fact]

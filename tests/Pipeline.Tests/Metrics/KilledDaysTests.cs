@@ -4,6 +4,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Metrics;
 
 /// <summary>The processor dies while it adds up days, and is started again.</summary>
+[Slow]
 public sealed class KilledDaysTests
 {
     static readonly (string, string) Often = ("Pipeline__Processors__DaysInterval", "00:00:01");

@@ -10,6 +10,7 @@ namespace Pipeline.Pipeline.Tests.Metrics;
 /// The whole real trace through topic, processors, PostgreSQL and API against the oracle: every figure of all users,
 /// all projects and all users of all projects, in three windows by the clocks of two zones.
 /// </summary>
+[Slow]
 public sealed class RealTraceTests
 {
     const int Clients = 3,

@@ -7,6 +7,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Metrics;
 
 /// <summary>What the API answers after a trace went through topic and processors, against the oracle.</summary>
+[Slow]
 public sealed class StatisticsApiTests
 {
     const string Zone = "Asia/Kathmandu";

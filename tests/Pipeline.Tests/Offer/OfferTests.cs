@@ -96,6 +96,7 @@ public sealed class OfferTests
     /// New metrics and health fields are caught by <c>metrics.txt</c> and <c>http-routes.txt</c>.
     /// </summary>
     [Fact]
+    [Slow]
     public async Task Running_hosts_report_the_recorded_health_fields_and_metrics()
     {
         TestServers.NeedsRealKafka("the metrics of topics with a retention");

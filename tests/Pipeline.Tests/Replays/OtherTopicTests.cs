@@ -6,6 +6,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Replays;
 
 /// <summary>Several events topics: a part of one, and a whole replay when one of them is not consumed any more.</summary>
+[Slow]
 public sealed class OtherTopicTests
 {
     const int Own = 300,

@@ -7,6 +7,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Replays;
 
 /// <summary>After a promotion InfluxDB has the points of the live revision's rows, each once, and no others.</summary>
+[Slow]
 public sealed class PointRewriteTests
 {
     /// <summary>What is on its way when a stretch begins is waited for by this.</summary>

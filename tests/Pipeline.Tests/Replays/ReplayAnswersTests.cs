@@ -2,10 +2,12 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
+using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Replays;
 
 /// <summary>What <c>pipeline replay</c> makes of answers that are hard to bring about. A page gives them.</summary>
+[Slow]
 public sealed class ReplayAnswersTests
 {
     const string Path = "/api/v1/ops/replays";

@@ -4,6 +4,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Replays;
 
 /// <summary><c>pipeline replay</c>, as it is typed in a script.</summary>
+[Slow]
 public sealed class ReplayCommandTests
 {
     [Fact]

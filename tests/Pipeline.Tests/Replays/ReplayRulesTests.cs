@@ -8,6 +8,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Replays;
 
 /// <summary>What a replay counts otherwise, what it leaves out, and what is refused.</summary>
+[Slow]
 public sealed class ReplayRulesTests
 {
     const int Users = 40;

@@ -5,6 +5,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Replays;
 
 /// <summary>The events topics are stored once more beside what is live, and take its place.</summary>
+[Slow]
 public sealed class ReplayTests
 {
     [Fact]

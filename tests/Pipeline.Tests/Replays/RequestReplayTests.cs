@@ -5,6 +5,7 @@ using static Pipeline.Pipeline.Tests.AnalysisTasks;
 namespace Pipeline.Pipeline.Tests.Replays;
 
 /// <summary>Requests of analyses that are executed once more, as analysts ask for it from a shell.</summary>
+[Slow]
 public sealed class RequestReplayTests
 {
     const int Count = 60;

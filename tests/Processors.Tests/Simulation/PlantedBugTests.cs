@@ -1,7 +1,10 @@
+using Pipeline.Support;
+
 namespace Pipeline.Processors.Tests.Simulation;
 
 /// <summary>The simulator is told of nothing: each bug has to show by an invariant that holds without it.</summary>
 [Collection(nameof(SimulationRuns))]
+[Slow]
 public sealed class PlantedBugTests
 {
     const int SeedsMax = 20_000;

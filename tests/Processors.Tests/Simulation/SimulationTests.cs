@@ -12,7 +12,8 @@ namespace Pipeline.Processors.Tests.Simulation;
 [Collection(nameof(SimulationRuns))]
 public sealed class SimulationTests
 {
-    const int TraceLines = 80;
+    const int TraceLines = 80,
+        ShortRunSeeds = 500;
 
     static double Seconds =>
         double.Parse(
@@ -28,6 +29,11 @@ public sealed class SimulationTests
         coverage.Missing.Where(t => t != Transition.StaleTopicRefused);
 
     [Fact]
+    public void A_short_simulation_breaks_no_invariant() =>
+        AssertNoViolation(new ManySeeds(Seeds.Next().Next(1_000_000_000)).Run(TimeSpan.FromMinutes(5), ShortRunSeeds));
+
+    [Fact]
+    [Slow]
     public void Whatever_goes_wrong_every_offset_gets_its_one_outcome_and_every_transition_is_met()
     {
         var given = int.TryParse(Environment.GetEnvironmentVariable("PIPELINE_SIMULATION_SEED"), out var seed);
@@ -43,13 +49,18 @@ public sealed class SimulationTests
             )
         );
         Console.WriteLine(seeds.Coverage);
+        AssertNoViolation(seeds);
+        if (!given)
+            Assert.Empty(Unmet(seeds.Coverage));
+    }
+
+    static void AssertNoViolation(ManySeeds seeds)
+    {
         if (seeds.Failed is { Violation: var (invariant, text) } failed)
             Assert.Fail(
                 $"seed {failed.Seed}: {invariant}: {text}\nPIPELINE_SIMULATION_SEED={failed.Seed} repeats it. Its last steps:\n{string.Join('\n', Run.Trace(failed.Seed, Bug.None, TraceLines))}"
             );
         Assert.True(seeds.StepsLeast >= Run.StepsMin);
-        if (!given)
-            Assert.Empty(Unmet(seeds.Coverage));
     }
 
     [Fact]

@@ -14,6 +14,8 @@ public sealed class BackupTests : IDisposable
 
     readonly string _folder = Directory.CreateTempSubdirectory("pipeline-backups-").FullName;
 
+    public BackupTests() => TestServers.NeedsPostgresClient();
+
     string File => Path.Combine(_folder, "a.dump");
 
     string List => Path.Combine(_folder, ErasureList.FileName);
