@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+using System.Text;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Pipeline.Hosting.Kafka;
@@ -28,7 +30,7 @@ public sealed class TestTopic : IAsyncDisposable
             isEmbedded || (servers is null && TestServers.IsEmbedded)
         );
         _admin = new AdminClientBuilder(
-            new AdminClientConfig { BootstrapServers = _servers, AllowAutoCreateTopics = true }
+            new AdminClientConfig { BootstrapServers = _servers, AllowAutoCreateTopics = !_isEmbedded }
         )
             .SetLogHandler((_, _) => { })
             .Build();
@@ -41,7 +43,7 @@ public sealed class TestTopic : IAsyncDisposable
     public int Partitions { get; private set; }
 
     /// <param name="servers">Other brokers than the run's.</param>
-    /// <param name="isEmbedded">Whether those are an embedded broker, which has made the topic.</param>
+    /// <param name="isEmbedded">Whether those are an embedded broker.</param>
     /// <param name="settings">Of the topic, beside those that every one has here.</param>
     public static async Task<TestTopic> CreateAsync(
         string name,
@@ -53,11 +55,31 @@ public sealed class TestTopic : IAsyncDisposable
     {
         var topic = new TestTopic(name, servers, isEmbedded) { _settings = settings };
         if (topic._isEmbedded)
-            await Until.TrueAsync($"topic {name} exists", Deadline, () => topic.CountPartitions() > 0);
+            await topic.CreateOnEmbeddedBrokerAsync(partitions);
         else
             await topic.MakeAsync(partitions);
         topic.Partitions = topic.CountPartitions();
         return topic;
+    }
+
+    /// <summary>The embedded broker has no CreateTopics API, so its process takes requests on a socket.</summary>
+    async Task CreateOnEmbeddedBrokerAsync(int partitions)
+    {
+        if (_settings.Length > 0)
+            SkipOnEmbeddedBroker("topic settings");
+        using var control = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        await control.ConnectAsync(new UnixDomainSocketEndPoint($"\0pipeline-embedded-broker-{_servers}"));
+        if (CountPartitions() == 0)
+            await control.SendAsync(Encoding.UTF8.GetBytes($"{Name}:{partitions}"));
+        await Until.TrueAsync($"topic {Name} has {partitions} partitions", Deadline, () =>
+            CountPartitions() == partitions
+        );
+    }
+
+    void SkipOnEmbeddedBroker(string feature)
+    {
+        if (_isEmbedded)
+            Assert.Skip($"The embedded broker does not support {feature}. Run this test with Apache Kafka.");
     }
 
     /// <summary>A topic that the product is to make.</summary>
@@ -79,13 +101,16 @@ public sealed class TestTopic : IAsyncDisposable
     }
 
     /// <summary>A setting of the topic that is a time.</summary>
-    public async Task<long> SettingMsAsync(string name) =>
-        long.Parse(
+    public async Task<long> SettingMsAsync(string name)
+    {
+        SkipOnEmbeddedBroker("topic settings");
+        return long.Parse(
             (await _admin.DescribeConfigsAsync([new ConfigResource { Type = ResourceType.Topic, Name = Name }]))[0]
                 .Entries[name]
                 .Value,
             System.Globalization.CultureInfo.InvariantCulture
         );
+    }
 
     /// <summary>Asks the brokers who leads, after one of them was started again.</summary>
     public Task RefreshAsync() => Task.Run(CountPartitions);
@@ -140,6 +165,7 @@ public sealed class TestTopic : IAsyncDisposable
     /// <summary>Deletes the topic and makes it again under the same name: another log.</summary>
     public async Task MakeAnewAsync()
     {
+        SkipOnEmbeddedBroker("deleting topics");
         _producer?.Dispose();
         _producer = null;
         var before = await IdAsync();
@@ -167,8 +193,11 @@ public sealed class TestTopic : IAsyncDisposable
     }
 
     /// <summary>What retention does: records before these offsets are gone.</summary>
-    public Task RemoveBeforeAsync(IEnumerable<KeyValuePair<int, long>> starts) =>
-        _admin.DeleteRecordsAsync(starts.Select(s => new TopicPartitionOffset(Name, s.Key, s.Value)));
+    public Task RemoveBeforeAsync(IEnumerable<KeyValuePair<int, long>> starts)
+    {
+        SkipOnEmbeddedBroker("deleting records");
+        return _admin.DeleteRecordsAsync(starts.Select(s => new TopicPartitionOffset(Name, s.Key, s.Value)));
+    }
 
     /// <summary>One past the last offset of each partition, markers of transactions included.</summary>
     public Task<Dictionary<int, long>> EndsAsync() => OffsetsAsync(OffsetSpec.Latest(), IsolationLevel.ReadUncommitted);

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Pipeline.Hosting.Kafka;
 
@@ -12,6 +13,7 @@ static partial class EmbeddedBroker
 {
     const int Producer = 0;
     const int FirstBroker = 1;
+    const int PartitionsMax = 1000;
 
     static EmbeddedBroker() => RdKafkaLibrary.Resolve(typeof(EmbeddedBroker).Assembly);
 
@@ -19,6 +21,9 @@ static partial class EmbeddedBroker
     {
         var topics = arguments.Text("topics").Split(',').Select(ParseTopic).ToList();
         var cluster = Start(topics, out var bootstrap);
+        using var control = ListenForTopics(bootstrap);
+        using var stopping = new CancellationTokenSource();
+        var creating = control is null ? Task.CompletedTask : CreateTopicsAsync(cluster, control, stopping.Token);
         if (arguments.Find("port-file") is { } file)
         {
             // Readers wait for the file, so it must appear whole.
@@ -29,8 +34,42 @@ static partial class EmbeddedBroker
             $"embedded broker at {bootstrap}: in memory, 5 MB per partition; what is not stored when this process ends is lost"
         );
         await UntilTerminated();
+        await stopping.CancelAsync();
+        await creating.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         rd_kafka_mock_cluster_destroy(cluster);
         return 0;
+    }
+
+    /// <summary>
+    /// The mock cluster has no CreateTopics API and gives every auto-created topic four partitions. Tests that need
+    /// another count send <c>name:partitions</c> to this socket. Its name is abstract, so there is no file to clean up
+    /// and a test can derive it from the broker's address. Only Linux has such names.
+    /// </summary>
+    static Socket? ListenForTopics(string bootstrap)
+    {
+        if (!OperatingSystem.IsLinux())
+            return null;
+        var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        socket.Bind(new UnixDomainSocketEndPoint($"\0pipeline-embedded-broker-{bootstrap}"));
+        return socket;
+    }
+
+    static async Task CreateTopicsAsync(nint cluster, Socket control, CancellationToken cancellationToken)
+    {
+        var buffer = new byte[512];
+        while (true)
+        {
+            var length = await control.ReceiveAsync(buffer, cancellationToken);
+            var request = System.Text.Encoding.UTF8.GetString(buffer, 0, length);
+            if (
+                request.Split(':') is not [var name, var count]
+                || !int.TryParse(count, out var partitions)
+                || partitions is < 1 or > PartitionsMax
+            )
+                await Console.Error.WriteLineAsync($"Expected a topic as name:partitions (1 to {PartitionsMax}).");
+            else if (rd_kafka_mock_topic_create(cluster, name, partitions, replicas: 1) is not 0 and var code)
+                await Console.Error.WriteLineAsync($"Could not create topic {name} (code {code}).");
+        }
     }
 
     static async Task UntilTerminated()
