@@ -46,7 +46,7 @@ public sealed class ReplayCommandTests
         // it store at once.
         Assert.Equal(0, (await RunAsync("start", "--name", "slow", "--rate", "1")).Code);
         await Until.DoneAsync("it has begun", () => SlowAsync("passed"), passed => passed > 0);
-        await pipeline.Topic.PublishAsync(Load.Records(Support.Oracle.RealEvents.Sample(6000), 1, 1, Seeds.Next()));
+        await pipeline.Topic.PublishAsync(Load.Records(Support.Oracle.RealEvents.Sample(2000), 3, 1, Seeds.Next()));
         await pipeline.StoredToTheEndAsync();
         Assert.Equal((1, true), ((await RunAsync("promote", "slow")).Code, await SlowAsync("left") >= 6000));
         Assert.Equal("rev_1", await pipeline.Database.ValueAsync<string>("SELECT revision FROM control.live"));
