@@ -1,6 +1,7 @@
 using System.Globalization;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
+using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Ingest.Backlog;
 
@@ -27,8 +28,6 @@ sealed record LogBound(
     /// </summary>
     public static readonly LogBound Embedded = new(5 * 1024 * 1024, null, InMemory: true);
 
-    const string EmbeddedClusterId = "mockCluster";
-
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Why accepted events may be lost all the same; null for no reason.</summary>
@@ -47,8 +46,7 @@ sealed record LogBound(
     {
         // The embedded broker does not know the other question, and the client says so only for a broker that it is
         // connected to.
-        var cluster = await admin.DescribeClusterAsync(new DescribeClusterOptions { RequestTimeout = Timeout });
-        if (cluster.ClusterId?.StartsWith(EmbeddedClusterId, StringComparison.Ordinal) == true)
+        if (await admin.IsEmbeddedBrokerAsync(Timeout))
             return Embedded;
         try
         {

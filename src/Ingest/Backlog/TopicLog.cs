@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
+using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Ingest.Backlog;
 
@@ -73,8 +74,17 @@ sealed class TopicLog(KafkaOptions options, TimeProvider clock) : IDisposable
             return TopicQuestions.Committed(group, Topic, partitions);
         });
 
-    public Task<DateTimeOffset> OldestAsync(Dictionary<int, long> unread, DateTimeOffset now) =>
-        TopicQuestions.OldestAsync(Admin, Topic, unread, now);
+    public async Task<DateTimeOffset> OldestAsync(Dictionary<int, long> unread, DateTimeOffset now)
+    {
+        if (!await Admin.IsEmbeddedBrokerAsync(Timeout))
+            return await TopicQuestions.OldestAsync(Admin, Topic, unread, now);
+        var records = await MockCluster.ScanAsync(
+            options.Admin(),
+            [.. unread.Select(u => new TopicPartitionOffset(Topic, u.Key, u.Value))],
+            DateTimeOffset.UnixEpoch
+        );
+        return records.Select(r => new DateTimeOffset(r.Timestamp)).Append(now).Min();
+    }
 
     /// <summary>
     /// After a failure the next question brings newer metadata first: the client would ask a partition's former leader

@@ -27,6 +27,7 @@ static class ConsumingServices
             p.GetRequiredService<KafkaOptions>().NamesFor(roles)
         ));
         services.AddSingleton<TopicDescriber>().AddSingleton<ITopicLogs, TopicLogs>().AddSingleton<TopicSetup>();
+        services.AddSingleton<TimestampLookup>();
         services.AddSingleton(p =>
             RecordReading.Of(p.GetRequiredService<ProcessorsOptions>(), p.GetRequiredService<TimeProvider>())
         );

@@ -1,5 +1,5 @@
 using Confluent.Kafka;
-using Confluent.Kafka.Admin;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Processors.Consuming;
 using Pipeline.Sinks.Postgres.Replays;
 
@@ -13,6 +13,7 @@ sealed class ReplaySpans(
     KafkaOptions kafka,
     ITopicLogs logs,
     IAdminClient admin,
+    TimestampLookup timestamps,
     StoredRecords records,
     ReplayStore replays
 )
@@ -30,6 +31,8 @@ sealed class ReplaySpans(
         var found = new HashSet<(string, int)>();
         var rowsFrom = await records.RowsFromAsync(stop);
         var open = await OpenLogsAsync(stop);
+        if (replay.IsPart && !Named(replay).Any())
+            await RejectRangeBeforeRestartAsync(replay, open.Select(o => o.Log.TopicId).ToHashSet(), stop);
         var isShort =
             !replay.IsPart
             && rowsFrom is { } since
@@ -61,6 +64,33 @@ sealed class ReplaySpans(
         if (Named(replay).FirstOrDefault(p => !found.Contains((p.Topic, p.Partition))) is { Topic: not null } unknown)
             throw new ReplayRefusedException($"{unknown}: no such partition of an events topic is stored");
         return new ReplayScope(replay.IsPart ? spans : null, rowsFrom, isShort ? From(replay, rowsFrom!.Value) : null);
+    }
+
+    /// <summary>
+    /// A partial replay reads only the current topic, and the embedded broker recreates its topics at every start.
+    /// Without this check, a replay of yesterday's events would skip them and report no difference.
+    /// </summary>
+    async Task RejectRangeBeforeRestartAsync(
+        Replay replay,
+        HashSet<string> currentTopicIds,
+        CancellationToken cancellationToken
+    )
+    {
+        foreach (var topic in replay.Topics ?? Topics)
+        foreach (var log in await records.LogsAsync(topic, cancellationToken))
+        {
+            if (currentTopicIds.Contains(log.TopicId))
+                continue;
+            var end = replay.To is { } to ? await records.OffsetAsync(log, to, log.Next, cancellationToken) : null;
+            var from = replay.From ?? DateTime.UnixEpoch;
+            if (await records.OffsetAsync(log, from, end ?? log.Next, cancellationToken) is null)
+                continue;
+            if (!await admin.IsEmbeddedBrokerAsync(Timeout))
+                return;
+            throw new ReplayRefusedException(
+                $"The range includes events of {topic} from before the embedded broker was restarted, which a partial replay cannot read. Set --from to a time after the restart, or replay everything."
+            );
+        }
     }
 
     static DateTime From(Replay replay, DateTime rowsFrom) =>
@@ -127,17 +157,6 @@ sealed class ReplaySpans(
     {
         if (await records.OffsetAsync(log, logged, extent.Start, stop) is { } stored)
             return stored;
-        var answer = await admin.ListOffsetsAsync(
-            [
-                new TopicPartitionOffsetSpec
-                {
-                    TopicPartition = partition,
-                    OffsetSpec = OffsetSpec.ForTimestamp(new DateTimeOffset(logged).ToUnixTimeMilliseconds()),
-                },
-            ],
-            new ListOffsetsOptions { RequestTimeout = Timeout }
-        );
-        var offset = answer.ResultInfos[0].TopicPartitionOffsetError.Offset.Value;
-        return offset >= 0 ? offset : extent.End;
+        return (await timestamps.FindAsync(partition, logged))?.Offset ?? extent.End;
     }
 }

@@ -101,6 +101,17 @@ sealed class RetentionWorker(
     {
         try
         {
+            if (await sources.Topics.IsEmbeddedBrokerAsync(stop))
+            {
+                // This broker never deletes by age, so ids are kept. That is only a problem if a limit is configured.
+                var problem = sources.Options.Ledger is null
+                    ? null
+                    : "Pipeline:Retention:Ledger has no effect on the embedded broker, which has no retention time.";
+                if (problem is not null && watch.State.LedgerHeldBy != problem)
+                    log.RetentionWaits(problem);
+                watch.Note(s => s with { LedgerHeldBy = problem });
+                return null;
+            }
             var window = LedgerWindow.Of(
                 sources.Options.Ledger,
                 await sources.Topics.ReadAsync(await StoredTopicsAsync(stop), stop)

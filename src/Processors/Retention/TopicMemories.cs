@@ -1,6 +1,7 @@
 using System.Globalization;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Processors.Consuming;
 
 namespace Pipeline.Processors.Retention;
@@ -15,6 +16,19 @@ sealed class TopicMemories(IAdminClient admin, KafkaOptions kafka)
 
     /// <summary>Whether this process consumes it.</summary>
     public bool IsConfigured(string topic) => kafka.Events.Any(t => t.Name == topic);
+
+    /// <exception cref="TopicUnavailableException">The broker does not respond.</exception>
+    public async Task<bool> IsEmbeddedBrokerAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await admin.IsEmbeddedBrokerAsync(Timeout).WaitAsync(Timeout * 2, cancellationToken);
+        }
+        catch (Exception e) when (e is KafkaException or TimeoutException or ObjectDisposedException)
+        {
+            throw new TopicUnavailableException(e.Message, e);
+        }
+    }
 
     /// <param name="stored">
     /// Topics of open logs. One that does not exist any more brings no copies, and is left out.

@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using Confluent.Kafka.Admin;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Processors.Consuming;
 using Pipeline.Sinks.Postgres.RequestReplays;
@@ -13,7 +12,13 @@ sealed class RequestReplayRefusedException(string message) : Exception(message);
 sealed class RequestReplayWaitsException(string message) : Exception(message);
 
 /// <summary>From which record to which one a replay reads each partition, or why there is nothing to replay.</summary>
-sealed class ReplayPlan(KafkaOptions kafka, ITopicLogs logs, IAdminClient admin, ReplayEngine engine)
+sealed class ReplayPlan(
+    KafkaOptions kafka,
+    ITopicLogs logs,
+    IAdminClient admin,
+    TimestampLookup timestamps,
+    ReplayEngine engine
+)
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
@@ -37,15 +42,17 @@ sealed class ReplayPlan(KafkaOptions kafka, ITopicLogs logs, IAdminClient admin,
             {
                 var partition = new TopicPartition(topic, i);
                 var extent = await logs.ReadExtentAsync(partition);
-                var first = await FindAsync(partition, DateTime.UnixEpoch);
-                if (first is { } there && !(earliest < there.LoggedAt))
-                    earliest = there.LoggedAt;
+                var first = await timestamps.FindAsync(partition, DateTime.UnixEpoch);
+                if (first is { } there && !(earliest < there.Timestamp))
+                    earliest = there.Timestamp;
                 // Where the log was never cut, it has all there was.
-                isShort |= extent.Start > 0 && (first is null || !(stretch.From >= first.Value.LoggedAt));
+                isShort |= extent.Start > 0 && (first is null || !(stretch.From >= first.Value.Timestamp));
                 var starts = stretch.From is { } from
-                    ? (await FindAsync(partition, from))?.Offset ?? extent.End
+                    ? (await timestamps.FindAsync(partition, from))?.Offset ?? extent.End
                     : extent.Start;
-                var ends = stretch.To is { } to ? (await FindAsync(partition, to))?.Offset ?? extent.End : extent.End;
+                var ends = stretch.To is { } to
+                    ? (await timestamps.FindAsync(partition, to))?.Offset ?? extent.End
+                    : extent.End;
                 if (starts < ends)
                     found.Add(new ReplayedLog(topic, id, i, starts, ends));
             }
@@ -71,24 +78,5 @@ sealed class ReplayPlan(KafkaOptions kafka, ITopicLogs logs, IAdminClient admin,
         throw fault.Reason == AnalysisFaultCode.Unavailable
             ? new RequestReplayWaitsException(fault.Message)
             : new RequestReplayRefusedException(fault.Message);
-    }
-
-    /// <returns>The first record that was logged then or later; null where there is none.</returns>
-    async Task<(long Offset, DateTime LoggedAt)?> FindAsync(TopicPartition partition, DateTime logged)
-    {
-        var answer = await admin.ListOffsetsAsync(
-            [
-                new TopicPartitionOffsetSpec
-                {
-                    TopicPartition = partition,
-                    OffsetSpec = OffsetSpec.ForTimestamp(new DateTimeOffset(logged).ToUnixTimeMilliseconds()),
-                },
-            ],
-            new ListOffsetsOptions { RequestTimeout = Timeout }
-        );
-        var found = answer.ResultInfos[0];
-        return found.TopicPartitionOffsetError.Offset.Value is >= 0 and var offset
-            ? (offset, DateTimeOffset.FromUnixTimeMilliseconds(found.Timestamp).UtcDateTime)
-            : null;
     }
 }
