@@ -18,6 +18,8 @@ export async function buildTo(folder) {
     minify: true,
     // Browsers of spring 2022 and later.
     target: ['chrome94', 'firefox93', 'safari15.4'],
+    // The sources use the long names; the equivalent globals make the bundle smaller.
+    define: { 'Number.NaN': 'NaN', 'Number.parseInt': 'parseInt' },
     legalComments: 'none',
     logLevel: 'warning',
   };

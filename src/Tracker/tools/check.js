@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { gzipSync } from 'node:zlib';
+import { gzip } from 'pako';
 import { buildTo } from './build.js';
 
 const BYTES_MAX = { 'index.js': 8_000, 'tracker.js': 8_000, 'editors.js': 3_000, 'vue.js': 3_000 };
@@ -24,7 +24,8 @@ try {
     if (made !== kept) problems.push(`dist/${file} is not what the sources make: run npm run build in src/Tracker`);
   }
   for (const [file, max] of Object.entries(BYTES_MAX)) {
-    const bytes = gzipSync(readFileSync(join(fresh, file)), { level: 9 }).length;
+    // pako is pinned. The output of node:zlib differs by some bytes between builds of Node.js.
+    const bytes = gzip(readFileSync(join(fresh, file)), { level: 9 }).length;
     console.log(`${file}: ${bytes} bytes with gzip, of ${max}`);
     if (bytes > max) problems.push(`${file} has ${bytes - max} bytes too many`);
   }
