@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Pipeline.Shared;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests;
@@ -56,11 +57,7 @@ public sealed class AnalysisGrpcTests
     [Fact]
     public async Task The_example_of_the_docs_prints_two_clusters()
     {
-        var modules = Environment.GetEnvironmentVariable("PIPELINE_TEST_NODE_MODULES") ?? "";
-        Assert.SkipUnless(
-            Directory.Exists(Path.Combine(modules, "@grpc", "grpc-js")),
-            "PIPELINE_TEST_NODE_MODULES names no folder with @grpc/grpc-js: ./dev test brings it by npm."
-        );
+        var modules = await NodeJs.RequireGrpcClientAsync();
         var example = Regex
             .Match(
                 await File.ReadAllTextAsync(

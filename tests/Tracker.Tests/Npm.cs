@@ -1,3 +1,4 @@
+using Pipeline.Shared;
 using Pipeline.Support;
 
 namespace Pipeline.Tracker.Tests;
@@ -10,15 +11,11 @@ static class Npm
     static readonly TimeSpan Deadline = TimeSpan.FromMinutes(5);
 
     /// <summary>Skips the test where the packages are not installed.</summary>
-    public static void Needed() =>
-        Assert.SkipUnless(
-            Directory.Exists(Path.Combine(TestServers.Repository, Folder, "node_modules")),
-            $"{Folder}/node_modules is not there: run npm ci in {Folder}"
-        );
+    public static Task RequireAsync() => NodeJs.RequirePackagesAsync(Folder);
 
     public static async Task PassesAsync(string command)
     {
-        Needed();
+        await RequireAsync();
         var (exitCode, output) = await Bash.RunAsync($"cd {Folder} && npm {command}", Deadline);
         Seeds.Say(output);
         Assert.True(exitCode == 0, output);

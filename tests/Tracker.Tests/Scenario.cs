@@ -62,9 +62,9 @@ sealed record Scenario(
             ).FirstOrDefault(File.Exists);
 
     /// <summary>Skips the test where there is no browser, or nothing to drive it.</summary>
-    public static void NeedsBrowser()
+    public static async Task RequireBrowserAsync()
     {
-        Npm.Needed();
+        await Npm.RequireAsync();
         Assert.SkipWhen(Chromium is null, "Chromium is not on PATH: install it, or name it in PIPELINE_CHROMIUM");
     }
 

@@ -37,7 +37,7 @@ public sealed class Stage : IAsyncDisposable
     /// </summary>
     internal async Task<Scenario> ConservesAsync(string name, int run)
     {
-        Scenario.NeedsBrowser();
+        await Scenario.RequireBrowserAsync();
         var (pipeline, ingest, smallIngest) = await _running.Value;
         var project = $"{name}-{run}";
         var seen = await Scenario.PlayAsync(name, project, ingest.Url, smallIngest.Url);

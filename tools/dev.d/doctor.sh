@@ -19,7 +19,7 @@ doctor_command() {
   compose_works || doctor_rabbitmq
   doctor_influx
   doctor_tool git git optional
-  doctor_tool npm npm optional "the gRPC client of the tests"
+  doctor_node
   doctor_python
   doctor_grpc
   if compose_works; then :; else absent "Docker engine" "none answers; local processes instead"; fi
@@ -70,6 +70,18 @@ doctor_python() {
   else
     # shellcheck disable=SC2086 # a list of packages
     absent "Python packages" "$(install_with $missing) (the Python algorithms and their tests)"
+  fi
+}
+
+doctor_node() {
+  if node_is_usable; then
+    found Node.js "$(node --version), $(command -v node)"
+  elif [ -e "$(node_conda_folder)/whole" ]; then
+    found Node.js "$CONDA_NODE, $(node_conda_folder)/bin"
+  elif conda_command >/dev/null; then
+    found Node.js "$CONDA_NODE from conda-forge; ./dev test fetches it once"
+  else
+    absent Node.js "$(node_install_hint) (tracker, dashboard and gRPC client tests)"
   fi
 }
 

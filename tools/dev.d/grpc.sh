@@ -14,11 +14,7 @@ grpc_client_ensure() {
   folder=$(grpc_client_folder)
   export PIPELINE_TEST_NODE_MODULES=$folder/node_modules
   ! grpc_client_is_there || return 0
-  if ! command -v npm >/dev/null; then
-    if ! is_root; then say "note: no gRPC client of npm; it comes with: sudo apt-get install -y npm" && return 0; fi
-    say "installing npm (the gRPC client of the tests) …"
-    apt_install npm || { say "note: apt-get could not install npm; see $STATE/log/apt.log" && return 0; }
-  fi
+  node_is_usable || return 0
   say "installing ${GRPC_NPM[*]} (a gRPC client for the tests) …"
   mkdir -p "$folder"
   if npm install --prefix "$folder" --no-audit --no-fund --ignore-scripts "${GRPC_NPM[@]}" >"$STATE/log/npm.log" 2>&1 9>&-; then

@@ -1,21 +1,50 @@
 # shellcheck shell=bash
 # What TypeScript is built and tested with, and a browser to test the tracker in.
 
-NODE_FOLDERS=(src/Tracker ops/grafana)
-# 600 MB for one test: only where a skipped test fails.
-[ -z "${CI:-}" ] || NODE_FOLDERS+=(ops/grafana/preview)
+# Playwright needs Node.js 20, and Debian 12 has 18. tests/Shared/NodeJs.cs checks the same minimum.
+NODE_MAJOR_MIN=20
+CONDA_NODE=22
 
 chromium_path() { command -v "${PIPELINE_CHROMIUM:-chromium}" || command -v chromium-browser || command -v google-chrome; }
 
-# Wanted, and no reason to stop: without them the tests that need them are skipped and say so.
+node_is_usable() {
+  command -v npm >/dev/null && [[ $(node --version 2>/dev/null) =~ ^v([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge "$NODE_MAJOR_MIN" ]
+}
+
+node_conda_folder() { echo "$(cache_folder)/node-conda-$CONDA_NODE"; }
+
+node_install_hint() { echo "install Node.js $NODE_MAJOR_MIN or later with npm (https://nodejs.org), or install micromamba"; }
+
+# Puts a usable Node.js on PATH and installs the tests' npm packages. Never fails: tests skip if something is missing.
 node_ensure() {
+  if ! node_is_usable && ! node_from_conda; then
+    say "note: the tests that need Node.js will be skipped; $(node_install_hint)"
+    return 0
+  fi
+  node_modules_ensure src/Tracker
+  node_modules_ensure ops/grafana
+  grpc_client_ensure
+}
+
+# Only node and npm go on PATH. The environment's other programs, such as openssl, must not hide the system's.
+node_from_conda() {
   local folder
+  folder=$(node_conda_folder)
+  conda_install "$folder" "nodejs=$CONDA_NODE" "Node.js $CONDA_NODE" || return 1
+  mkdir -p "$folder/path" && ln -sf ../bin/node ../bin/npm "$folder/path/" || return 1
+  export PATH=$folder/path:$PATH
+}
+
+# Provides Chromium for the browser tests. Call it after node_ensure, because Node.js drives the browser. Never fails.
+browser_ensure() {
+  node_is_usable || return 0
   if ! chromium_path >/dev/null && is_root; then
     (need_package chromium -- "Chromium is missing (the tracker is tested in it)") || say "note: no Chromium"
   fi
-  if PIPELINE_CHROMIUM=$(chromium_path); then export PIPELINE_CHROMIUM; else unset PIPELINE_CHROMIUM; fi
-  command -v npm >/dev/null || { say "note: npm is missing: TypeScript is not tested" && return 0; }
-  for folder in "${NODE_FOLDERS[@]}"; do node_modules_ensure "$folder"; done
+  PIPELINE_CHROMIUM=$(chromium_path) || { unset PIPELINE_CHROMIUM && return 0; }
+  export PIPELINE_CHROMIUM
+  # These packages take 600 MB and serve one test, so they are installed only where a skipped test fails the run.
+  [ "${PIPELINE_NO_SKIPS:-}" != 1 ] || node_modules_ensure ops/grafana/preview
 }
 
 # The mark is written last: a folder without it is half installed, or of another lock file.

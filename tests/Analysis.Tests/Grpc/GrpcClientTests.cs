@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Pipeline.Shared;
 using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Grpc;
@@ -25,11 +26,7 @@ public sealed class GrpcClientTests
     [InlineData(true)]
     public async Task Grpc_js_calls_with_the_proto(bool bySocket)
     {
-        var modules = Environment.GetEnvironmentVariable("PIPELINE_TEST_NODE_MODULES") ?? "";
-        Assert.SkipUnless(
-            Directory.Exists(Path.Combine(modules, "@grpc", "grpc-js")),
-            "PIPELINE_TEST_NODE_MODULES names no folder with @grpc/grpc-js: ./dev test brings it by npm."
-        );
+        var modules = await NodeJs.RequireGrpcClientAsync();
         var protos = Path.Combine(TestServers.Repository, "src", "Analysis", "Grpc");
         await CallAsync(bySocket, address =>
             RunAsync("node", [TestServers.Fixture("grpc/client.cjs"), address, protos], ("NODE_PATH", modules))

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Pipeline.Shared;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
@@ -23,8 +24,7 @@ public sealed partial class DashboardTests
     [Fact]
     public async Task The_JSON_is_what_the_sources_make()
     {
-        if (!Directory.Exists(Path.Combine(Boards.Folder, "node_modules")))
-            Assert.Skip("ops/grafana/node_modules is absent: run npm ci there.");
+        await NodeJs.RequirePackagesAsync("ops/grafana");
         var made = Directory.CreateTempSubdirectory("dashboards");
         try
         {

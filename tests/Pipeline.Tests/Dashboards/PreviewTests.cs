@@ -1,3 +1,4 @@
+using Pipeline.Shared;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
@@ -13,8 +14,7 @@ public sealed class PreviewTests(LoadedQuarter quarter)
     public async Task A_dashboard_is_drawn_from_the_answers_of_PostgreSQL()
     {
         var preview = Path.Combine(Boards.Folder, "preview");
-        if (!Directory.Exists(Path.Combine(preview, "node_modules")))
-            Assert.Skip("ops/grafana/preview/node_modules is absent, 600 MB: run npm ci there.");
+        await NodeJs.RequirePackagesAsync("ops/grafana/preview");
         var made = Directory.CreateTempSubdirectory("preview");
         try
         {
