@@ -8,6 +8,8 @@ RUN --mount=type=cache,target=/root/.nuget/packages \
     for host in Ingest Processors Cli; do \
       dotnet publish "src/$host" -c Release -o "/app/$host" --use-current-runtime --no-self-contained -p:UseAppHost=false || exit; \
     done
+# Published files keep the permissions they have in the checkout, and the hosts do not run as root.
+RUN chmod -R a+rX /app
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 # What python/pyproject.toml asks for, as the distribution has it; PostgreSQL's client for `pipeline backup`; curl for the health check.

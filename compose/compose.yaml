@@ -85,14 +85,16 @@ services:
         [ -n "$$RABBITMQ_DEFAULT_PASS" ] || RABBITMQ_DEFAULT_PASS=$$(cat /secrets/rabbitmq 2>/dev/null)
         [ -n "$$RABBITMQ_DEFAULT_PASS" ] || { echo "RABBITMQ_PASSWORD is not set: no password, no server" >&2; exit 1; }
         export RABBITMQ_DEFAULT_PASS
+        # Copied as root, because the server's user cannot read a checkout made with umask 027.
+        install -m 644 /etc/rabbitmq/pipeline/rabbitmq.conf /etc/rabbitmq/conf.d/20-pipeline.conf || exit
+        install -m 644 /etc/rabbitmq/pipeline/advanced.config /etc/rabbitmq/advanced.config || exit
         exec docker-entrypoint.sh "$$@"
       - rabbitmq
     command: [rabbitmq-server]
     ports: ["127.0.0.1:${RABBITMQ_PORT:-5672}:5672"]
     volumes:
       - rabbitmq:/var/lib/rabbitmq
-      - ./rabbitmq/rabbitmq.conf:/etc/rabbitmq/conf.d/20-pipeline.conf:ro
-      - ./rabbitmq/advanced.config:/etc/rabbitmq/advanced.config:ro
+      - ./rabbitmq:/etc/rabbitmq/pipeline:ro
       - secrets:/secrets:ro
     healthcheck:
       # A port that opens when the server is ready; its own tool would take a second of CPU at each check.
@@ -194,10 +196,15 @@ services:
   prometheus:
     <<: *lasting
     image: prom/prometheus:v3.15.0
-    entrypoint: [sh, /etc/prometheus/start.sh]
+    # Root only copies the configuration. The server runs as the image's user, nobody.
+    user: root
+    entrypoint: [sh, /run-as-nobody.sh, /etc/prometheus, sh, /config/start.sh]
     command: []
     ports: ["127.0.0.1:${PROMETHEUS_PORT:-9090}:9090"]
-    volumes: ["../ops/prometheus:/etc/prometheus:ro", "prometheus:/prometheus"]
+    volumes:
+      - ./run-as-nobody.sh:/run-as-nobody.sh:ro
+      - ../ops/prometheus:/etc/prometheus:ro
+      - prometheus:/prometheus
     healthcheck:
       test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:9090/-/ready"]
       interval: 5s
@@ -207,13 +214,18 @@ services:
   alertmanager:
     <<: *lasting
     image: prom/alertmanager:v0.34.1
+    # As for Prometheus.
+    user: root
     # Its configuration has a receiver for each kind of message whose variables are set (docs/alerts.md).
     entrypoint:
+      - sh
+      - /run-as-nobody.sh
+      - /etc/alertmanager
       - sh
       - -c
       - |
         umask 077
-        sh /etc/alertmanager/configure.sh >/tmp/alertmanager.yml || exit
+        sh /config/configure.sh >/tmp/alertmanager.yml || exit
         exec alertmanager --config.file=/tmp/alertmanager.yml --storage.path=/alertmanager
     command: []
     environment:
@@ -230,7 +242,10 @@ services:
       - ALERT_HEARTBEAT_URL
       - ALERT_PLACE
     ports: ["127.0.0.1:${ALERTMANAGER_PORT:-9093}:9093"]
-    volumes: ["../ops/alertmanager:/etc/alertmanager:ro", "alertmanager:/alertmanager"]
+    volumes:
+      - ./run-as-nobody.sh:/run-as-nobody.sh:ro
+      - ../ops/alertmanager:/etc/alertmanager:ro
+      - alertmanager:/alertmanager
     healthcheck:
       test: [CMD, amtool, cluster, show, "--alertmanager.url=http://127.0.0.1:9093"]
       interval: 5s
@@ -273,6 +288,19 @@ services:
     depends_on:
       influx: { condition: service_healthy }
 
+  # Copies Grafana's files into volumes at every `up`, because its user cannot read a checkout made with umask 027.
+  grafana-files:
+    image: postgres:15
+    entrypoint: [sh, /copy-readable.sh, /source, /target]
+    command: []
+    network_mode: none
+    volumes:
+      - ./copy-readable.sh:/copy-readable.sh:ro
+      - ../ops/grafana/provisioning:/source/provisioning:ro
+      - ../ops/grafana/dashboards:/source/dashboards:ro
+      - grafana-provisioning:/target/provisioning
+      - grafana-dashboards:/target/dashboards
+
   grafana:
     <<: *lasting
     image: grafana/grafana:13.2.3
@@ -297,8 +325,8 @@ services:
       PIPELINE_ALERTMANAGER_URL: http://alertmanager:9093
     ports: ["127.0.0.1:${GRAFANA_PORT:-3000}:3000"]
     volumes:
-      - ../ops/grafana/provisioning:/etc/grafana/provisioning:ro
-      - ../ops/grafana/dashboards:/etc/grafana/dashboards:ro
+      - grafana-provisioning:/etc/grafana/provisioning:ro
+      - grafana-dashboards:/etc/grafana/dashboards:ro
       - grafana:/var/lib/grafana
       - grafana-secrets:/grafana:ro
     healthcheck:
@@ -309,6 +337,7 @@ services:
     depends_on:
       grafana-role: { condition: service_completed_successfully }
       grafana-token: { condition: service_completed_successfully }
+      grafana-files: { condition: service_completed_successfully }
 
 volumes:
   secrets:
@@ -320,3 +349,5 @@ volumes:
   prometheus:
   alertmanager:
   grafana:
+  grafana-provisioning:
+  grafana-dashboards:

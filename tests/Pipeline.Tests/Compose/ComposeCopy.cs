@@ -6,7 +6,7 @@ namespace Pipeline.Pipeline.Tests.Compose;
 
 /// <summary>
 /// A copy of the working tree whose Compose project has a name, an image and ports of its own. A test may change it, and
-/// a Pipeline that runs on the same machine stays as it is.
+/// a Pipeline that runs on the same machine stays as it is. Only the owner can read its files, as with umask 077.
 /// </summary>
 sealed partial class ComposeCopy : IAsyncDisposable
 {
@@ -35,7 +35,7 @@ sealed partial class ComposeCopy : IAsyncDisposable
         Directory.CreateDirectory(copy._folder);
         await copy.RunAsync(
             $"git -C '{TestServers.Repository}' ls-files -z --cached --others --exclude-standard |"
-                + $" tar -C '{TestServers.Repository}' --null --ignore-failed-read -T - -c | tar -x"
+                + $" tar -C '{TestServers.Repository}' --null --ignore-failed-read -T - -c | tar -x; chmod -R go= ."
         );
         return copy;
     }
@@ -78,7 +78,7 @@ sealed partial class ComposeCopy : IAsyncDisposable
             .Append($"PIPELINE_IMAGE={_name}")
             .Append($"INGEST_URL={Address("INGEST_PORT").ToString().TrimEnd('/')}");
         return await Bash.RunAsync(
-            $"{{ set -e -o pipefail; cd '{_folder}'; export {string.Join(' ', variables)}\n{commands}\n}}",
+            $"{{ set -e -o pipefail; umask 077; cd '{_folder}'; export {string.Join(' ', variables)}\n{commands}\n}}",
             Deadline
         );
     }

@@ -18,6 +18,7 @@ public sealed class ComposeRunTests
         await using var compose = await ComposeCopy.CreateAsync();
         await compose.RunAsync(compose.Commands(Manual, "Docker Compose"));
         await AnswersTheReadmeAsync(compose);
+        await AssertFilesAreReadableWithoutRootAsync(compose);
 
         await using var sender = new SteadySender(compose.Address("INGEST_PORT"));
         foreach (var part in (string[])["processors", "ingest", "kafka", "postgres", "rabbitmq", "influx"])
@@ -56,6 +57,16 @@ public sealed class ComposeRunTests
             figures => figures.Contains("\"total_annotations\":1", StringComparison.Ordinal)
         );
         Assert.Contains("\"count\":8", await compose.RunAsync(curls[2]), StringComparison.Ordinal);
+    }
+
+    static async Task AssertFilesAreReadableWithoutRootAsync(ComposeCopy compose)
+    {
+        await compose.ComposeAsync("exec -T processors sh -c 'find /app -type f -exec cat {} + >/dev/null'");
+        await compose.ComposeAsync(
+            "exec -T grafana sh -c 'cat /etc/grafana/provisioning/*/*.yaml /etc/grafana/dashboards/*/*.json >/dev/null'"
+        );
+        foreach (var server in (string[])["prometheus", "alertmanager"])
+            Assert.Matches(@"Uid:\s+65534\s", await compose.ComposeAsync($"exec -T {server} cat /proc/1/status"));
     }
 
     static async Task AssertNothingIsMissingAsync(ComposeCopy compose) =>

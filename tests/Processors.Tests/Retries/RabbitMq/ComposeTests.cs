@@ -19,10 +19,17 @@ public sealed class ComposeTests : IDisposable
         var entryPoint = Path.Combine(_folder, "docker-entrypoint.sh");
         await File.WriteAllTextAsync(entryPoint, "#!/bin/sh\necho \"started $*, password $RABBITMQ_DEFAULT_PASS\"\n");
         File.SetUnixFileMode(entryPoint, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        Directory.CreateDirectory(Path.Combine(_folder, "conf.d"));
+        Directory.CreateSymbolicLink(
+            Path.Combine(_folder, "pipeline"),
+            Path.Combine(TestServers.Repository, "compose", "rabbitmq")
+        );
         var (code, output) = await RunAsync("");
         Assert.Equal(1, code);
         Assert.StartsWith("RABBITMQ_PASSWORD is not set", output, StringComparison.Ordinal);
         Assert.Equal((0, "started rabbitmq-server, password a b"), await RunAsync("a b"));
+        foreach (var copy in (string[])["conf.d/20-pipeline.conf", "advanced.config"])
+            Assert.True(File.GetUnixFileMode(Path.Combine(_folder, copy)).HasFlag(UnixFileMode.OtherRead), copy);
     }
 
     async Task<(int Code, string Output)> RunAsync(string password)
@@ -38,6 +45,7 @@ public sealed class ComposeTests : IDisposable
         var command = ((YamlSequenceNode)server["entrypoint"])
             .Concat((YamlSequenceNode)server["command"])
             .Select(n => ((YamlScalarNode)n).Value!.Replace("$$", "$", StringComparison.Ordinal))
+            .Select(word => word.Replace("/etc/rabbitmq", _folder, StringComparison.Ordinal))
             .ToList();
         var start = new ProcessStartInfo(command[0], command.Skip(1))
         {
