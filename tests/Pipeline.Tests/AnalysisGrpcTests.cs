@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Pipeline.Shared;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests;

@@ -10,6 +10,7 @@ namespace Pipeline.Pipeline.Tests;
 /// Features that need broker APIs which the embedded broker lacks. Each test starts its own embedded broker, so it also
 /// runs where the other tests use Apache Kafka.
 /// </summary>
+[Slow]
 public sealed class EmbeddedBrokerTests
 {
     const int Partitions = 2;

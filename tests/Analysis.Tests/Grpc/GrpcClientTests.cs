@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Pipeline.Shared;
 using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Grpc;

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Pipeline.Shared;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;

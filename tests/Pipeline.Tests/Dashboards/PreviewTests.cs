@@ -1,4 +1,3 @@
-using Pipeline.Shared;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;

@@ -1,9 +1,7 @@
-using Pipeline.Support;
-
-namespace Pipeline.Shared;
+namespace Pipeline.Support;
 
 /// <summary>Skips tests that need Node.js. They share one reason, so the test summary prints one line for them.</summary>
-static class NodeJs
+public static class NodeJs
 {
     /// <summary>The same as <c>NODE_MAJOR_MIN</c> in <c>tools/dev.d/node.sh</c>.</summary>
     const int MajorVersionMin = 20;
