@@ -9,6 +9,7 @@ namespace Pipeline.DevTool.Tests;
 /// The environment that <c>./dev up</c> makes where an index of packages is in reach: here one of this machine, of
 /// empty packages with the names of the real ones.
 /// </summary>
+[Slow]
 public sealed class VirtualEnvironmentTests : IAsyncDisposable
 {
     static readonly (string Project, string Module)[] Packages =

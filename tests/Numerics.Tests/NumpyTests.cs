@@ -40,6 +40,7 @@ public sealed class NumpyTests(ITestOutputHelper output)
     [Theory]
     [InlineData(false, 2_500)]
     [InlineData(true, 10_000)]
+    [Slow]
     public async Task Series_come_out_as_in_numpy_and_scipy(bool wasApart, int count)
     {
         Seed = wasApart ? new Random(Any).GetItems((int[])[Outlier, NoLag, Overflow], 1)[0] : Any;

@@ -43,6 +43,6 @@ public static class NodeJs
     static async Task RequireAsync() =>
         Assert.SkipUnless(
             await IsUsable.Value,
-            $"Node.js {MajorVersionMin} or later with npm is required. Install it from https://nodejs.org, or install micromamba and ./dev test will fetch it."
+            $"Node.js {MajorVersionMin} or later with npm is required. Install it, or install micromamba and ./dev test will fetch it."
         );
 }

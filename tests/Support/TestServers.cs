@@ -88,10 +88,14 @@ public static class TestServers
 
     public static void NeedsRealKafka(string what)
     {
-        if (!IsEmbedded)
-            return;
-        // The skip reason is the same for all tests, so the summary has one line for them.
-        Seeds.Say($"The embedded broker doesn't support: {what}.");
+        if (IsEmbedded)
+            SkipForEmbeddedBroker(what);
+    }
+
+    /// <summary>The reason is the same for all tests, so the summary has one line for them.</summary>
+    public static void SkipForEmbeddedBroker(string feature)
+    {
+        Seeds.Say($"The embedded broker doesn't support: {feature}.");
         Assert.Skip("These tests need Apache Kafka. Install Java 17 or Docker, or set KAFKA_HOME or PIPELINE_KAFKA.");
     }
 

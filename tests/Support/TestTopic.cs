@@ -79,7 +79,7 @@ public sealed class TestTopic : IAsyncDisposable
     void SkipOnEmbeddedBroker(string feature)
     {
         if (_isEmbedded)
-            Assert.Skip($"The embedded broker does not support {feature}. Run this test with Apache Kafka.");
+            TestServers.SkipForEmbeddedBroker(feature);
     }
 
     /// <summary>A topic that the product is to make.</summary>

@@ -165,11 +165,10 @@ test_run() {
   devtool test-summary "${reports[@]}" || exit 1
 }
 
-# Two projects at a time, because most of a test is waiting for a server. The longest one begins, and each is printed when it
-# has ended. Faults are alone, at the end: they check that trouble is seen within seconds. In a shell of its own, which has no
-# other jobs to wait for.
+# Runs two projects at a time, longest first, and prints each one's output when it ends. Faults run alone at the end, because
+# they check that a failure is reported within seconds. The subshell has no other jobs that wait could pick up.
 test_side_by_side() (
-  mapfile -t projects < <(printf '%s\n' "${projects[@]}" | sed 's/^Pipeline.Tests$/ &/; s/^Faults$/~&/' | LC_ALL=C sort | sed 's/^[ ~]//')
+  mapfile -t projects < <(for name in "${projects[@]}"; do echo "$(test_rank "$name") $name"; done | sort | cut -d ' ' -f 2)
   for name in "${projects[@]}"; do
     while [ "$(jobs -rp | wc -l)" -ge "$([ "$name" = Faults ] && echo 1 || echo 2)" ]; do wait -n || true; done
     say "running $name …"
@@ -180,6 +179,16 @@ test_side_by_side() (
   done
   wait
 )
+
+test_rank() {
+  case $1 in
+    Pipeline.Tests) echo 1 ;;
+    Processors.Tests | Ingest.Tests) echo 2 ;;
+    Analysis.Tests | Sinks.Tests) echo 3 ;;
+    Faults) echo 5 ;;
+    *) echo 4 ;;
+  esac
+}
 
 # Printed are the tests that take a second or more, and all of what fails or is skipped. The mark in the environment lets
 # us find and stop the processes that a test left.

@@ -14,6 +14,7 @@ public sealed class PythonFaultTests
         engine.CallAsync(PythonCall.Of(algorithm, new double[] { 1, 2 }, Plenty), CancellationToken.None);
 
     [Fact]
+    [Slow]
     public async Task A_thousand_crashes_in_a_row_cost_a_thousand_calls_and_nothing_else()
     {
         const int crashes = 1000;

@@ -104,6 +104,7 @@ public sealed class BacklogTests
     }
 
     [Fact]
+    [Slow]
     public async Task Where_records_expire_by_age_health_says_by_when_they_have_to_be_stored()
     {
         TestServers.NeedsRealKafka("a topic with a time");

@@ -13,6 +13,7 @@ namespace Pipeline.Ingest.Tests.Events;
 public sealed class IngestCountsTests
 {
     [Fact]
+    [Slow]
     public async Task What_was_refused_and_dropped_is_shown_once_the_store_has_it_and_none_is_lost_at_a_stop()
     {
         await using var host = await StatisticsHost.StartAsync();

@@ -37,7 +37,7 @@ static class FileNames
     public static IEnumerable<string> Dev()
     {
         const string Flag = @"(?<![\w-])(\[?--?[a-z][a-z-]*)";
-        var dev = Read("dev");
+        var dev = Find(Read("dev"), "(?s)^(usage: .*)").Single();
         var simulate = ProductSource
             .Files("tools", "*.cs")
             .SelectMany(file => Find(Read(file), "(?s)usage: ./dev simulate(.*?)\"\"\""))

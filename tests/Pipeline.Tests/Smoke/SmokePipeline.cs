@@ -14,7 +14,8 @@ public sealed class SmokePipeline : IAsyncDisposable
 {
     Task? _started;
     EmbeddedBroker? _broker;
-    RabbitQueues? _queues;
+
+    public RabbitQueues? Queues { get; private set; }
 
     public PipelineUnderTest Stores { get; private set; } = null!;
 
@@ -29,7 +30,7 @@ public sealed class SmokePipeline : IAsyncDisposable
     {
         const int partitions = 4;
         _broker = bare ? await EmbeddedBroker.StartAsync("unused:1") : null;
-        _queues = !bare && TestServers.HasRabbitMq ? RabbitQueues.Create(consumer: "analysis") : null;
+        Queues = !bare && TestServers.HasRabbitMq ? RabbitQueues.Create(consumer: "analysis") : null;
         Task<TestTopic> NewTopicAsync(string name) => TestTopic.CreateAsync(name, partitions, _broker?.Servers, bare);
         Stores = await PipelineUnderTest.CreateAsync(
             withInflux: !bare && TestServers.HasInflux,
@@ -41,7 +42,7 @@ public sealed class SmokePipeline : IAsyncDisposable
         (string, string)[] influx = Stores.Influx is null ? [] : [("Pipeline__Influx__Timeout", "00:00:03")];
         Processors = await Stores.StartProcessorsAsync([
             .. influx,
-            .. _queues?.Settings ?? [],
+            .. Queues?.Settings ?? [],
             ("Pipeline__Processors__Roles", "events-postgres,events-influx,failures,analysis,results-postgres"),
             ("Pipeline__Analysis__PythonFolder", Path.Combine(TestServers.Repository, "python")),
             ("Pipeline__Kafka__AcceptNewLogs", $"{bare || TestServers.IsEmbedded}"),
@@ -71,7 +72,7 @@ public sealed class SmokePipeline : IAsyncDisposable
     public async Task SendAsync(params JsonObject[] events)
     {
         var (status, body) = await PostAsync("events/batch", JsonSerializer.Serialize(new { events }));
-        Assert.True(status == 200 && body.GetProperty("accepted").GetInt32() == events.Length, body.ToString());
+        Assert.True(status == 200 && body.GetProperty("status").GetString() == "success", body.ToString());
         await Stores.StoredToTheEndAsync();
     }
 
@@ -84,8 +85,6 @@ public sealed class SmokePipeline : IAsyncDisposable
         await Stores.StoredToTheEndAsync();
     }
 
-    public Task<long> AnnouncedDeadLettersAsync() => _queues!.CountAsync(_queues.DeadLetters);
-
     /// <summary>Runs the command <c>pipeline</c>, expects exit code 0 and returns its output.</summary>
     public async Task<string> CommandAsync(params string[] arguments)
     {
@@ -97,7 +96,7 @@ public sealed class SmokePipeline : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await using var broker = _broker;
-        await using var queues = _queues;
+        await using var queues = Queues;
         await using var stores = Stores;
         if (_started is { IsCompletedSuccessfully: true })
             await stores.Watch.AssertAlwaysZeroAsync();

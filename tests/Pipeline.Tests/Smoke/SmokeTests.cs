@@ -28,9 +28,9 @@ public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pi
     public async Task A_dead_letter_is_announced_in_RabbitMQ()
     {
         _ = TestServers.RabbitMq;
-        var before = await Shared.AnnouncedDeadLettersAsync();
+        var watch = await Shared.Queues!.WatchAsync();
         await Shared.ProduceAsync(new JsonObject { ["user_id"] = "gus" });
-        await Until.DoneAsync("it is announced", Shared.AnnouncedDeadLettersAsync, count => count > before);
+        await Until.DoneAsync("it is announced", () => Shared.Queues.CountAsync(watch), count => count > 0);
     }
 }
 
@@ -55,7 +55,7 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare) : IClassFixt
     protected static JsonObject Annotation(string user, string project) =>
         new()
         {
-            ["event_id"] = Guid.NewGuid(),
+            ["event_id"] = Guid.NewGuid().ToString(),
             ["event_type"] = "annotation",
             ["timestamp"] = TimeProvider.System.GetUtcNow().AddHours(-1),
             ["user_id"] = user,
@@ -65,6 +65,7 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare) : IClassFixt
                 ["type"] = "create",
                 ["annotationType"] = "cuboid",
                 ["duration"] = 5000,
+                ["success"] = true,
             },
         };
 

@@ -47,6 +47,7 @@ public sealed class DeadLetterReceiverTests
     }
 
     [Fact]
+    [Slow]
     public async Task A_policy_that_limits_deliveries_takes_away_no_dead_letter_however_many_stops_it_meets()
     {
         await using var server = await OwnRabbit.StartAsync();
@@ -71,6 +72,7 @@ public sealed class DeadLetterReceiverTests
 
     /// <summary>A server whose users may write to exchanges of their own alone.</summary>
     [Fact]
+    [Slow]
     public async Task A_letter_that_was_given_back_and_cannot_be_sent_anew_is_stored_all_the_same()
     {
         await using var server = await OwnRabbit.StartAsync();

@@ -49,6 +49,7 @@ public sealed class ServerStatesTests
     }
 
     [Fact]
+    [Slow]
     public async Task RabbitMQ_tells_version_and_disk_by_its_management_API_and_one_that_refuses_is_named()
     {
         await using var server = await OwnRabbit.StartAsync(withManagement: true);

@@ -116,6 +116,7 @@ public sealed class RabbitMqPublisherTests
     }
 
     [Fact]
+    [Slow]
     public async Task A_server_that_falls_silent_costs_its_connection_and_not_the_process()
     {
         await using var rabbit = await Rabbit.StartAsync();
