@@ -133,7 +133,7 @@ public static class TestServers
     {
         var given = Environment.GetEnvironmentVariable(name);
         if (given is "")
-            Assert.Skip($"{name} is empty: ./dev test found no such server.");
+            Assert.Skip($"./dev test found no server for {name}. ./dev doctor shows how to install it.");
         var address = given ?? container.Address;
         if (address is null)
             Assert.Skip($"{name} is not set and no container engine answers: run ./dev test, or start Docker.");

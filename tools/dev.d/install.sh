@@ -1,9 +1,15 @@
 # shellcheck shell=bash
-# What this machine lacks. Tests and benchmarks need every server, so that root gets them installed (may_install); everything
-# else goes on without, and says with which command they come.
+# What this machine lacks. As root, tests and benchmarks install missing servers (may_install). Otherwise benchmarks stop,
+# and everything else continues without the server and prints the command that installs it.
 
 # may_do_without PACKAGE… -- WHY: for a server that the product runs without. Sets FOUND to none where it stays away.
-may_do_without() { if [ -n "${may_install:-}" ]; then need_package "$@"; else take none; fi; }
+may_do_without() {
+  if [ "$STATE" = "$REPO/.dev/bench" ] || { [ -n "${may_install:-}" ] && is_root && ! is_bare && command -v apt-get >/dev/null; }; then
+    need_package "$@"
+  else
+    take none
+  fi
+}
 
 # need_package PACKAGE… -- WHY: installs them, or ends with the command that does.
 need_package() {

@@ -104,6 +104,7 @@ server_words() {
   case $(kind "$1") in
     given) echo "$1 given by the environment" ;;
     compose) echo "$1 by Docker Compose" ;;
+    none) echo "no $("${1}_name")" ;;
     *) "${1}_title" ;;
   esac
 }
