@@ -21,8 +21,8 @@ public sealed class TracedPipeline : IAsyncDisposable
         """;
 
     readonly Lazy<Task> _started;
-    readonly RabbitQueues _queues = RabbitQueues.Create(consumer: "analysis");
     readonly string _folder = Directory.CreateTempSubdirectory("pipeline-traced-").FullName;
+    RabbitQueues? _queues;
     JaegerServer? _jaeger;
     PipelineUnderTest? _pipeline;
 
@@ -40,6 +40,7 @@ public sealed class TracedPipeline : IAsyncDisposable
     async Task StartAsync()
     {
         _jaeger = await JaegerServer.StartAsync();
+        _queues = RabbitQueues.Create(consumer: "analysis");
         var algorithms = Directory.CreateDirectory(Path.Combine(_folder, "algorithms")).FullName;
         await File.WriteAllTextAsync(Path.Combine(algorithms, "waits_for.py"), Algorithm);
         _pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
@@ -109,17 +110,16 @@ public sealed class TracedPipeline : IAsyncDisposable
         text.Replace(_pipeline!.Requests.Name, "requests", StringComparison.Ordinal)
             .Replace(_pipeline.Results.Name, "results", StringComparison.Ordinal)
             .Replace(_pipeline.Topic.Name, "events", StringComparison.Ordinal)
-            .Replace(_queues.DeadLetters[..^"dead-letters".Length], "", StringComparison.Ordinal);
+            .Replace(_queues!.DeadLetters[..^"dead-letters".Length], "", StringComparison.Ordinal);
 
     public async ValueTask DisposeAsync()
     {
         if (_pipeline is not null)
             await _pipeline.DisposeAsync();
         if (_jaeger is not null)
-        {
             await _jaeger.DisposeAsync();
+        if (_queues is not null)
             await _queues.DisposeAsync();
-        }
         Directory.Delete(_folder, recursive: true);
     }
 }

@@ -21,6 +21,7 @@ test_command() {
   # Tests that are selected by name run whichever tier they are in.
   [ -z "$faults$compose${filters[*]}${options[*]}" ] || tier=${tier:-all}
   tier=${tier:-fast}
+  case ${CI:-} in true | 1) export PIPELINE_NO_SKIPS=${PIPELINE_NO_SKIPS:-1} ;; esac
   test_environment test
   test_selection "${filters[@]}"
   test_run
@@ -39,7 +40,7 @@ test_environment() {
   [ -e /usr/share/zoneinfo/Asia/Kathmandu ] || ! is_root || need_package tzdata -- "time zones are missing (statistics by time zone)"
   python_ensure
   command -v shellcheck >/dev/null || ! is_root || need_package shellcheck -- "shellcheck is missing (a test lints the scripts)"
-  node_ensure
+  [ "$1" != test ] || node_ensure
   servers_find "${TEST_SERVERS[@]}"
   if [ "$1" = test ]; then
     own_servers_find

@@ -49,7 +49,7 @@ public sealed class LoadedQuarter : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Pipeline = await PipelineUnderTest.CreateAsync(partitions: 1, withInflux: true);
+        Pipeline = await PipelineUnderTest.CreateAsync(partitions: 1, withInflux: TestServers.HasInflux);
         var events = TeamQuarter.Of(Seeds.Next().Next()).Concat(Tools()).ToList();
         await Pipeline.Topic.PublishAsync(events.Select(StatisticsApiTests.Record));
         await Pipeline.StartProcessorsAsync(("Pipeline__Processors__DaysInterval", "00:00:01"));
@@ -57,12 +57,13 @@ public sealed class LoadedQuarter : IAsyncLifetime
         await Pipeline.StoredToTheEndAsync();
         await Pipeline.TasksFollowedAsync();
         await Pipeline.Database.RowsAsync(Others, _ => 0);
-        await Until.DoneAsync(
-            "every point is written",
-            Pipeline.Influx!.PointsAsync,
-            points => points == events.Count(e => e.Tenant != OtherTenant),
-            async () => $"; {await Pipeline.Influx!.PointsAsync()} of {events.Count}"
-        );
+        if (Pipeline.Influx is not null)
+            await Until.DoneAsync(
+                "every point is written",
+                Pipeline.Influx!.PointsAsync,
+                points => points == events.Count(e => e.Tenant != OtherTenant),
+                async () => $"; {await Pipeline.Influx!.PointsAsync()} of {events.Count}"
+            );
         var settings = TestServers.PostgresSettings(new Uri(Pipeline.Database.Uri).AbsolutePath.TrimStart('/'));
         settings.Options = "-c role=pipeline_grafana";
         Grafana = NpgsqlDataSource.Create(settings);

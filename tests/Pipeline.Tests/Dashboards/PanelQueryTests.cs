@@ -86,6 +86,7 @@ public sealed class PanelQueryTests(LoadedQuarter quarter)
 
     async Task<JsonElement> AskInfluxAsync(string query)
     {
+        _ = TestServers.InfluxUrl;
         var influx = quarter.Pipeline.Influx!;
         using var request = new HttpRequestMessage(
             HttpMethod.Get,

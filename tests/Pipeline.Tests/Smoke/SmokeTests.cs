@@ -29,7 +29,7 @@ public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pi
     {
         _ = TestServers.RabbitMq;
         var watch = await Shared.Queues!.WatchAsync();
-        await Shared.ProduceAsync(new JsonObject { ["user_id"] = "gus" });
+        await Shared.Stores.Topic.PublishAsync([new TopicRecord("gus"u8.ToArray(), "not JSON"u8.ToArray())]);
         await Until.DoneAsync("it is announced", () => Shared.Queues.CountAsync(watch), count => count > 0);
     }
 }
@@ -241,18 +241,25 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare) : IClassFixt
     }
 
     [Fact]
-    public Task The_doctor_finds_nothing_wrong() =>
-        Until.DoneAsync(
-            "pipeline doctor exits with 0",
-            () =>
-                CommandLineTests.RunAsync(
-                    pipeline.Ingest.Url,
-                    "doctor",
-                    "--processors-url",
-                    $"{pipeline.Processors.Url}"
-                ),
-            result => result.Code == 0
+    public async Task The_doctor_finds_nothing_wrong()
+    {
+        var (exitCode, findings) = await Until.DoneAsync(
+            "pipeline doctor has no findings about the pipeline",
+            RunDoctorAsync,
+            // A nearly full disk is a correct finding about the machine that runs the tests.
+            result => result.Findings.All(finding => finding.Contains("DiskFull", StringComparison.Ordinal))
         );
+        Assert.Equal(findings.Length == 0 ? 0 : 1, exitCode);
+    }
+
+    async Task<(int ExitCode, string[] Findings)> RunDoctorAsync()
+    {
+        var (exitCode, output) = await CommandLineTests.RunAsync(
+            pipeline.Ingest.Url,
+            ["doctor", "--json", "--processors-url", $"{pipeline.Processors.Url}"]
+        );
+        return (exitCode, [.. JsonNode.Parse(output)!.AsArray().Select(finding => finding!.ToJsonString())]);
+    }
 
     [Theory]
     [InlineData("docs", "<html")]
