@@ -66,13 +66,26 @@ public sealed class RedriveCallTests
             """,
             r => r.FieldCount
         );
-        var first = await PostAsync(host, "redrive", "{}", "application/json");
+        // A record in flight counts twice if the backlog probe sees it before its delivery report arrives. So the last
+        // record that fits is the first of its call, when nothing is in flight.
+        var first = await PostAsync(host, "redrive?limit=3", "{}", "application/json");
         Assert.True(first.Status == 200, first.Text);
-        var produced = first.Json.GetProperty("outcomes").EnumerateArray().ToList();
+        var second = await PostAsync(
+            host,
+            $"redrive?cursor={first.Json.GetProperty("next_cursor").GetString()}",
+            "{}",
+            "application/json"
+        );
+        Assert.True(second.Status == 200, second.Text);
+        List<JsonElement> produced =
+        [
+            .. first.Json.GetProperty("outcomes").EnumerateArray(),
+            .. second.Json.GetProperty("outcomes").EnumerateArray(),
+        ];
         Assert.All(produced, o => Assert.Equal("produced", o.GetProperty("outcome").GetString()));
         // Three quarters of what the log keeps.
         Assert.Equal(LogBound.Embedded.Bytes / 4 * 3 / valueBytes, produced.Count);
-        var cursor = first.Json.GetProperty("next_cursor").GetString();
+        var cursor = second.Json.GetProperty("next_cursor").GetString();
         (await PostAsync(host, $"redrive?cursor={cursor}", "{}", "application/json")).IsProblem(503, "backlog_full");
         var rest = await PostAsync(host, $"redrive?cursor={cursor}", """{"dry_run":true}""", "application/json");
         Assert.Equal(count - produced.Count, rest.Json.GetProperty("outcomes").GetArrayLength());
