@@ -160,6 +160,7 @@ public sealed class PythonEngineTests
     [Fact]
     public async Task A_worker_of_another_protocol_version_is_refused_by_name()
     {
+        Assert.SkipUnless(File.Exists("/usr/bin/python3"), "This test needs /usr/bin/python3: apt-get install python3");
         await using var folder = new PythonFolder();
         folder.Write(
             "worker.py",

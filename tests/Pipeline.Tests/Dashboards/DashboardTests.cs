@@ -212,7 +212,7 @@ public sealed partial class DashboardTests
         }
         catch (System.ComponentModel.Win32Exception)
         {
-            Assert.Skip("promtool is absent: install Prometheus.");
+            Assert.Skip("promtool is not installed: apt-get install prometheus");
         }
         finally
         {

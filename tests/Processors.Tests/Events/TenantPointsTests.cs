@@ -99,7 +99,7 @@ public sealed class TenantPointsTests : IAsyncLifetime
     public async Task A_bucket_that_our_token_may_not_make_costs_its_own_tenant_alone()
     {
         if (_influx.IsV1)
-            Assert.Skip("InfluxDB 1.x without authorisation refuses nobody.");
+            Assert.Skip("This test needs InfluxDB 2. Set INFLUXD to its binary.");
         using var writer = Writer(await _influx.TokenOfAsync());
         var points = Points(writer);
         var refused = await WriteAsync(points, "acme", Line("a"));

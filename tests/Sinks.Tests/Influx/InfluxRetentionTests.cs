@@ -94,7 +94,7 @@ public sealed class InfluxRetentionTests
     public async Task A_right_or_a_bucket_that_is_missing_is_told_and_not_thrown()
     {
         if (TestServers.InfluxIsV1)
-            Assert.Skip("InfluxDB 1.x without authorisation refuses nobody.");
+            Assert.Skip("This test needs InfluxDB 2. Set INFLUXD to its binary.");
         var settings = new InfluxOptions
         {
             Url = TestServers.InfluxUrl,
@@ -130,7 +130,7 @@ public sealed class InfluxRetentionTests
     public async Task By_v1_a_policy_that_cannot_be_changed_is_told()
     {
         if (TestServers.InfluxIsV1)
-            Assert.Skip("Here the statement works: the other tests ran by it.");
+            Assert.Skip("This test needs InfluxDB 2. Set INFLUXD to its binary.");
         await using var store = await InfluxStore.CreateAsync($"retention_{Guid.NewGuid():N}");
         var settings = Settings(store);
         settings.Api = InfluxApi.V1;
