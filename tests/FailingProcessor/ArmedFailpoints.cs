@@ -27,12 +27,15 @@ sealed partial class ArmedFailpoints : Failpoints
         return passed =>
         {
             if (EqualityComparer<T>.Default.Equals(passed, point) && Interlocked.Decrement(ref _left) == 0)
-                Marshal.ThrowExceptionForHR(Kill(Environment.ProcessId, signal == "STOP" ? SigStop : SigKill));
+                Marshal.ThrowExceptionForHR(Raise(signal == "STOP" ? SigStop : SigKill));
         };
     }
 
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int pid, int signal);
+    /// <summary>
+    /// Signals the calling thread. With kill(2), another thread may receive SIGSTOP while this one runs past the point.
+    /// </summary>
+    [LibraryImport("libc", EntryPoint = "raise")]
+    private static partial int Raise(int signal);
 }
 
 /// <summary>
