@@ -1,0 +1,42 @@
+using Pipeline.Pipeline.Tests;
+using Pipeline.Pipeline.Tests.Metrics;
+using Pipeline.Pipeline.Tests.Replays;
+using Xunit.Sdk;
+using Xunit.v3;
+
+[assembly: TestCollectionOrderer(typeof(LongestFirst))]
+
+namespace Pipeline.Pipeline.Tests;
+
+/// <summary>
+/// Starts the classes that take more than two minutes first. In xUnit's random order, one of them often starts last and
+/// then runs alone.
+/// </summary>
+public sealed class LongestFirst : ITestCollectionOrderer
+{
+    /// <summary>Classes that use the CPU alternate with classes that mostly wait.</summary>
+    static readonly Type[] Longest =
+    [
+        typeof(ScheduledAnalysesTests),
+        typeof(PointRewriteTests),
+        typeof(KilledErasureTests),
+        typeof(PoisonRecordTests),
+        typeof(WholeTraceTests),
+        typeof(MissingServersTests),
+        typeof(ReadmeTests),
+        typeof(AnalysisDeathsTests),
+        typeof(RealTraceTests),
+        typeof(RequestReplayTests),
+        typeof(BoundedLogTests),
+        typeof(PackedToolTests),
+    ];
+
+    public IReadOnlyCollection<TCollection> OrderTestCollections<TCollection>(
+        IReadOnlyCollection<TCollection> testCollections
+    )
+        where TCollection : ITestCollection => [.. testCollections.OrderBy(c => Rank(c.TestCollectionDisplayName))];
+
+    /// <summary>A class's collection is named "Test collection for CLASS (id: ID)".</summary>
+    static int Rank(string collection) =>
+        Longest.TakeWhile(type => !collection.Contains($" {type.FullName} ", StringComparison.Ordinal)).Count();
+}
