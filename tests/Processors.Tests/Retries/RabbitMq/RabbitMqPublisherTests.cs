@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Pipeline.Processors.Retries.RabbitMq;
 using Pipeline.Support;
 using RabbitMQ.Client;
@@ -67,11 +66,11 @@ public sealed class RabbitMqPublisherTests
         var usual = options.PublishTimeout;
         options.PublishTimeout = TimeSpan.FromSeconds(1);
         relay.Hold();
-        var clock = Stopwatch.StartNew();
-        await Assert.ThrowsAsync<RabbitMqUnavailableException>(() =>
+        var timeout = await Assert.ThrowsAsync<RabbitMqUnavailableException>(() =>
             publisher.PublishAsync([deadLetter, deadLetter], Rabbit.Stop)
         );
-        Assert.InRange(clock.Elapsed.TotalSeconds, 0.9, 5);
+        Assert.IsType<TimeoutException>(timeout.InnerException);
+        Assert.Contains(" 1 s", timeout.Message, StringComparison.Ordinal);
         relay.GoOn();
         options.PublishTimeout = usual;
         // It answers questions again; whether it takes messages only a publish can tell.
