@@ -139,7 +139,8 @@ public sealed class KilledErasureTests
     {
         readonly List<(string Project, JsonElement[] Events)> _batches = [];
         readonly Random _random = Seeds.Next();
-        int _erased;
+        int _erased,
+            _resends;
 
         /// <summary>Batches sent while the erasure was under way.</summary>
         public int Meanwhile => _batches.Count(b => b.Project == "meanwhile");
@@ -176,6 +177,7 @@ public sealed class KilledErasureTests
 
         public async Task ResendErasedAsync()
         {
+            _resends++;
             for (var batch = 0; batch < _erased; batch++)
                 await RepeatAsync(batch);
         }
@@ -223,7 +225,8 @@ public sealed class KilledErasureTests
                 $"batch {number} is accepted",
                 () => VerdictsAsync(number),
                 verdicts => verdicts.Length == 0,
-                BacklogAsync
+                // Processors that are killed one after another may store nothing. Each resend marks a new one.
+                async () => $"{_resends} resends, backlog {await BacklogAsync()}"
             );
         }
 

@@ -105,9 +105,12 @@ public sealed class OwnRabbit : IAsyncDisposable
                 }
             },
             isIn => isIn,
-            () => Task.FromResult(Until.Grown(InFolder("rabbitmq.out")))
+            // RabbitMQ uses several seconds of CPU time before it logs its first line.
+            () => Task.FromResult($"{Until.Grown(InFolder("rabbitmq.out"))}, {CpuSeconds(_server)} s of CPU time")
         );
     }
+
+    static int CpuSeconds(Process process) => process.HasExited ? 0 : (int)process.TotalProcessorTime.TotalSeconds;
 
     /// <summary>Runs rabbitmqctl to its end.</summary>
     public async Task ControlAsync(params string[] arguments)
@@ -153,6 +156,8 @@ public sealed class OwnRabbit : IAsyncDisposable
             ("RABBITMQ_FEATURE_FLAGS_FILE", InFolder("feature_flags")),
             ("RABBITMQ_GENERATED_CONFIG_DIR", InFolder("generated")),
             ("RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", "-kernel inet_dist_use_interface {127,0,0,1}"),
+            // Unlike the server, rabbitmqctl busy-waits by default, which slows it down on a busy machine.
+            ("RABBITMQ_CTL_ERL_ARGS", "+sbwt none +sbwtdcpu none +sbwtdio none"),
         ];
 
     string InFolder(string name) => Path.Combine(_folder, name);
