@@ -76,7 +76,7 @@ public sealed class StopInTroubleTests
         await ingest.LoggedAsync(Stopping, AtOnce);
         Assert.False(ingest.HasExited);
         ingest.Signal(signal);
-        Assert.Equal(128 + signal, await ingest.ExitAsync(AtOnce));
+        Assert.Equal(128 + signal, await ingest.EndedAsync());
         await Assert.ThrowsAsync<HttpRequestException>(() => waiting);
     }
 
@@ -150,7 +150,7 @@ public sealed class StopInTroubleTests
         await processor.LoggedAsync(Stopping, AtOnce);
         Assert.False(processor.HasExited);
         processor.Signal(HostProcess.SigTerm);
-        Assert.Equal(128 + HostProcess.SigTerm, await processor.ExitAsync(AtOnce));
+        Assert.Equal(128 + HostProcess.SigTerm, await processor.EndedAsync());
     }
 
     static Task<HttpResponseMessage> PostAsync(HostProcess ingest)

@@ -48,7 +48,7 @@ public sealed class UnreachableBrokerTests
             var (status, problem) = await ComputeAsync(api);
             Assert.Equal((503, "broker_unavailable"), (status, problem.GetProperty("code").GetString()));
             Assert.Contains("timed out", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
-            Seeds.Say($"rejected after {Stopwatch.GetElapsedTime(asked).TotalSeconds:F1} s");
+            Assert.True(Stopwatch.GetElapsedTime(asked) >= DeliveryTimeout / 2, "rejected before the timeout");
             Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.tasks"));
         }
 

@@ -84,7 +84,7 @@ public sealed class PerformanceTests
         );
         var started = TimeProvider.System.GetTimestamp();
         (await host.GetAsync("/api/v1/events/performance/p")).IsProblem(503, "store_unavailable");
-        Seeds.Say($"rejected after {TimeProvider.System.GetElapsedTime(started).TotalSeconds:F1} s");
+        Assert.True(TimeProvider.System.GetElapsedTime(started).TotalSeconds >= 0.4, "rejected before the timeout");
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Pipeline.Processors.Retries.RabbitMq;
 using Pipeline.Support;
 using RabbitMQ.Client;
@@ -66,9 +67,11 @@ public sealed class RabbitMqPublisherTests
         var usual = options.PublishTimeout;
         options.PublishTimeout = TimeSpan.FromSeconds(1);
         relay.Hold();
+        var clock = Stopwatch.StartNew();
         var timeout = await Assert.ThrowsAsync<RabbitMqUnavailableException>(() =>
             publisher.PublishAsync([deadLetter, deadLetter], Rabbit.Stop)
         );
+        Assert.True(clock.Elapsed.TotalSeconds >= 0.9, "failed before the timeout");
         Assert.IsType<TimeoutException>(timeout.InnerException);
         Assert.Contains(" 1 s", timeout.Message, StringComparison.Ordinal);
         relay.GoOn();
