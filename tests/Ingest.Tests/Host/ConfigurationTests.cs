@@ -8,6 +8,13 @@ public sealed class ConfigurationTests
         IngestUnderTest.Settings("127.0.0.1:1", "topic", "postgres://u:secret@127.0.0.1:1/db");
 
     [Fact]
+    public void The_producer_uses_the_configured_delivery_timeout()
+    {
+        var options = new KafkaOptions { DeliveryTimeout = TimeSpan.FromSeconds(2) };
+        Assert.Equal(2000, options.Producer(1024 * 1024).MessageTimeoutMs);
+    }
+
+    [Fact]
     public async Task Says_its_version()
     {
         var (exit, output) = await RunAsync([], "--version");
@@ -46,7 +53,7 @@ public sealed class ConfigurationTests
         foreach (var argument in (string[])["--validate", "--urls=http://127.0.0.1:0"])
         {
             var (exit, output) = await RunAsync(settings, argument);
-            Assert.NotEqual(0, exit);
+            Assert.Equal(1, exit);
             foreach (
                 var word in (string[])
                     [
