@@ -36,7 +36,7 @@ static class TimesheetEndpoint
         internal override int? DefaultDays => 31;
 
         /// <summary>Also with <c>days</c>: a row has no end, so a partial bucket would look like little work.</summary>
-        internal override bool StartsWithWholeBucket => From is null;
+        internal override bool StartsWithWholeBucket => From is null && Period is null;
     }
 
     public static void Map(IEndpointRouteBuilder api) =>

@@ -26,6 +26,24 @@ class WindowQuery
     [Description("The number of days up to now. Use it instead of from and to.")]
     public int? Days { get; init; }
 
+    [FromQuery(Name = "period")]
+    [AllowedValues(
+        "today",
+        "yesterday",
+        "this_week",
+        "last_week",
+        "this_month",
+        "last_month",
+        "last_7_days",
+        "last_30_days",
+        "last_90_days"
+    )]
+    [Description(
+        "A named window in tz, instead of from, to and days: today, yesterday, this_week, last_week, this_month, "
+            + "last_month, last_7_days, last_30_days or last_90_days. The last three include today."
+    )]
+    public string? Period { get; init; }
+
     [FromQuery(Name = "tz")]
     [Description("The IANA time zone for dates and buckets, such as Asia/Kathmandu. Default: UTC.")]
     public string? Zone { get; init; }
@@ -43,13 +61,13 @@ class WindowQuery
     internal virtual int? DefaultDays => null;
 
     /// <summary>Whether the start of the window moves back to the start of its bucket.</summary>
-    internal virtual bool StartsWithWholeBucket => From is null && Days is null;
+    internal virtual bool StartsWithWholeBucket => From is null && Days is null && Period is null;
 
     /// <summary>Whether the last bucket is still in progress because the request names no end.</summary>
-    internal bool EndsWithUnfinishedBucket => To is null;
+    internal bool EndsWithUnfinishedBucket => To is null && Period is not ("yesterday" or "last_week" or "last_month");
 
     /// <summary>Whether the window has a start, which it needs to be split into buckets.</summary>
-    internal bool IsClosed => Days is not null || DefaultDays is not null || From is not null;
+    internal bool IsClosed => Days is not null || DefaultDays is not null || From is not null || Period is not null;
 
     /// <returns>Null if the parameters are valid.</returns>
     internal virtual Problem? Read(string? userId, string? projectId, out MetricsQuery query)

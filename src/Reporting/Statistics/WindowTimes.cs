@@ -16,6 +16,13 @@ static class WindowTimes
     public static Problem? Read(WindowQuery parameters, TimeZoneInfo zone, out (DateTime From, DateTime To) window)
     {
         window = default;
+        if (parameters.Period is { } period)
+        {
+            window = Periods.Resolve(period, Now(parameters.Clock), zone);
+            return parameters is { From: null, To: null, Days: null }
+                ? null
+                : Problem.InvalidParameter("period", "cannot be combined with from, to or days.");
+        }
         if (parameters.Days is { } days)
             return ReadDays(parameters, days, out window);
         if (Read(parameters.From, "from", TimeLimits.Beginning, out var from, zone) is { } invalidFrom)
