@@ -1,3 +1,8 @@
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.OpenApi;
+using Microsoft.OpenApi;
+using Pipeline.Hosting.Http.Queries;
+
 namespace Pipeline.Ingest.Docs;
 
 /// <summary>The OpenAPI document, and Swagger UI at <c>/docs</c>. The page loads nothing from other hosts.</summary>
@@ -5,13 +10,17 @@ static class ApiDocs
 {
     const string ContentSecurityPolicy = "default-src 'self'; img-src 'self' data:; form-action 'none'";
 
-    public static void AddApiDocs(this IServiceCollection services) =>
-        services.AddOpenApi("v1", api =>
-            api.AddOperationTransformer(RequestDescription.WriteAsync)
+    public static void AddApiDocs(this IServiceCollection services) => services.AddOpenApi("v1", api =>
+        {
+            // A cursor or a time is parsed from one string, so its C# properties aren't part of the API.
+            api.CreateSchemaReferenceId = type =>
+                IsQueryValue(type) ? null : OpenApiOptions.CreateDefaultSchemaReferenceId(type);
+            api.AddSchemaTransformer(DescribeQueryValueAsync)
+                .AddOperationTransformer(RequestDescription.WriteAsync)
                 .AddDocumentTransformer(EventDescription.WriteAsync)
                 .AddDocumentTransformer(KeyDescription.WriteAsync)
-                .AddDocumentTransformer(ApiSections.WriteAsync)
-        );
+                .AddDocumentTransformer(ApiSections.WriteAsync);
+        });
 
     public static void MapApiDocs(this IEndpointRouteBuilder app)
     {
@@ -31,6 +40,20 @@ static class ApiDocs
         var assets = app.CreateApplicationBuilder().UseSwaggerUI(ui => ui.RoutePrefix = "docs").Build();
         foreach (var file in (string[])["swagger-ui-bundle.js", "swagger-ui.css"])
             docs.MapGet($"/docs/{file}", assets);
+    }
+
+    static bool IsQueryValue(JsonTypeInfo info) =>
+        (Nullable.GetUnderlyingType(info.Type) ?? info.Type).IsAssignableTo(typeof(IQueryValue));
+
+    static Task DescribeQueryValueAsync(
+        OpenApiSchema schema,
+        OpenApiSchemaTransformerContext context,
+        CancellationToken cancellationToken
+    )
+    {
+        if (IsQueryValue(context.JsonTypeInfo))
+            (schema.Type, schema.Properties, schema.Required) = (JsonSchemaType.String, null, null);
+        return Task.CompletedTask;
     }
 
     /// <summary>A relative path, so that links also work behind a proxy that adds a path prefix.</summary>

@@ -22,6 +22,7 @@ static class DefinitionsEndpoint
     public static void Map(IEndpointRouteBuilder api) =>
         api.MapGet("metrics/definitions", GetAsync)
             .WithName("GetMetricDefinitions")
+            .Produces<MetricDefinitions>()
             .Needs(Scope.None)
             .WithSummary("List every metric with its meaning, formula and unit, and the current thresholds");
 
