@@ -14,6 +14,7 @@ using Pipeline.Ingest.Events;
 using Pipeline.Ingest.Health;
 using Pipeline.Ingest.Kafka;
 using Pipeline.Ingest.Limits;
+using Pipeline.Ingest.Web;
 using Pipeline.Operations;
 using Pipeline.Operations.Audit;
 using Pipeline.Reporting;
@@ -34,6 +35,7 @@ static class IngestEndpoints
         app.Services.GetRequiredService<KafkaState>().Begin();
         Problem.Map(app);
         app.UseCors();
+        app.RedirectBrowsersToConsole();
         app.UseAccess();
         app.RejectRepeatedParameters();
         OriginPolicy.WarnAboutBlockedOrigins(app);
@@ -42,6 +44,7 @@ static class IngestEndpoints
         app.MapMetrics();
         app.MapRoot();
         app.MapApiDocs();
+        app.MapConsole();
         app.MapTracker();
         // Its visitors have no key.
         if (options.Demo && !auth.IsOn)
@@ -55,7 +58,9 @@ static class IngestEndpoints
         var strict = api.MapGroup("").CheckQuery();
         strict.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyLimits.AnalysisFilter>().MapJobs();
         strict.MapGroup("").Needs(Scope.Figures).MapReporting();
-        if (options.Operations ?? auth.IsOn)
+        var hasOperations = options.Operations ?? auth.IsOn;
+        strict.MapIdentity(auth, hasOperations);
+        if (hasOperations)
             MapOperations(api, strict, auth);
     }
 

@@ -51,27 +51,17 @@ sealed record Scenario(
         ("Pipeline__Ingest__AllowedOrigins__1", "http://pages.test:*"),
     ];
 
-    /// <summary>As <c>./dev test</c> names it, else the first on PATH.</summary>
-    public static string? Chromium =>
-        Environment.GetEnvironmentVariable("PIPELINE_CHROMIUM") is { Length: > 0 } given
-            ? given
-            : (
-                from folder in (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-                from name in (string[])["chromium", "chromium-browser", "google-chrome"]
-                select Path.Combine(folder, name)
-            ).FirstOrDefault(File.Exists);
-
     /// <summary>Skips the test where there is no browser, or nothing to drive it.</summary>
     public static async Task RequireBrowserAsync()
     {
         await Npm.RequireAsync();
-        Assert.SkipWhen(Chromium is null, "Chromium is not on PATH: install it, or set PIPELINE_CHROMIUM to its path");
+        Chromium.Require();
     }
 
     public static async Task<Scenario> PlayAsync(string name, string project, Uri ingest, Uri smallIngest)
     {
         var (exitCode, output) = await Bash.RunAsync(
-            $"PIPELINE_CHROMIUM={Chromium} PIPELINE_TRACKER_INGEST={ingest} PIPELINE_TRACKER_SMALL_INGEST={smallIngest} PIPELINE_TRACKER_PROJECT={project} node {Path.Combine(Folder, name)}.js",
+            $"PIPELINE_CHROMIUM={Chromium.Executable} PIPELINE_TRACKER_INGEST={ingest} PIPELINE_TRACKER_SMALL_INGEST={smallIngest} PIPELINE_TRACKER_PROJECT={project} node {Path.Combine(Folder, name)}.js",
             Deadline
         );
         Assert.True(exitCode == 0, output);

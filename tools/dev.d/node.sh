@@ -22,6 +22,7 @@ node_ensure() {
     return 0
   fi
   node_modules_ensure src/Tracker
+  node_modules_ensure src/Console
   node_modules_ensure ops/grafana
   grpc_client_ensure
 }

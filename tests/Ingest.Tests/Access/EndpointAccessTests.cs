@@ -15,6 +15,7 @@ public sealed partial class EndpointAccessTests
         "/api/v1/health",
         "/api/v1/health/live",
         "/api/v1/health/ready",
+        "/console/{name?}",
         "/docs",
         "/docs.js",
         "/docs/swagger-ui-bundle.js",
@@ -34,7 +35,7 @@ public sealed partial class EndpointAccessTests
     static Scope Expected(string path) =>
         path switch
         {
-            "/" or "/api/v1/metrics/definitions" => Scope.None,
+            "/" or "/api/v1/me" or "/api/v1/metrics/definitions" => Scope.None,
             "/metrics" or "/api/v1/metrics" or "/health/delivery" => Scope.Metrics,
             _ when path.StartsWith("/api/v1/ops/keys", StringComparison.Ordinal) => Scope.Keys,
             _ when path.StartsWith("/api/v1/ops/", StringComparison.Ordinal) => Scope.Operations,

@@ -26,6 +26,7 @@ public sealed class DescriptionTests
         "/api/v1/events/performance/{project_id}",
         "/api/v1/events/raw-stats/{user_id}",
         "/api/v1/events/stats/{user_id}",
+        "/api/v1/me",
         "/api/v1/metrics/definitions",
         "/api/v1/names",
         "/api/v1/ops/analysis/cache",

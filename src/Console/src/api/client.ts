@@ -1,0 +1,91 @@
+import { param, rootUrl } from '../shell/location';
+import { saveFile } from '../ui/files';
+import { readCredential } from './credential';
+import type { components, paths } from './schema';
+
+/** A type of the OpenAPI document, such as `Schema<'PeopleTable'>`. */
+export type Schema<Name extends keyof components['schemas']> = components['schemas'][Name];
+
+type Method = 'get' | 'put' | 'post' | 'delete';
+
+export type Route<M extends Method> = { [P in keyof paths]: M extends keyof paths[P] ? P : never }[keyof paths];
+
+type Operation<M extends Method, P extends keyof paths> = paths[P][M & keyof paths[P]];
+
+export type Input<M extends Method, P extends keyof paths> =
+  Operation<M, P> extends { parameters: infer Parameters }
+    ? Parameters & { body?: JsonOf<Operation<M, P> extends { requestBody?: infer Body } ? Body : never> | Blob }
+    : never;
+
+export type Result<M extends Method, P extends keyof paths> =
+  Operation<M, P> extends { responses: infer Responses } ? JsonOf<Responses[keyof Responses]> : never;
+
+type JsonOf<Message> = Message extends { content: { 'application/json': infer Json } } ? Json : undefined;
+
+interface UntypedInput {
+  path?: Record<string, unknown>;
+  query?: Record<string, unknown>;
+  body?: unknown;
+}
+
+/** An error response of the API. The status is 0 if there was no response. */
+export class ApiError extends Error {
+  constructor(
+    readonly status: number,
+    readonly code: string,
+    message: string,
+    readonly problem: Record<string, unknown> = {},
+  ) {
+    super(message);
+  }
+}
+
+/** Dispatched on `window` when the API rejects the key or token, for example because it has expired. */
+export const UNAUTHORIZED = 'pipeline:unauthorized';
+
+export async function request<M extends Method, P extends Route<M>>(
+  method: M,
+  route: P,
+  input: Input<M, P>,
+  signal?: AbortSignal,
+): Promise<Result<M, P>> {
+  const response = await send(method, route, input as UntypedInput, signal);
+  return (response.status === 204 ? undefined : await response.json()) as Result<M, P>;
+}
+
+/** Saves a response as a file. A plain link wouldn't send the key. */
+export async function download<P extends Route<'get'>>(route: P, input: Input<'get', P>, name: string): Promise<void> {
+  saveFile(await (await send('get', route, input as UntypedInput)).blob(), name);
+}
+
+async function send(method: Method, route: string, input: UntypedInput, signal?: AbortSignal): Promise<Response> {
+  const path = route.slice(1).replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(`${input.path?.[name]}`));
+  const url = new URL(path, rootUrl);
+  for (const [name, value] of Object.entries(input.query ?? {}))
+    if (value !== undefined) url.searchParams.set(name, `${value}`);
+
+  const headers = new Headers();
+  const [credential, tenant] = [readCredential(), param('tenant')];
+  // A key has its own header, because a proxy in front of Pipeline may use Authorization.
+  if (credential?.startsWith('plk_')) headers.set('X-API-Key', credential);
+  else if (credential) headers.set('Authorization', `Bearer ${credential}`);
+  // Headers are bytes, and the server reads them as UTF-8.
+  if (tenant) headers.set('X-Tenant', String.fromCharCode(...new TextEncoder().encode(tenant)));
+  const isJson = input.body !== undefined && !(input.body instanceof Blob);
+  if (isJson) headers.set('Content-Type', 'application/json');
+  const body = isJson ? JSON.stringify(input.body) : (input.body as Blob | undefined);
+
+  const response = await fetch(url, { method: method.toUpperCase(), headers, body, signal }).catch(() => {
+    throw new ApiError(
+      0,
+      'unreachable',
+      "Pipeline isn't responding. Check your connection and that Ingest is running.",
+    );
+  });
+  if (response.ok) return response;
+  const problem = (await response.json().catch(() => null)) ?? {};
+  const message = problem.detail ?? `The request failed with HTTP status ${response.status}.`;
+  const error = new ApiError(response.status, problem.code ?? 'unknown', message, problem);
+  if (response.status === 401) dispatchEvent(new CustomEvent(UNAUTHORIZED, { detail: error }));
+  throw error;
+}

@@ -1,0 +1,30 @@
+import { request, type Schema } from './client';
+
+export type Scope = 'events' | 'figures' | 'analyses' | 'metrics' | 'operations' | 'keys';
+
+/** The signed-in caller. No page is rendered before it is loaded. */
+export let me: Schema<'Identity'>;
+
+export async function loadIdentity(): Promise<void> {
+  me = await request('get', '/api/v1/me', {});
+}
+
+/** A caller that is bound to a user or a project can only read statistics, whatever its scopes are. */
+export function can(scope: Scope): boolean {
+  return me.scopes.includes(scope) && (scope === 'figures' || (me.user_id === null && me.project_id === null));
+}
+
+/** Whether the caller may read statistics that cover several people. */
+export function canSeeTeam(): boolean {
+  return can('figures') && me.user_id === null;
+}
+
+/** Whether the operator endpoints are served and the caller may use those of its own tenant. */
+export function canOperate(): boolean {
+  return me.operations_api && can('operations');
+}
+
+/** The same for the endpoints that cover all tenants, such as replays. */
+export function canOperateAllTenants(): boolean {
+  return canOperate() && me.all_tenants;
+}

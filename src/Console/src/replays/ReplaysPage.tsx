@@ -1,0 +1,6 @@
+import type { VNode } from 'preact';
+import { Page } from '../shell/Page';
+
+export function ReplaysPage(): VNode {
+  return <Page title="Replays">Not built yet.</Page>;
+}

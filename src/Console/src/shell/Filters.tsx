@@ -1,0 +1,114 @@
+import type { VNode } from 'preact';
+import { useLayoutEffect, useState } from 'preact/hooks';
+import { request, type Schema } from '../api/client';
+import { me } from '../api/identity';
+import { useAsync } from '../api/useQuery';
+import { Dialog } from '../ui/Dialog';
+import { Field, Form } from '../ui/Form';
+import { formatDate, localDate, projectName } from '../ui/format';
+import { currentUrl, navigate, setParams } from './location';
+import { PERIODS, periodParams, rangeParams, selectedProject, selectedWindow, timeZone } from './selection';
+
+const PROJECTS_MAX = 2000;
+const [SELECTED_RANGE, NEW_RANGE] = ['range', 'custom'];
+
+/** Selects the project, the period and the time zone. */
+export function Filters({ defaultPeriod }: { defaultPeriod?: string }): VNode {
+  return (
+    <>
+      <ProjectFilter />
+      <PeriodFilter defaultPeriod={defaultPeriod} />
+      <TimeZoneFilter />
+    </>
+  );
+}
+
+export function ProjectFilter(): VNode | null {
+  const selected = selectedProject();
+  const projects = useAsync(me.project_id ? null : 'projects', listProjects).data ?? [];
+  if (me.project_id) return null;
+  return (
+    <select aria-label="Project" value={selected ?? ''} onChange={e => setParams({ project: e.currentTarget.value })}>
+      <option value="">All projects</option>
+      {selected && !projects.some(p => p.project_id === selected) && <option value={selected}>{selected}</option>}
+      {projects.map(project => (
+        <option key={project.project_id} value={project.project_id}>
+          {projectName(project)}
+        </option>
+      ))}
+    </select>
+  );
+}
+
+async function listProjects(signal: AbortSignal): Promise<Schema<'KnownProject'>[]> {
+  const projects: Schema<'KnownProject'>[] = [];
+  let cursor: string | undefined;
+  do {
+    const query = { user_id: me.user_id ?? undefined, limit: 500, cursor };
+    const page = await request('get', '/api/v1/projects', { query }, signal);
+    projects.push(...page.projects);
+    cursor = page.next_cursor ?? undefined;
+  } while (cursor && projects.length < PROJECTS_MAX);
+  return projects.sort((a, b) => projectName(a).localeCompare(projectName(b), 'en', { numeric: true }));
+}
+
+export function PeriodFilter({ defaultPeriod }: { defaultPeriod?: string }): VNode {
+  const { period, from, to } = selectedWindow(defaultPeriod);
+  const [isChoosing, setIsChoosing] = useState(false);
+  const close = (): void => setIsChoosing(false);
+
+  useLayoutEffect(() => {
+    if (period) navigate(currentUrl(periodParams(period)), { replace: true });
+  }, [location.href]);
+
+  function selectRange({ first = '', last = '' }: Record<string, string>): void {
+    if (first > last) throw new Error('The first day must not be after the last day.');
+    setParams(rangeParams(first, last));
+    close();
+  }
+
+  return (
+    <>
+      <select
+        aria-label="Period"
+        value={period ?? SELECTED_RANGE}
+        onChange={({ currentTarget: { value } }) =>
+          value === NEW_RANGE ? setIsChoosing(true) : setParams(periodParams(value))
+        }
+      >
+        {Object.entries(PERIODS).map(([value, label]) => (
+          <option key={value} value={value}>
+            {label}
+          </option>
+        ))}
+        {!period && <option value={SELECTED_RANGE}>{`${formatDate(from)} – ${formatDate(to)}`}</option>}
+        <option value={NEW_RANGE}>Choose dates…</option>
+      </select>
+      {isChoosing && (
+        <Dialog title="Choose dates" onClose={close}>
+          <Form submitLabel="Show" onSubmit={selectRange} onCancel={close}>
+            <Field label="First day">
+              <input name="first" type="date" min="2000-01-01" max="2999-12-31" defaultValue={from} required />
+            </Field>
+            <Field label="Last day">
+              <input name="last" type="date" max="2999-12-31" defaultValue={to ?? localDate(Date.now())} required />
+            </Field>
+          </Form>
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+export function TimeZoneFilter(): VNode {
+  const zones = new Set(['UTC', timeZone(), ...Intl.supportedValuesOf('timeZone')]);
+  return (
+    <select aria-label="Time zone" value={timeZone()} onChange={e => setParams({ tz: e.currentTarget.value })}>
+      {[...zones].map(zone => (
+        <option key={zone} value={zone}>
+          {zone.replaceAll('_', ' ')}
+        </option>
+      ))}
+    </select>
+  );
+}

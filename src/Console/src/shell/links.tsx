@@ -1,0 +1,21 @@
+// Links between pages. Each shows a name where there is one, and plain text if the caller may not follow it.
+import type { VNode } from 'preact';
+import { can, canSeeTeam, me } from '../api/identity';
+import { NONE, personName, projectName } from '../ui/format';
+import { pageUrl } from './location';
+
+export function PersonLink({ id, name }: { id?: string | null; name?: string | null }): VNode {
+  if (!id) return <>{NONE}</>;
+  const label = <bdi>{personName({ user_id: id, user_name: name })}</bdi>;
+  return canSeeTeam() || id === me.user_id ? <a href={pageUrl('person', { user: id })}>{label}</a> : label;
+}
+
+export function ProjectLink({ id, name }: { id: string; name?: string | null }): VNode {
+  const label = <bdi>{projectName({ project_id: id, project_name: name })}</bdi>;
+  return canSeeTeam() ? <a href={pageUrl('projects', { project: id })}>{label}</a> : label;
+}
+
+export function TaskLink({ projectId, id }: { projectId: string; id: string }): VNode {
+  const label = <bdi>{id}</bdi>;
+  return can('figures') ? <a href={pageUrl('task', { in: projectId, task: id })}>{label}</a> : label;
+}

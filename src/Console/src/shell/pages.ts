@@ -1,0 +1,56 @@
+import type { FunctionComponent } from 'preact';
+import { can, canOperate, canOperateAllTenants, canSeeTeam, me } from '../api/identity';
+import { DeadLettersPage } from '../deadLetters/DeadLettersPage';
+import { JobsPage } from '../jobs/JobsPage';
+import { PeoplePage } from '../people/PeoplePage';
+import { PersonPage } from '../person/PersonPage';
+import { ProjectsPage } from '../projects/ProjectsPage';
+import { ReplaysPage } from '../replays/ReplaysPage';
+import { SearchPage } from '../search/SearchPage';
+import { SourcesPage } from '../sources/SourcesPage';
+import { StatusPage } from '../status/StatusPage';
+import { TaskPage } from '../tasks/TaskPage';
+import { TimesheetPage } from '../timesheet/TimesheetPage';
+import type { IconName } from '../ui/Icon';
+
+export interface PageEntry {
+  /** The last segment of the URL. */
+  name: string;
+  component: FunctionComponent;
+  /** This only hides what would fail. The API enforces access. */
+  isAllowed: () => boolean;
+  /** Pages without it are reached through links. */
+  menu?: { section: 'Work' | 'Operations'; label: string; icon: IconName };
+}
+
+const work = (label: string, icon: IconName): PageEntry['menu'] => ({ section: 'Work', label, icon });
+const operations = (label: string, icon: IconName): PageEntry['menu'] => ({ section: 'Operations', label, icon });
+const canRead = (): boolean => can('figures');
+const isAnnotator = (): boolean => canRead() && me.user_id !== null;
+const canSeeSources = (): boolean => can('events') || canOperate() || (canSeeTeam() && me.project_id === null);
+
+export const PAGES: PageEntry[] = [
+  { name: 'my-work', component: PersonPage, isAllowed: isAnnotator, menu: work('My work', 'person') },
+  { name: 'projects', component: ProjectsPage, isAllowed: canSeeTeam, menu: work('Projects', 'folder') },
+  { name: 'people', component: PeoplePage, isAllowed: canSeeTeam, menu: work('People', 'people') },
+  { name: 'timesheet', component: TimesheetPage, isAllowed: canRead, menu: work('Timesheet', 'clock') },
+  { name: 'sources', component: SourcesPage, isAllowed: canSeeSources, menu: work('Sources', 'upload') },
+  { name: 'person', component: PersonPage, isAllowed: canRead },
+  { name: 'task', component: TaskPage, isAllowed: canRead },
+  { name: 'status', component: StatusPage, isAllowed: canOperateAllTenants, menu: operations('Status', 'pulse') },
+  {
+    name: 'dead-letters',
+    component: DeadLettersPage,
+    isAllowed: canOperate,
+    menu: operations('Dead letters', 'inbox'),
+  },
+  { name: 'jobs', component: JobsPage, isAllowed: canOperate, menu: operations('Analysis jobs', 'chart') },
+  { name: 'replays', component: ReplaysPage, isAllowed: canOperateAllTenants, menu: operations('Replays', 'replay') },
+  { name: 'search', component: SearchPage, isAllowed: canOperate, menu: operations('Search', 'search') },
+];
+
+/** The role operator starts with operations. Everyone else, including an admin, starts with the team's work. */
+export function homePage(): PageEntry | undefined {
+  const pages = PAGES.filter(page => page.menu && page.isAllowed());
+  return (!can('keys') && pages.find(page => page.menu?.section === 'Operations')) || pages[0];
+}

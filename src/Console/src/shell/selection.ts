@@ -1,0 +1,63 @@
+// The project, period and time zone that the user has selected.
+import { me } from '../api/identity';
+import { type Params, param } from './location';
+
+export const PERIODS: Record<string, string> = {
+  today: 'Today',
+  yesterday: 'Yesterday',
+  this_week: 'This week',
+  last_week: 'Last week',
+  this_month: 'This month',
+  last_month: 'Last month',
+  last_7_days: 'Last 7 days',
+  last_30_days: 'Last 30 days',
+  last_90_days: 'Last 90 days',
+};
+
+const DEFAULT_PERIOD = 'last_30_days';
+
+const browserTimeZone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+const validatedZones = new Map<string, boolean>();
+
+export interface WindowParams {
+  period?: string;
+  from?: string;
+  to?: string;
+  tz: string;
+}
+
+export function selectedProject(): string | undefined {
+  return me.project_id ?? param('project');
+}
+
+/** The zone in the URL, or the browser's if that one is missing or unknown. */
+export function timeZone(): string {
+  return [param('tz'), browserTimeZone].find(zone => zone && isTimeZone(zone)) ?? 'UTC';
+}
+
+/** The selected period as query parameters of the API. `from` and `to` are dates, and both are included. */
+export function selectedWindow(defaultPeriod = DEFAULT_PERIOD): WindowParams {
+  const [from, to, period, tz] = [param('from'), param('to'), param('period') ?? '', timeZone()];
+  return from && to ? { from, to, tz } : { period: Object.hasOwn(PERIODS, period) ? period : defaultPeriod, tz };
+}
+
+/** URL parameters that select a named period. */
+export function periodParams(period: string): Params {
+  return { period, from: null, to: null };
+}
+
+/** URL parameters that select a range of dates. */
+export function rangeParams(from: string, to: string): Params {
+  return { period: null, from, to };
+}
+
+function isTimeZone(zone: string): boolean {
+  if (!validatedZones.has(zone))
+    try {
+      new Intl.DateTimeFormat('en', { timeZone: zone });
+      validatedZones.set(zone, true);
+    } catch {
+      validatedZones.set(zone, false);
+    }
+  return validatedZones.get(zone) === true;
+}

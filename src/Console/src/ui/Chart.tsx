@@ -1,0 +1,126 @@
+import type { VNode } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
+import uPlot from 'uplot';
+import 'uplot/dist/uPlot.min.css';
+import { THEME_CHANGED } from '../shell/theme';
+import './chart.css';
+import { formatDate, formatNumber } from './format';
+
+export interface Series {
+  label: string;
+  /** One value for each date. Null leaves a gap. */
+  values: (number | null)[];
+  kind: 'area' | 'line' | 'dashed' | 'bars';
+  /** A color of base.css. The default is the accent. */
+  color?: 'accent' | 'muted' | 'faint' | 'bad';
+}
+
+interface ChartProps {
+  /** What the chart shows, for people who can't see it. */
+  description: string;
+  /** Ascending dates, such as 2026-12-07. */
+  dates: string[];
+  series: Series[];
+  /** Shades the area between two series, given by their positions: the upper one first. */
+  band?: [number, number];
+  /** A labeled vertical line, such as a deadline. */
+  marker?: { date: string; label: string };
+  format?: (value: number) => string;
+}
+
+const HEIGHT_PX = 260;
+const DAY_S = 86_400;
+
+const toSeconds = (date: string): number => Date.parse(date) / 1000;
+const toLabel = (seconds: number): string => formatDate(new Date(seconds * 1000).toISOString().slice(0, 10));
+
+/** A chart of values by day. */
+export function Chart(props: ChartProps): VNode {
+  const container = useRef<HTMLDivElement>(null);
+
+  useEffect(() => {
+    const element = container.current as HTMLElement;
+    let plot: uPlot | undefined;
+    const draw = (): void => {
+      plot?.destroy();
+      const data: uPlot.AlignedData = [props.dates.map(toSeconds), ...props.series.map(series => series.values)];
+      plot = new uPlot(options(props, element), data, element);
+    };
+    const observer = new ResizeObserver(() => plot?.setSize({ width: element.clientWidth, height: HEIGHT_PX }));
+    draw();
+    observer.observe(element);
+    addEventListener(THEME_CHANGED, draw);
+    return () => {
+      removeEventListener(THEME_CHANGED, draw);
+      observer.disconnect();
+      plot?.destroy();
+    };
+  }, [JSON.stringify(props)]);
+
+  return <div ref={container} class="chart" role="img" aria-label={props.description} />;
+}
+
+function options({ series, band, marker, format = formatNumber }: ChartProps, element: HTMLElement): uPlot.Options {
+  const style = getComputedStyle(element);
+  const color = (name = 'accent'): string => style.getPropertyValue(`--${name}`);
+  const axis: uPlot.Axis = { stroke: color('muted'), font: `12px ${style.fontFamily}`, ticks: { show: false } };
+  const padding = series.some(({ kind }) => kind === 'bars') ? DAY_S * 0.6 : 0;
+  return {
+    width: element.clientWidth,
+    height: HEIGHT_PX,
+    padding: [20, 20, 0, 0],
+    cursor: { y: false, drag: { x: false } },
+    scales: {
+      x: { time: false, range: (_, min, max) => [min - padding, max + padding] },
+      y: { range: (_, __, max) => [0, max > 0 ? max * 1.05 : 1] },
+    },
+    axes: [
+      {
+        ...axis,
+        size: 32,
+        space: 90,
+        grid: { show: false },
+        incrs: [1, 2, 4, 7, 14, 28, 56, 91, 182, 364, 1820].map(days => days * DAY_S),
+        values: (_, ticks) => ticks.map(toLabel),
+      },
+      {
+        ...axis,
+        size: 56,
+        space: 48,
+        grid: { stroke: color('border'), width: 1 },
+        values: (_, ticks) => ticks.map(tick => formatNumber(tick, ticks.every(Number.isInteger) ? 0 : 1)),
+      },
+    ],
+    series: [
+      { label: 'Day', value: (_, seconds) => (seconds == null ? '' : toLabel(seconds)) },
+      ...series.map(
+        ({ label, kind, color: name }): uPlot.Series => ({
+          label,
+          stroke: color(name),
+          fill: kind === 'bars' ? color(name) : kind === 'area' ? color('accent-fill') : undefined,
+          width: kind === 'bars' ? 0 : kind === 'dashed' ? 1.5 : 2,
+          dash: kind === 'dashed' ? [5, 4] : undefined,
+          paths: kind === 'bars' ? uPlot.paths.bars?.({ size: [0.7, 40], radius: [0.15, 0] }) : undefined,
+          points: { show: false },
+          value: (_, value) => (value == null ? '' : format(value)),
+        }),
+      ),
+    ],
+    bands: band && [{ series: [band[0] + 1, band[1] + 1], fill: color('accent-fill') }],
+    hooks: { draw: [plot => marker && drawMarker(plot, marker, color('text'), style.fontFamily)] },
+  };
+}
+
+function drawMarker(plot: uPlot, marker: { date: string; label: string }, color: string, font: string): void {
+  const { ctx, bbox } = plot;
+  const x = Math.round(plot.valToPos(toSeconds(marker.date), 'x', true));
+  if (x < bbox.left || x > bbox.left + bbox.width + 1) return;
+  ctx.save();
+  ctx.fillStyle = color;
+  ctx.fillRect(x, bbox.top, uPlot.pxRatio, bbox.height);
+  ctx.font = `${12 * uPlot.pxRatio}px ${font}`;
+  ctx.textAlign = x > bbox.left + bbox.width / 2 ? 'right' : 'left';
+  ctx.textBaseline = 'bottom';
+  ctx.fillText(marker.label, x, bbox.top - 4 * uPlot.pxRatio);
+  ctx.restore();
+}

@@ -1,0 +1,46 @@
+import type { ComponentChildren, VNode } from 'preact';
+import { Definition, type Meaning } from './Definition';
+import { formatNumber, formatPercent } from './format';
+
+/** A row of headline numbers. */
+export function Stats({ children }: { children: ComponentChildren }): VNode {
+  return <dl class="stats">{children}</dl>;
+}
+
+interface StatProps extends Meaning {
+  label: string;
+  value: ComponentChildren;
+  /** The line below the value, such as the previous period. */
+  note?: ComponentChildren;
+}
+
+export function Stat({ label, value, note, ...meaning }: StatProps): VNode {
+  return (
+    <div class="stat">
+      <dt>
+        {label}
+        <Definition label={label} {...meaning} />
+      </dt>
+      <dd class="stat-value">{value}</dd>
+      {note && <dd class="muted small">{note}</dd>}
+    </div>
+  );
+}
+
+interface ChangeProps {
+  current: number;
+  previous: number;
+  format?: (value: number) => string;
+}
+
+/** "↑ 12% from 310". It has no color, because more hours or fewer tasks are neither good nor bad. */
+export function Change({ current, previous, format = formatNumber }: ChangeProps): VNode {
+  if (format(current) === format(previous)) return <>Same as before</>;
+  const change = previous ? formatPercent(Math.abs(current / previous - 1)) : '';
+  return <>{`${current > previous ? '↑' : '↓'} ${change} from ${format(previous)}`}</>;
+}
+
+/** A bar for a share between 0 and 1. */
+export function Progress({ value, label }: { value: number; label: string }): VNode {
+  return <progress value={value} max={1} aria-label={label} />;
+}

@@ -1,0 +1,131 @@
+import type { ComponentChildren, VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { Card, type CardProps } from './Card';
+import { Definition, type Meaning } from './Definition';
+import { ActionButton } from './Form';
+import { type CellValue, saveCsv } from './files';
+import { formatNumber, NONE } from './format';
+import { Icon } from './Icon';
+import './table.css';
+
+export interface Column<Row> extends Meaning {
+  label: string;
+  /** What is sorted and downloaded. A column of buttons has none. */
+  value?: (row: Row) => CellValue;
+  /** What is shown, if that isn't the value. */
+  cell?: (row: Row) => ComponentChildren;
+  /** Numbers are aligned right and sorted from high to low first. */
+  isNumber?: boolean;
+  /** Long text wraps. Other cells stay on one line. */
+  wraps?: boolean;
+  /** Leaves the column out of the page, for ids and other details that only the file needs. */
+  isDownloadOnly?: boolean;
+}
+
+interface TableProps<Row> extends Omit<CardProps, 'children'> {
+  columns: Column<Row>[];
+  /** Their order is the default order. */
+  rows: Row[];
+  /** Shown instead of a table without rows. It should say what to do next. */
+  empty: ComponentChildren;
+  /** The number of rows that are shown at first. */
+  pageSize?: number;
+  /** Replaces the download of `rows`, for a table that holds only one page of the API's list. */
+  onDownload?: () => unknown;
+  footer?: ComponentChildren;
+}
+
+const MORE_ROWS = 100;
+const collator = new Intl.Collator('en', { numeric: true });
+
+/** A card with a sortable table that can be downloaded. */
+export function Table<Row>(props: TableProps<Row>): VNode {
+  const { title, subtitle, actions, rows, empty, footer, pageSize = 25 } = props;
+  const [sort, setSort] = useState<{ label: string; isDescending: boolean }>();
+  const [limit, setLimit] = useState(pageSize);
+  const columns = props.columns.filter(column => !column.isDownloadOnly);
+  const sortValue = columns.find(column => column.label === sort?.label)?.value;
+  const sorted = sortValue ? rows.toSorted((a, b) => compare(sortValue(a), sortValue(b), sort?.isDescending)) : rows;
+  const onDownload = props.onDownload ?? (() => downloadRows(title, props.columns, sorted));
+  const download = rows.length > 0 && (
+    <ActionButton class="quiet" label={`Download ${title} as CSV`} onClick={onDownload}>
+      <Icon name="download" /> CSV
+    </ActionButton>
+  );
+
+  function header(column: Column<Row>): VNode {
+    const { label, isNumber = false } = column;
+    const isSorted = sort?.label === label;
+    const direction = sort?.isDescending ? 'descending' : 'ascending';
+    const isDescending = isSorted ? !sort.isDescending : isNumber;
+    return (
+      <th key={label} scope="col" class={cellClass(column)} aria-sort={isSorted ? direction : undefined}>
+        {column.value ? (
+          <button type="button" class="sort-button" onClick={() => setSort({ label, isDescending })}>
+            {label}
+          </button>
+        ) : (
+          label
+        )}
+        <Definition label={label} definition={column.definition} metric={column.metric} />
+      </th>
+    );
+  }
+
+  return (
+    <Card title={title} subtitle={subtitle} actions={(actions || download) && [actions, download]}>
+      {rows.length === 0 ? (
+        empty
+      ) : (
+        <div class="table-scroll">
+          <table aria-label={title}>
+            <thead>
+              <tr>{columns.map(header)}</tr>
+            </thead>
+            <tbody>
+              {sorted.slice(0, limit).map((row, index) => (
+                <tr key={index}>
+                  {columns.map(column => (
+                    <td key={column.label} class={cellClass(column)}>
+                      {column.cell ? column.cell(row) : formatValue(column.value?.(row))}
+                    </td>
+                  ))}
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
+      {rows.length > limit && (
+        <div class="row spread">
+          <span class="muted">{`Showing ${formatNumber(limit)} of ${formatNumber(rows.length)}`}</span>
+          <button type="button" onClick={() => setLimit(limit + MORE_ROWS)}>
+            Show more
+          </button>
+        </div>
+      )}
+      {footer}
+    </Card>
+  );
+}
+
+export function downloadRows<Row>(title: string, allColumns: Column<Row>[], rows: Row[]): void {
+  const columns = allColumns.filter(column => column.value);
+  const lines = rows.map(row => columns.map(column => column.value?.(row)));
+  saveCsv([columns.map(column => column.label), ...lines], `${title.toLowerCase().replaceAll(' ', '-')}.csv`);
+}
+
+function cellClass<Row>(column: Column<Row>): string | undefined {
+  return column.isNumber ? 'number' : column.wraps ? 'wraps' : undefined;
+}
+
+function formatValue(value: CellValue): string {
+  return typeof value === 'number' ? formatNumber(value) : `${value ?? NONE}`;
+}
+
+/** Missing values come last in both directions. */
+function compare(a: CellValue, b: CellValue, isDescending = false): number {
+  if (a == null || b == null) return Number(a == null) - Number(b == null);
+  const order = typeof a === 'number' && typeof b === 'number' ? a - b : collator.compare(`${a}`, `${b}`);
+  return isDescending ? -order : order;
+}

@@ -1,0 +1,103 @@
+// Every number and time on a page goes through one of these. Times are shown in the selected time zone.
+import { timeZone } from '../shell/selection';
+
+type Maybe<Value> = Value | null | undefined;
+
+/** An RFC 3339 time, a date such as 2026-12-07, or milliseconds since 1970. */
+type Time = string | number;
+
+export const NONE = '–';
+
+const numberFormats: Intl.NumberFormat[] = [];
+const dateFormats = new Map<string, Intl.DateTimeFormat>();
+
+export function formatNumber(value: Maybe<number>, digits = 0): string {
+  numberFormats[digits] ??= new Intl.NumberFormat('en', {
+    minimumFractionDigits: digits,
+    maximumFractionDigits: digits,
+  });
+  return value == null ? NONE : numberFormats[digits].format(value);
+}
+
+/** "1 task" or "1,200 tasks". */
+export function formatCount(count: number, singular: string, plural = `${singular}s`): string {
+  return `${formatNumber(count)} ${count === 1 ? singular : plural}`;
+}
+
+/** Seconds as hours, without a unit. */
+export function formatHours(seconds: Maybe<number>, digits = 1): string {
+  return formatNumber(seconds == null ? null : seconds / 3600, digits);
+}
+
+export function formatPercent(ratio: Maybe<number>): string {
+  return ratio == null ? NONE : `${formatNumber(ratio * 100)}%`;
+}
+
+/** Seconds in the unit that reads best, from "350 ms" to "12 days". */
+export function formatDuration(seconds: Maybe<number>): string {
+  if (seconds == null) return NONE;
+  if (seconds > 0 && seconds < 1) return `${formatNumber(seconds * 1000)} ms`;
+  if (seconds < 90) return `${formatNumber(seconds, seconds < 10 && seconds % 1 ? 1 : 0)} s`;
+  if (seconds < 5400) return `${formatNumber(seconds / 60)} min`;
+  return seconds < 172_800 ? `${formatHours(seconds)} h` : `${formatNumber(seconds / 86_400)} days`;
+}
+
+export function formatAgo(time: Maybe<Time>): string {
+  if (time == null) return NONE;
+  const seconds = Math.round((Date.now() - new Date(time).getTime()) / 1000);
+  return seconds < 5 ? 'just now' : `${formatDuration(seconds)} ago`;
+}
+
+/** "7 Dec", with the year unless it is the current one. */
+export function formatDate(time: Maybe<Time>, options: Intl.DateTimeFormatOptions = {}): string {
+  const isThisYear = time == null || localDate(time).slice(0, 4) === localDate(Date.now()).slice(0, 4);
+  return formatWith(time, { day: 'numeric', month: 'short', year: isThisYear ? undefined : 'numeric', ...options });
+}
+
+export function formatTime(time: Maybe<Time>): string {
+  return formatWith(time, { hour: '2-digit', minute: '2-digit' });
+}
+
+export function formatDateTime(time: Maybe<Time>): string {
+  return formatDate(time, { hour: '2-digit', minute: '2-digit' });
+}
+
+/** The days of a response's window, whose end is exclusive. */
+export function formatWindow({ from, to }: { from: string | null; to: string | null }): string {
+  const [first, last] = [formatDate(from), formatDate(to && Date.parse(to) - 1)];
+  return first === last ? first : `${first} – ${last}`;
+}
+
+/** The calendar date of a time, such as 2026-12-07. */
+export function localDate(time: Time): string {
+  return formatWith(time, { year: 'numeric', month: '2-digit', day: '2-digit' }).split('/').reverse().join('-');
+}
+
+export function addDays(date: string, days: number): string {
+  return new Date(Date.parse(date) + days * 86_400_000).toISOString().slice(0, 10);
+}
+
+/** An API code such as in_work as "In work". */
+export function formatCode(code: string): string {
+  return code.charAt(0).toUpperCase() + code.slice(1).replaceAll('_', ' ');
+}
+
+export function personName(person: { user_id: string; user_name?: string | null }): string {
+  return person.user_name ?? person.user_id;
+}
+
+export function projectName(project: { project_id: string; project_name?: string | null }): string {
+  return project.project_name ?? project.project_id;
+}
+
+function formatWith(time: Maybe<Time>, options: Intl.DateTimeFormatOptions): string {
+  if (time == null) return NONE;
+  const date = new Date(time);
+  if (Number.isNaN(date.getTime())) return `${time}`;
+  // A date without a time is the same day in every zone.
+  const zoned = { ...options, timeZone: typeof time === 'string' && time.length === 10 ? 'UTC' : timeZone() };
+  const key = JSON.stringify(zoned);
+  const format = dateFormats.get(key) ?? new Intl.DateTimeFormat('en-GB', zoned);
+  dateFormats.set(key, format);
+  return format.format(date);
+}

@@ -1,0 +1,122 @@
+import { createServer, request } from 'node:http';
+import { adminKey, api, createKey, expect, expectAccessible, loaded, open, test } from './support.js';
+
+const menu = page => page.getByRole('navigation').locator('a:not([target])');
+
+test('a browser that opens / signs in with the keyboard, and signs out again', async ({ page }) => {
+  await page.goto('/');
+  await expect(page.getByRole('heading', { name: 'Sign in' })).toBeVisible();
+  await expectAccessible(page);
+
+  await page.getByLabel('API key or token').fill('plk_000000000000_wrong');
+  await page.keyboard.press('Enter');
+  await expect(page.getByRole('alert')).toBeVisible();
+
+  const key = await createKey('reader');
+  await expect(page.getByLabel('API key or token')).toBeFocused();
+  await page.keyboard.type(` ${key} `);
+  await page.keyboard.press('Enter');
+  await expect(page.getByRole('heading', { level: 1 })).toHaveText('Projects');
+  expect(page.url()).not.toContain(key);
+
+  await page.getByRole('button', { name: 'Sign out' }).click();
+  await expect(page.getByRole('heading', { name: 'Sign in' })).toBeVisible();
+  expect(await page.evaluate(() => sessionStorage.length + localStorage.length)).toBe(0);
+});
+
+const WORK = ['Projects', 'People', 'Timesheet', 'Sources'];
+const ROLES = [
+  ['reader', {}, WORK, 'Projects'],
+  ['reader', { project_id: 'sim-street-pilot-001' }, ['Projects', 'People', 'Timesheet'], 'Projects'],
+  ['reader', { user_id: 'sim-user-0001' }, ['My work', 'Timesheet'], 'My work'],
+  ['producer', {}, ['Sources'], 'Sources'],
+  ['operator', {}, [...WORK, 'Dead letters', 'Analysis jobs', 'Search'], 'Dead letters'],
+  ['operator', { tenant: '*' }, [...WORK, 'Status', 'Dead letters', 'Analysis jobs', 'Replays', 'Search'], 'Status'],
+];
+
+for (const [role, limits, pages, home] of ROLES)
+  test(`${role} ${JSON.stringify(limits)} sees only pages whose requests succeed`, async ({ page }) => {
+    const failures = [];
+    page.on('response', response => response.status() >= 400 && failures.push(response.url()));
+    await open(page, await createKey(role, limits), '');
+    await expect(menu(page)).toHaveText(pages);
+    await expect(page.locator('nav [aria-current=page]')).toHaveText(home);
+    for (const name of pages) {
+      await menu(page).getByText(name).click();
+      await expect(page.locator('nav [aria-current=page]')).toHaveText(name);
+      await loaded(page);
+    }
+    expect(failures).toEqual([]);
+  });
+
+test('a forbidden or unknown page says so, and a revoked key leads back to signing in', async ({ page }) => {
+  const key = await createKey('reader');
+  await open(page, key, 'status');
+  await expect(page.getByRole('heading', { level: 1 })).toHaveText('No access');
+  await open(page, key, 'nowhere');
+  await expect(page.getByRole('heading', { level: 1 })).toHaveText('Page not found');
+
+  await api(adminKey, 'DELETE', `ops/keys/${key.split('_')[1]}`);
+  const me = () => fetch(`${process.env.INGEST_URL}/api/v1/me`, { headers: { 'X-API-Key': key } });
+  await expect.poll(async () => (await me()).status).toBe(401);
+  await menu(page).getByText('People').click();
+  await expect(page.getByRole('heading', { name: 'Sign in' })).toBeVisible();
+});
+
+test('the project, the period and the time zone live in the URL', async ({ page }) => {
+  const select = name => page.getByRole('combobox', { name, exact: true });
+  await open(page, adminKey, 'people?tz=Nowhere&period=never');
+  await expect(page).toHaveURL(/\?tz=UTC&period=last_30_days$/);
+
+  await select('Project').selectOption('sim-harbour-pilot-002');
+  await select('Time zone').selectOption('Europe/Berlin');
+  await select('Period').selectOption('last_week');
+  await select('Period').selectOption('Choose dates…');
+  await page.getByLabel('First day').fill('2024-03-01');
+  await page.getByLabel('Last day').fill('2024-03-05');
+  await page.keyboard.press('Enter');
+  await expect(page).toHaveURL(/from=2024-03-01&to=2024-03-05/);
+
+  await page.goBack();
+  await page.reload();
+  await expect(select('Project')).toHaveValue('sim-harbour-pilot-002');
+  await expect(select('Time zone')).toHaveValue('Europe/Berlin');
+  await expect(select('Period')).toHaveValue('last_week');
+});
+
+test("a metric shows the API's definition, and the theme can be switched", async ({ page }) => {
+  const { metrics } = await api(adminKey, 'GET', 'metrics/definitions');
+  await open(page, adminKey, 'people');
+  await page.getByRole('button', { name: 'Definition of Hours' }).first().press('Enter');
+  await expect(page.locator(':popover-open')).toContainText(metrics.find(m => m.name === 'active_time_s').text);
+  await page.keyboard.press('Escape');
+  await expect(page.locator(':popover-open')).toHaveCount(0);
+
+  await page.getByRole('button', { name: 'Switch theme' }).click();
+  await page.reload();
+  await expect(page.locator('html')).toHaveAttribute('data-theme', 'dark');
+});
+
+test('it works behind a proxy that adds a path prefix', async ({ page }) => {
+  const proxy = createServer((incoming, outgoing) => {
+    if (!incoming.url.startsWith('/team/')) return outgoing.writeHead(404).end();
+    const target = process.env.INGEST_URL + incoming.url.slice('/team'.length);
+    const headers = { ...incoming.headers, 'x-api-key': incoming.url.includes('/api/') ? adminKey : [] };
+    incoming.pipe(
+      request(target, { headers }, response =>
+        response.pipe(outgoing.writeHead(response.statusCode, response.headers)),
+      ),
+    );
+  });
+  await new Promise(resolve => proxy.listen(0, '127.0.0.1', resolve));
+  try {
+    await page.goto(`http://127.0.0.1:${proxy.address().port}/team/`);
+    await menu(page).getByText('People').click();
+    await page.reload();
+    await expect(page.getByRole('table', { name: 'People' }).first()).toBeVisible();
+    await expect(page).toHaveURL(/\/team\/console\/people/);
+  } finally {
+    await page.goto('about:blank');
+    proxy.close();
+  }
+});

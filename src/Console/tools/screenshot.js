@@ -1,0 +1,26 @@
+// Saves pictures of pages of the console at $INGEST_URL, signed in with $PIPELINE_API_KEY if it is set.
+// usage: node tools/screenshot.js [--dark] [--phone] [--viewport] PAGE FILE.png [PAGE FILE.png …]
+import { parseArgs } from 'node:util';
+import { chromium } from '@playwright/test';
+
+const flag = { type: 'boolean' };
+const { values, positionals } = parseArgs({
+  options: { dark: flag, phone: flag, viewport: flag },
+  allowPositionals: true,
+});
+
+const browser = await chromium.launch({ executablePath: process.env.PIPELINE_CHROMIUM ?? '/usr/bin/chromium' });
+const page = await browser.newPage({
+  colorScheme: values.dark ? 'dark' : 'light',
+  viewport: values.phone ? { width: 390, height: 844 } : { width: 1360, height: 850 },
+});
+page.setDefaultTimeout(120_000);
+page.on('pageerror', error => console.error(error));
+await page.addInitScript(key => key && sessionStorage.setItem('pipeline.key', key), process.env.PIPELINE_API_KEY);
+for (let i = 0; i < positionals.length; i += 2) {
+  await page.goto(`${process.env.INGEST_URL}/console/${positionals[i]}`);
+  await page.locator('body:has(h1):not(:has([aria-busy=true]))').waitFor();
+  await page.evaluate(() => document.fonts.ready);
+  await page.screenshot({ path: positionals[i + 1], fullPage: !values.viewport });
+}
+await browser.close();

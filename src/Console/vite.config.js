@@ -1,0 +1,33 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { defineConfig } from 'vite';
+
+const read = path => readFileSync(new URL(path, import.meta.url), 'utf8');
+
+/** The licenses of the bundled packages require their text to ship with the console. */
+const licenses = {
+  name: 'licenses',
+  generateBundle() {
+    const texts = Object.keys(JSON.parse(read('package.json')).dependencies).map(name => {
+      const folder = `node_modules/${name}/`;
+      const file = readdirSync(new URL(folder, import.meta.url)).find(entry => /^license/i.test(entry));
+      return `${name}\n\n${read(folder + file)
+        .replaceAll('\r', '')
+        .trim()}\n`;
+    });
+    this.emitFile({ type: 'asset', fileName: 'licenses.txt', source: texts.join('\n\n') });
+  },
+};
+
+export default defineConfig(({ command }) => ({
+  // Relative links also work behind a proxy that adds a path prefix.
+  base: command === 'build' ? './' : '/console/',
+  plugins: [licenses],
+  server: { proxy: { '/api': process.env.INGEST_URL ?? 'http://127.0.0.1:8080' } },
+  build: {
+    // The Content-Security-Policy allows no data: URLs.
+    assetsInlineLimit: 0,
+    modulePreload: false,
+    // Fixed names keep the diff of dist small. Browsers revalidate the files by their ETag.
+    rolldownOptions: { output: { entryFileNames: 'console.js', assetFileNames: '[name][extname]' } },
+  },
+}));

@@ -1,0 +1,114 @@
+using System.IO.Compression;
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.AspNetCore.StaticFiles;
+using Microsoft.Net.Http.Headers;
+using Pipeline.Hosting.Access;
+
+namespace Pipeline.Ingest.Web;
+
+/// <summary>Serves the console, whose source is in src/Console. Its files hold no data, so they need no key.</summary>
+static class ConsoleEndpoints
+{
+    const string ResourcePrefix = "Pipeline.Ingest.Console.",
+        Page = "index.html";
+
+    const string ContentSecurityPolicy =
+        "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self'; connect-src 'self'; "
+        + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
+
+    /// <summary>Call this before authentication, because a browser that opens an address sends no key.</summary>
+    public static void RedirectBrowsersToConsole(this WebApplication app) =>
+        app.Use(
+            (http, next) =>
+            {
+                if (http.Request.Path != "/" || !HttpMethods.IsGet(http.Request.Method))
+                    return next(http);
+                http.Response.Headers.Append(HeaderNames.Vary, HeaderNames.Accept);
+                if (!IsBrowser(http.Request))
+                    return next(http);
+                // A relative address also works behind a proxy that adds a path prefix.
+                http.Response.Redirect("./console");
+                return Task.CompletedTask;
+            }
+        );
+
+    public static void MapConsole(this IEndpointRouteBuilder app)
+    {
+        var files = new Lazy<Dictionary<string, StaticFile>>(LoadFiles);
+        // The page's links are relative, and "/console" without a slash is not a folder.
+        var pageAtRoot = new Lazy<StaticFile>(() =>
+            StaticFile.Create(
+                Page,
+                Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(files.Value[Page].Bytes).Replace("\"./", "\"./console/"))
+            )
+        );
+        app.MapMethods("/console/{name?}", [HttpMethods.Get, HttpMethods.Head], (string? name, HttpContext http) =>
+                (name, http.Request.Path.Value!.EndsWith('/')) switch
+                {
+                    (null, false) => Serve(http, pageAtRoot.Value),
+                    (null, true) => Serve(http, files.Value[Page]),
+                    (_, true) => Results.Redirect($"../{Uri.EscapeDataString(name)}{http.Request.QueryString}"),
+                    _ when files.Value.TryGetValue(name, out var file) => Serve(http, file),
+                    // The script chooses the page by its name.
+                    _ => name.Contains('.') ? Results.NotFound() : Serve(http, files.Value[Page]),
+                }
+            )
+            .AllowAnonymous()
+            .ExcludeFromDescription();
+    }
+
+    /// <summary>Java's HttpURLConnection also asks for HTML first, and a request with a key comes from a program.</summary>
+    static bool IsBrowser(HttpRequest request) =>
+        request.GetTypedHeaders().Accept is [{ MediaType.Value: "text/html", Quality: null or 1 }, ..]
+        && !request.Headers.UserAgent.ToString().StartsWith("Java/", StringComparison.Ordinal)
+        && !request.Headers.ContainsKey(KeyAuthentication.Header);
+
+    static IResult Serve(HttpContext http, StaticFile file)
+    {
+        var headers = http.Response.Headers;
+        headers.CacheControl = "no-cache";
+        headers.ContentSecurityPolicy = ContentSecurityPolicy;
+        headers.XContentTypeOptions = "nosniff";
+        headers["Referrer-Policy"] = "same-origin";
+        headers.Append(HeaderNames.Vary, HeaderNames.AcceptEncoding);
+        var useGzip = http.Request.GetTypedHeaders().AcceptEncoding.Any(e => e.Value == "gzip" && e.Quality != 0);
+        if (useGzip)
+            headers.ContentEncoding = "gzip";
+        return Results.Bytes(useGzip ? file.Gzipped : file.Bytes, file.ContentType, entityTag: file.Tag);
+    }
+
+    static Dictionary<string, StaticFile> LoadFiles()
+    {
+        var assembly = typeof(ConsoleEndpoints).Assembly;
+        var files = new Dictionary<string, StaticFile>();
+        foreach (var resource in assembly.GetManifestResourceNames())
+        {
+            if (!resource.StartsWith(ResourcePrefix, StringComparison.Ordinal))
+                continue;
+            using var stream = assembly.GetManifestResourceStream(resource)!;
+            var bytes = new byte[stream.Length];
+            stream.ReadExactly(bytes);
+            var name = resource[ResourcePrefix.Length..];
+            files[name] = StaticFile.Create(name, bytes);
+        }
+        return files;
+    }
+
+    sealed record StaticFile(byte[] Bytes, byte[] Gzipped, string ContentType, EntityTagHeaderValue Tag)
+    {
+        public static StaticFile Create(string name, byte[] bytes)
+        {
+            using var compressed = new MemoryStream();
+            using (var gzip = new GZipStream(compressed, CompressionLevel.SmallestSize))
+                gzip.Write(bytes);
+            var type = new FileExtensionContentTypeProvider().Mappings[Path.GetExtension(name)];
+            return new(
+                bytes,
+                compressed.ToArray(),
+                type.StartsWith("text/", StringComparison.Ordinal) ? $"{type}; charset=utf-8" : type,
+                new($"\"{Convert.ToHexStringLower(SHA256.HashData(bytes), 0, 12)}\"", isWeak: true)
+            );
+        }
+    }
+}

@@ -1,0 +1,51 @@
+using Pipeline.Hosting;
+using Pipeline.Hosting.Access;
+using Pipeline.Hosting.Http;
+
+namespace Pipeline.Ingest.Web;
+
+/// <param name="Name">The caller's name in the audit log. Null if the installation requires no key.</param>
+/// <param name="Scopes">What the caller may do.</param>
+/// <param name="Tenant">The tenant whose data this request would read.</param>
+/// <param name="AllTenants">Whether the caller may choose a tenant with the X-Tenant header.</param>
+/// <param name="UserId">The only user whose data the caller may read, or null.</param>
+/// <param name="ProjectId">The only project whose data the caller may read, or null.</param>
+/// <param name="RequiresKey">Whether the installation requires a key or a token.</param>
+/// <param name="OperationsApi">Whether the operator endpoints are served.</param>
+sealed record Identity(
+    string? Name,
+    IReadOnlyList<string> Scopes,
+    string Tenant,
+    bool AllTenants,
+    string? UserId,
+    string? ProjectId,
+    bool RequiresKey,
+    bool OperationsApi,
+    string Version
+);
+
+/// <summary>Lets a client show only what its key or token allows.</summary>
+static class IdentityEndpoint
+{
+    public static void MapIdentity(this IEndpointRouteBuilder api, AuthOptions auth, bool hasOperations) =>
+        api.MapGet("me", (HttpContext http) =>
+                TypedResults.Json(Describe(http.Caller(), auth, hasOperations), ApiJson.Options)
+            )
+            .WithName("GetIdentity")
+            .WithSummary("Show who you are and what your key or token allows")
+            .Needs(Scope.None)
+            .Produces<Identity>();
+
+    static Identity Describe(Caller caller, AuthOptions auth, bool hasOperations) =>
+        new(
+            auth.IsOn ? caller.Name : null,
+            [.. Enum.GetValues<Scope>().Where(s => s != Scope.None && caller.Scopes.HasFlag(s)).Select(Rights.Names)],
+            caller.ActsFor,
+            caller.Tenant is null,
+            caller.UserId,
+            caller.ProjectId,
+            auth.IsOn,
+            hasOperations,
+            IngestHost.Version
+        );
+}

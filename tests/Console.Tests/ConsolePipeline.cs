@@ -1,0 +1,55 @@
+using System.Text.RegularExpressions;
+using Pipeline.Support;
+
+namespace Pipeline.Console.Tests;
+
+/// <summary>
+/// Both hosts with API keys, and nine simulated weeks of a team in the default tenant. The first test starts them, so
+/// that a missing server skips tests instead of failing the fixture.
+/// </summary>
+public sealed class ConsolePipeline : IAsyncDisposable
+{
+    const int Partitions = 2;
+    const string Team = "--users 9 --projects 3 --days 63 --rate 45";
+
+    Task<string>? _started;
+    PipelineUnderTest? _pipeline;
+
+    /// <returns>The environment variables of the specs, in shell syntax.</returns>
+    public Task<string> StartOnceAsync() => _started ??= StartAsync();
+
+    async Task<string> StartAsync()
+    {
+        Assert.SkipWhen(
+            TestServers.IsEmbedded,
+            "The simulated team doesn't fit into the embedded broker. Install Java 17 for Kafka."
+        );
+        _pipeline = await PipelineUnderTest.CreateAsync(Partitions);
+        await _pipeline.WithAnalysisAsync(Partitions);
+        var (_, created) = await _pipeline.CommandAsync("Cli", ["keys", "init"]);
+        var key = Assert.Single(Regex.Matches(created, "plk_[0-9a-f]{12}_[0-9A-Za-z_-]{43}")).Value;
+        var processors = await _pipeline.StartProcessorsAsync(
+            ("Pipeline__Auth__Mode", "Keys"),
+            ("Pipeline__Kafka__EventTopics__0__TrustHeaders", "true"),
+            ("Pipeline__Kafka__RequestTopics__0__TrustHeaders", "true"),
+            ("Pipeline__Processors__Roles", "events-postgres,analysis,results-postgres"),
+            ("Pipeline__Analysis__PythonFolder", Path.Combine(TestServers.Repository, "python"))
+        );
+        var ingest = await _pipeline.StartIngestAsync(
+            ("Pipeline__Auth__Mode", "Keys"),
+            ("Pipeline__Analysis__Engines__0", processors.Url.ToString())
+        );
+
+        var (exitCode, output) = await Bash.RunAsync(
+            $"dotnet {HostBuild.Program("DevTool")} simulate {Team} --to topic --kafka {_pipeline.Topic.Servers} --topic {_pipeline.Topic.Name}",
+            Patience.OfWork.InAll
+        );
+        Assert.True(exitCode == 0, output);
+        await _pipeline.StoredToTheEndAsync();
+        await _pipeline.TasksFollowedAsync();
+        return $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} PIPELINE_API_KEY={key} "
+            + $"KAFKA={_pipeline.Topic.Servers} TOPIC={_pipeline.Topic.Name}";
+    }
+
+    public ValueTask DisposeAsync() => _pipeline?.DisposeAsync() ?? default;
+}
