@@ -34,7 +34,7 @@ sealed class PoisonGuard(int batchRecordsMax)
     /// <summary>
     /// Owners that vanished, one after the other, before a record that was read alone is held to be the cause.
     /// </summary>
-    public const int TriesMax = 2 * PartitionOwnership.TriesBeforeAlone;
+    public const int TriesMax = 2 * CrashMarks.TriesBeforeAlone;
 
     /// <summary>
     /// Of the first batch after a death. A process reads slowly at first, while its code is compiled, and if it is
@@ -70,17 +70,13 @@ sealed class PoisonGuard(int batchRecordsMax)
         // Acquired again by the same process after some progress, it goes on where it was.
         if (!suspected && fence.LogId == _logId)
             return;
-        (_logId, _tries, _suspectsWriting) = (
-            fence.LogId,
-            fence.Tries,
-            fence.Tries >= PartitionOwnership.TriesBeforeWriting
-        );
+        (_logId, _tries, _suspectsWriting) = (fence.LogId, fence.Tries, fence.Tries >= CrashMarks.TriesBeforeWriting);
         // Of the batch that an owner read without a mark only its length is known. Counted in records: it reaches over
         // any number of offsets that hold none.
         (_markedLeft, _markedBefore) = (suspected ? batchRecordsMax : 0, end);
         _closely =
-            fence.Trying is not null || fence.Tries >= PartitionOwnership.TriesBeforeAlone ? Reading.Alone
-            : fence.Tries >= PartitionOwnership.TriesBeforeParts ? Reading.InParts
+            fence.Trying is not null || fence.Tries >= CrashMarks.TriesBeforeAlone ? Reading.Alone
+            : fence.Tries >= CrashMarks.TriesBeforeParts ? Reading.InParts
             : Reading.Marked;
         _closelyBefore = suspected ? Math.Max(fence.TryingBefore, fence.Trying + 1 ?? 0) : 0;
         _never = fence.Tries >= TriesMax ? fence.Trying ?? -1 : -1;

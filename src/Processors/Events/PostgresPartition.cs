@@ -146,9 +146,7 @@ sealed class PostgresPartition(
                 s =>
                     writer.MarkTryingBeforeAsync(
                         records.Next,
-                        reading == Reading.InParts
-                            ? PartitionOwnership.TriesBeforeParts
-                            : PartitionOwnership.TriesBeforeMarks,
+                        reading == Reading.InParts ? CrashMarks.TriesBeforeParts : CrashMarks.TriesBeforeMarks,
                         s
                     ),
                 stop

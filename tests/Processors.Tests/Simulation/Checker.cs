@@ -103,13 +103,13 @@ sealed class Checker(World world)
         world.Met(Transition.ReadAlone);
         Marked(row, row.Trying!.Value + 1, deaths: 2);
         row.ReadsAlone = true;
-        if (row.Tries == PartitionOwnership.TriesBeforeAlone)
+        if (row.Tries == CrashMarks.TriesBeforeAlone)
             row.WronglyCounted = 0;
     }
 
     public void Marked(LogRow row)
     {
-        var inParts = row.Tries == PartitionOwnership.TriesBeforeParts;
+        var inParts = row.Tries == CrashMarks.TriesBeforeParts;
         world.Met(
             row.TryingBefore == row.Next ? Transition.MarkLifted
             : inParts ? Transition.ReadInParts

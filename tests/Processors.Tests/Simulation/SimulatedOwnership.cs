@@ -204,7 +204,7 @@ sealed partial class SimulatedSession
     Fence AsOlder(Fence fence, PartitionExtent extent)
     {
         world.Met(Transition.AcquiredByOlder);
-        return fence.Tries < PartitionOwnership.TriesBeforeAlone && fence.Trying is null
+        return fence.Tries < CrashMarks.TriesBeforeAlone && fence.Trying is null
             ? fence with
             {
                 Tries = 0,
@@ -212,7 +212,7 @@ sealed partial class SimulatedSession
             }
             : fence with
             {
-                Tries = Math.Max(fence.Tries, PartitionOwnership.TriesBeforeAlone),
+                Tries = Math.Max(fence.Tries, CrashMarks.TriesBeforeAlone),
                 TryingBefore = extent.End,
             };
     }
@@ -250,7 +250,7 @@ sealed partial class SimulatedSession
                 if (world.Bug != Bug.NotMarked)
                     Change(() =>
                     {
-                        row.Tries = row.Trying == offset ? row.Tries : PartitionOwnership.TriesBeforeAlone;
+                        row.Tries = row.Trying == offset ? row.Tries : CrashMarks.TriesBeforeAlone;
                         row.Trying = offset;
                         row.TryingEpoch = row.Epoch;
                         world.Checker.MarkedAlone(row);

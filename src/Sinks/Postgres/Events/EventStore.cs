@@ -33,7 +33,7 @@ interface IEventSession : IAsyncDisposable
     Task MarkTryingAsync(Fence fence, long offset, CancellationToken stop);
 
     /// <summary>The same of all records before an offset, which are about to be read together.</summary>
-    /// <inheritdoc cref="PartitionOwnership.MarkTryingBeforeAsync"/>
+    /// <inheritdoc cref="CrashMarks.MarkTryingBeforeAsync"/>
     Task MarkTryingBeforeAsync(Fence fence, long before, int tries, CancellationToken stop);
 
     /// <summary>Makes room for rows of these broker's times (unix µs), outside any batch's transaction.</summary>

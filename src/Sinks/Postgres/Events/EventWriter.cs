@@ -31,7 +31,7 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
     public Task MarkTryingAsync(long offset, CancellationToken stop) => _session!.MarkTryingAsync(Owned, offset, stop);
 
     /// <summary>Commits that all records before this offset are about to be read together.</summary>
-    /// <inheritdoc cref="PartitionOwnership.MarkTryingBeforeAsync"/>
+    /// <inheritdoc cref="CrashMarks.MarkTryingBeforeAsync"/>
     public Task MarkTryingBeforeAsync(long before, int tries, CancellationToken stop) =>
         _session!.MarkTryingBeforeAsync(Owned, before, tries, stop);
 

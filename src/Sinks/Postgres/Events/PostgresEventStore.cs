@@ -82,10 +82,10 @@ sealed class PostgresEventStore(
             ownership.AcquireAsync(connection, log, extent, stop);
 
         public Task MarkTryingAsync(Fence fence, long offset, CancellationToken stop) =>
-            OfRevisionAsync(PartitionOwnership.MarkTryingAsync(connection, fence, offset, stop));
+            OfRevisionAsync(CrashMarks.MarkTryingAsync(connection, fence, offset, stop));
 
         public Task MarkTryingBeforeAsync(Fence fence, long before, int tries, CancellationToken stop) =>
-            OfRevisionAsync(PartitionOwnership.MarkTryingBeforeAsync(connection, fence, before, tries, stop));
+            OfRevisionAsync(CrashMarks.MarkTryingBeforeAsync(connection, fence, before, tries, stop));
 
         public Task ReleaseAsync(Fence fence, CancellationToken stop) =>
             PartitionOwnership.ReleaseAsync(connection, fence, stop);

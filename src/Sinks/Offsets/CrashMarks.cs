@@ -1,0 +1,91 @@
+using Npgsql;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Sinks.Offsets;
+
+/// <summary>
+/// Stores which records a partition's owner is about to read, so that the next owner can find a record that crashes
+/// the process.
+/// </summary>
+static class CrashMarks
+{
+    /// <summary>After this many consecutive crashes, records are marked before they are read.</summary>
+    public const int TriesBeforeMarks = 1;
+
+    /// <summary>
+    /// After this many consecutive crashes of owners that had read all their marked records, marks stay until the
+    /// records are stored.
+    /// </summary>
+    public const int TriesBeforeWriting = 4;
+
+    /// <summary>After this many consecutive crashes, records are read in small groups.</summary>
+    public const int TriesBeforeParts = 2;
+
+    /// <summary>After this many consecutive crashes, records are read one at a time.</summary>
+    public const int TriesBeforeAlone = 3;
+
+    /// <summary>
+    /// Commits which record is about to be read. For a new record, the count restarts at <see
+    /// cref="TriesBeforeAlone"/>, so each record gets the same number of tries, however many good records precede it.
+    /// </summary>
+    /// <exception cref="FencedException">The partition has another owner.</exception>
+    public static Task MarkTryingAsync(
+        NpgsqlConnection session,
+        Fence fence,
+        long offset,
+        CancellationToken cancellationToken
+    ) =>
+        MarkAsync(
+            session,
+            fence,
+            "tries = CASE WHEN trying = $3 THEN tries ELSE $4 END, trying = $3",
+            offset,
+            TriesBeforeAlone,
+            cancellationToken
+        );
+
+    /// <summary>Commits that all records before this offset are about to be read together.</summary>
+    /// <param name="tries">
+    /// The crash count that corresponds to this way of reading. One more crash narrows the search.
+    /// </param>
+    /// <exception cref="FencedException">The partition has another owner.</exception>
+    public static Task MarkTryingBeforeAsync(
+        NpgsqlConnection session,
+        Fence fence,
+        long before,
+        int tries,
+        CancellationToken cancellationToken
+    ) => MarkAsync(session, fence, "trying_before = $3, tries = $4, trying = NULL", before, tries, cancellationToken);
+
+    /// <summary>
+    /// Commits asynchronously, which is ten times faster. A mark only has to outlive this process, and if PostgreSQL
+    /// crashes too, one crash goes uncounted. The commit is sent separately because the update waits while an erasure
+    /// locks the table. If this process dies during that wait, the mark must roll back, because the records haven't
+    /// been read.
+    /// </summary>
+    static async Task MarkAsync(
+        NpgsqlConnection session,
+        Fence fence,
+        string mark,
+        long offset,
+        int tries,
+        CancellationToken cancellationToken
+    )
+    {
+        await using var transaction = await session.BeginTransactionAsync(cancellationToken);
+        await using var command = session.Command(
+            $"""
+            UPDATE offsets SET {mark}, trying_epoch = $2
+            WHERE log_id = $1 AND epoch = $2 AND closed_at IS NULL
+                AND set_config('synchronous_commit', 'off', true) = 'off'
+            """,
+            fence.LogId,
+            fence.Epoch,
+            offset,
+            tries
+        );
+        if (await command.ExecuteNonQueryAsync(cancellationToken) != 1)
+            throw new FencedException($"{fence.Log} has another owner");
+        await transaction.CommitAsync(cancellationToken);
+    }
+}
