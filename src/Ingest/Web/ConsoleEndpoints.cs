@@ -60,7 +60,8 @@ static class ConsoleEndpoints
 
     /// <summary>Java's HttpURLConnection also asks for HTML first, and a request with a key comes from a program.</summary>
     static bool IsBrowser(HttpRequest request) =>
-        request.GetTypedHeaders().Accept is [{ MediaType.Value: "text/html", Quality: null or 1 }, ..]
+        request.GetTypedHeaders().Accept is [{ MediaType.Value: "text/html", Quality: null or 1 }, ..] accepted
+        && !accepted.Any(type => type.MediaType == "application/json")
         && !request.Headers.UserAgent.ToString().StartsWith("Java/", StringComparison.Ordinal)
         && !request.Headers.ContainsKey(KeyAuthentication.Header);
 
