@@ -6,6 +6,8 @@ import { pageUrl } from './location';
 
 export function PersonLink({ id, name }: { id?: string | null; name?: string | null }): VNode {
   if (!id) return <>{NONE}</>;
+  // Importers use such an id for work that no person did.
+  if (id.endsWith(':nobody')) return <>System</>;
   const label = <bdi>{personName({ user_id: id, user_name: name })}</bdi>;
   return canSeeTeam() || id === me.user_id ? <a href={pageUrl('person', { user: id })}>{label}</a> : label;
 }

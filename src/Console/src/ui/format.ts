@@ -54,8 +54,8 @@ export function formatDate(time: Maybe<Time>, options: Intl.DateTimeFormatOption
   return formatWith(time, { day: 'numeric', month: 'short', year: isThisYear ? undefined : 'numeric', ...options });
 }
 
-export function formatTime(time: Maybe<Time>): string {
-  return formatWith(time, { hour: '2-digit', minute: '2-digit' });
+export function formatTime(time: Maybe<Time>, withSeconds = false): string {
+  return formatWith(time, { hour: '2-digit', minute: '2-digit', second: withSeconds ? '2-digit' : undefined });
 }
 
 export function formatDateTime(time: Maybe<Time>): string {
