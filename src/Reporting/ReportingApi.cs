@@ -5,6 +5,7 @@ using Pipeline.Reporting.People;
 using Pipeline.Reporting.Performance;
 using Pipeline.Reporting.Quality;
 using Pipeline.Reporting.Statistics;
+using Pipeline.Reporting.UserActivity;
 
 namespace Pipeline.Reporting;
 
@@ -13,6 +14,7 @@ static class ReportingApi
 {
     public static void AddReporting(this IServiceCollection services)
     {
+        services.AddUserActivity();
         services.AddStatistics().AddQuality().AddInsights().AddPeople().AddNames().AddAnnotationTasks();
     }
 
@@ -21,6 +23,7 @@ static class ReportingApi
         api.MapStatistics();
         api.MapQuality();
         api.MapInsights();
+        api.MapUserActivity();
         api.MapPeople();
         api.MapPerformance();
         api.MapAnnotationTasks();

@@ -15,7 +15,11 @@ static class AnnotationTaskEndpoints
         PageMax = 500;
 
     public static IServiceCollection AddAnnotationTasks(this IServiceCollection services) =>
-        services.AddOnQueryPool<AnnotationTaskReader>().AddOnQueryPool<ThroughputReader>();
+        services
+            .AddOnQueryPool<AnnotationTaskReader>()
+            .AddOnQueryPool<ThroughputReader>()
+            .AddOnQueryPool<OpenTaskReader>()
+            .AddOnQueryPool<VerdictCommentReader>();
 
     public static void MapAnnotationTasks(this IEndpointRouteBuilder api)
     {
@@ -37,6 +41,7 @@ static class AnnotationTaskEndpoints
             .ProducesProblems(400, 404, 503);
         ThroughputEndpoint.Map(api);
         TaskTimesEndpoint.Map(api);
+        OpenTasksEndpoint.Map(api);
     }
 
     static async Task<Results<JsonHttpResult<AnnotationTaskList>, TableStream, Problem>> ListAsync(
@@ -124,6 +129,7 @@ static class AnnotationTaskEndpoints
         HttpContext http,
         AnnotationTaskReader tasks,
         MemberReader members,
+        VerdictCommentReader verdicts,
         NameStore names,
         Pseudonyms pseudonyms
     )
@@ -150,7 +156,18 @@ static class AnnotationTaskEndpoints
             );
         var userNames = await names.ReadAsync(tenant, NamedKind.User, rows.UserIds(), cancellationToken);
         var projectName = await names.ReadAsync(tenant, NamedKind.Project, project, cancellationToken);
-        return TypedResults.Json(new TaskResponses(userNames).Of(rows, projectId, projectName), ApiJson.Options);
+        var comments = await verdicts.ReadAsync(
+            tenant,
+            rows.Submissions.Select(s => s.Verdict(project, taskId)),
+            cancellationToken
+        );
+        return TypedResults.Json(
+            new TaskResponses(userNames).Of(rows, projectId, projectName, CommentOf),
+            ApiJson.Options
+        );
+
+        string? CommentOf(TaskSubmissionRow submission) =>
+            submission.Verdict(project, taskId) is { } verdict ? comments.GetValueOrDefault(verdict) : null;
     }
 
     /// <summary>The project id as it's spelled in the stored events.</summary>

@@ -33,6 +33,7 @@ sealed record TaskChange(DateTime At, string State, string? UserId, string? User
 
 /// <param name="Verdict">accepted, fixed or returned; null until the submission is reviewed.</param>
 /// <param name="SubmissionId">The event's data.submissionId; null if it had none.</param>
+/// <param name="Comment">The data.comment or data.reason of the verdict.</param>
 sealed record TaskSubmission(
     DateTime At,
     string? UserId,
@@ -41,7 +42,8 @@ sealed record TaskSubmission(
     DateTime? JudgedAt,
     string? JudgedBy,
     string? JudgedByName,
-    string? SubmissionId
+    string? SubmissionId,
+    string? Comment
 );
 
 sealed record TaskPersonTime(string UserId, string? UserName, int AnnotatingS, int ReviewingS);
@@ -77,7 +79,12 @@ sealed class TaskResponses(IReadOnlyDictionary<string, string> userNames)
             task.ReviewedS
         );
 
-    public AnnotationTaskDetails Of(TaskDetailRows rows, string projectId, string? projectName) =>
+    public AnnotationTaskDetails Of(
+        TaskDetailRows rows,
+        string projectId,
+        string? projectName,
+        Func<TaskSubmissionRow, string?> commentOf
+    ) =>
         new(
             projectId,
             projectName,
@@ -92,7 +99,8 @@ sealed class TaskResponses(IReadOnlyDictionary<string, string> userNames)
                     s.JudgedAt,
                     s.JudgedBy,
                     Name(s.JudgedBy),
-                    s.SubmissionId
+                    s.SubmissionId,
+                    commentOf(s)
                 )),
             ],
             [.. rows.People.Select(p => new TaskPersonTime(p.UserId, Name(p.UserId), p.AnnotatedS, p.ReviewedS))]

@@ -28,7 +28,11 @@ sealed record TaskSubmissionRow(
     DateTime? JudgedAt,
     string? JudgedBy,
     string? SubmissionId
-);
+)
+{
+    public VerdictKey? Verdict(string projectId, string taskId) =>
+        JudgedAt is { } at ? new(projectId, taskId, at, SubmissionId) : null;
+}
 
 sealed record TaskTimeRow(string UserId, int AnnotatedS, int ReviewedS);
 

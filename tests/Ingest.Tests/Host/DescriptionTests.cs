@@ -70,8 +70,11 @@ public sealed class DescriptionTests
         "/api/v1/stats/projects/{project_id}/users/{user_id}/tasks",
         "/api/v1/stats/quality",
         "/api/v1/stats/timesheet",
+        "/api/v1/stats/users/{user_id}/summary",
+        "/api/v1/stats/users/{user_id}/timeline",
         "/api/v1/task/{id}",
         "/api/v1/users",
+        "/api/v1/users/{user_id}/open-tasks",
     ];
 
     static readonly string[] ListParameters =

@@ -1,0 +1,45 @@
+using Pipeline.Reporting.Queries;
+using Pipeline.Sinks.Postgres.Days;
+
+namespace Pipeline.Reporting.UserActivity;
+
+/// <summary>Reads when a user was active, from the same slots as <c>active_time_s</c>.</summary>
+sealed class TimelineReader(NpgsqlDataSource database)
+{
+    /// <returns>The unbroken ranges of active time in order, cut at the ends of the window. Ends are exclusive.</returns>
+    public async Task<List<(DateTime Start, DateTime End)>> ReadActiveAsync(
+        MetricsQuery query,
+        CancellationToken cancellationToken
+    )
+    {
+        await using var batch = database.CreateBatch();
+        batch.BatchCommands.Add(MetricsSql.Slots(query));
+        await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
+        var slots = new SlotUnion();
+        foreach (var row in await reader.ToListAsync<SlotsRow>(cancellationToken))
+            if (row.IsWork is null)
+                slots.UniteDay(row.Start, row.WorkSlots);
+            else if (row.IsWork.Value)
+                slots.Unite(row.Start, row.Slots);
+        var (from, to) = (SlotUnion.SlotOf(query.Edges[0]), SlotUnion.SlotOf(query.Edges[^1]));
+        return
+        [
+            .. ActiveTime
+                .Runs(slots.Slots, query.GapSeconds)
+                .Select(run => (Start: StartOf(Math.Max(run.First, from)), End: StartOf(Math.Min(run.Last + 1, to))))
+                .Where(range => range.Start < range.End),
+        ];
+    }
+
+    static DateTime StartOf(long slot) => DateTime.UnixEpoch + TimeSpan.FromSeconds(slot * ActiveTime.SlotSeconds);
+
+    /// <summary>A row of <see cref="MetricsSql.Slots"/>: a 15-minute bucket, or a rolled-up day.</summary>
+    sealed record SlotsRow(
+        string UserId,
+        DateTime Start,
+        bool? IsWork,
+        byte[]? Slots,
+        byte[]? WorkSlots,
+        byte[]? OtherSlots
+    );
+}
