@@ -1,0 +1,157 @@
+import type { VNode } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
+import type { Schema } from '../api/client';
+import { useQuery } from '../api/useQuery';
+import { param, setParams } from '../shell/location';
+import { selectedProject, timeZone } from '../shell/selection';
+import { Card } from '../ui/Card';
+import {
+  addDays,
+  formatCode,
+  formatCount,
+  formatDate,
+  formatDuration,
+  formatHours,
+  formatNumber,
+  formatTime,
+  localDate,
+} from '../ui/format';
+import { Icon } from '../ui/Icon';
+import { Empty, Load } from '../ui/Messages';
+import { Stat, Stats } from '../ui/Stat';
+import { type Column, Table } from '../ui/Table';
+
+type Interval = Schema<'TimelineInterval'>;
+
+const HOUR_MS = 3_600_000;
+const TICKS_MAX = 6;
+
+const COLUMNS: Column<Interval>[] = [
+  { label: 'From', value: i => i.start, cell: i => formatTime(i.start, true) },
+  { label: 'To', value: i => i.end, cell: i => formatTime(i.end, true) },
+  { label: 'Counted as', value: i => formatCode(i.kind) },
+  {
+    label: 'Minutes',
+    definition: 'The length of the interval. Time is measured in steps of 10 seconds.',
+    isNumber: true,
+    value: i => i.duration_s / 60,
+    cell: i => formatNumber(i.duration_s / 60, 1),
+  },
+];
+
+interface DayProps {
+  userId: string;
+  /** Its day is shown unless the URL names another one. */
+  lastEventAt: string;
+  refreshMs: number;
+}
+
+export function DayTimeline({ userId, lastEventAt, refreshMs }: DayProps): VNode {
+  const today = localDate(Date.now());
+  const linkedDay = validDate(param('day'));
+  const day = linkedDay ?? localDate(Math.min(Date.parse(lastEventAt), Date.now()));
+  const query = { from: day, to: day, tz: timeZone(), project_id: selectedProject() };
+  const timeline = useQuery('/api/v1/stats/users/{user_id}/timeline', { path: { user_id: userId }, query }, refreshMs);
+  const card = useRef<HTMLDivElement>(null);
+  const show = (date?: string): void => setParams({ day: date });
+
+  useEffect(() => {
+    if (linkedDay) card.current?.scrollIntoView({ block: 'center' });
+  }, []);
+
+  return (
+    <div ref={card} class="person-card">
+      <Card
+        title={day === today ? 'Today' : formatDate(day, { weekday: 'long', month: 'long' })}
+        subtitle="Active time and pauses"
+        actions={
+          <>
+            <button type="button" aria-label="Previous day" onClick={() => show(addDays(day, -1))}>
+              <Icon name="back" />
+            </button>
+            <input
+              type="date"
+              aria-label="Day"
+              value={day}
+              max={today}
+              onChange={({ currentTarget: { value } }) => validDate(value) && show(value)}
+            />
+            <button type="button" aria-label="Next day" disabled={day >= today} onClick={() => show(addDays(day, 1))}>
+              <Icon name="next" />
+            </button>
+          </>
+        }
+      >
+        <Load query={timeline}>{data => <Day timeline={data} />}</Load>
+      </Card>
+    </div>
+  );
+}
+
+function Day({ timeline }: { timeline: Schema<'UserTimeline'> }): VNode {
+  const { intervals, gap_s } = timeline;
+  const [first, last] = [intervals[0], intervals.at(-1)];
+  if (!first || !last) return <Empty title="No active time on this day">Choose another day with the arrows.</Empty>;
+
+  // Hours are counted from the day's start, because some zones are offset by 30 or 45 minutes.
+  const midnight = Date.parse(timeline.window.from ?? first.start);
+  const hourOf = (time: string): number => (Date.parse(time) - midnight) / HOUR_MS;
+  const firstHour = Math.floor(hourOf(first.start));
+  const step = Math.ceil((hourOf(last.end) - firstHour) / TICKS_MAX);
+  const steps = Math.ceil((hourOf(last.end) - firstHour) / step);
+  const ticks = Array.from({ length: steps + 1 }, (_, i) => midnight + (firstHour + i * step) * HOUR_MS);
+  const percent = (hours: number): string => `${(100 * hours) / (steps * step)}%`;
+  const range = ({ start, end }: { start: string; end: string }): string => `${formatTime(start)} – ${formatTime(end)}`;
+  const rule = `A gap of more than ${gap_s} seconds between actions is a pause. Shorter gaps count as active time.`;
+
+  return (
+    <>
+      <Stats>
+        <Stat label="Active" metric="active_time_s" value={`${formatHours(timeline.active_time_s)} h`} />
+        <Stat
+          label="Pauses"
+          definition={rule}
+          value={
+            <>
+              {formatHours(timeline.pause_time_s)} h
+              <span class="muted small"> in {formatCount(timeline.pauses, 'pause')}</span>
+            </>
+          }
+        />
+        <Stat
+          label="First and last activity"
+          definition="The start of the day's first active interval and the end of its last one."
+          value={range({ start: first.start, end: last.end })}
+        />
+      </Stats>
+      <div role="img" aria-label="Timeline of the day. The list below has the same intervals.">
+        <div class="day-track">
+          {intervals.map(interval => (
+            <span
+              key={interval.start}
+              class={`day-${interval.kind}`}
+              style={{ left: percent(hourOf(interval.start) - firstHour), width: percent(interval.duration_s / 3600) }}
+              title={`${formatCode(interval.kind)} ${range(interval)} (${formatDuration(interval.duration_s)})`}
+            />
+          ))}
+        </div>
+        <div class="day-axis muted small">
+          {ticks.map(tick => (
+            <span key={tick}>{formatTime(tick)}</span>
+          ))}
+        </div>
+      </div>
+      <p class="day-legend muted small">
+        <span class="day-active" /> Active <span class="day-pause" /> Pause. {rule}
+      </p>
+      <details>
+        <summary>Show every interval</summary>
+        <Table title="Intervals" columns={COLUMNS} rows={intervals} empty={null} />
+      </details>
+    </>
+  );
+}
+
+function validDate(text = ''): string | undefined {
+  return /^2\d{3}-\d\d-\d\d$/.test(text) && Date.parse(text) && addDays(text, 0) === text ? text : undefined;
+}
