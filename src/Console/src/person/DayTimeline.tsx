@@ -1,5 +1,4 @@
 import type { VNode } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
 import type { Schema } from '../api/client';
 import { useQuery } from '../api/useQuery';
 import { param, setParams } from '../shell/location';
@@ -24,7 +23,7 @@ import { type Column, Table } from '../ui/Table';
 type Interval = Schema<'TimelineInterval'>;
 
 const HOUR_MS = 3_600_000;
-const TICKS_MAX = 6;
+const STEPS_MAX = 5;
 
 const COLUMNS: Column<Interval>[] = [
   { label: 'From', value: i => i.start, cell: i => formatTime(i.start, true) },
@@ -48,19 +47,13 @@ interface DayProps {
 
 export function DayTimeline({ userId, lastEventAt, refreshMs }: DayProps): VNode {
   const today = localDate(Date.now());
-  const linkedDay = validDate(param('day'));
-  const day = linkedDay ?? localDate(Math.min(Date.parse(lastEventAt), Date.now()));
+  const day = validDate(param('day')) ?? localDate(Math.min(Date.parse(lastEventAt), Date.now()));
   const query = { from: day, to: day, tz: timeZone(), project_id: selectedProject() };
   const timeline = useQuery('/api/v1/stats/users/{user_id}/timeline', { path: { user_id: userId }, query }, refreshMs);
-  const card = useRef<HTMLDivElement>(null);
   const show = (date?: string): void => setParams({ day: date });
 
-  useEffect(() => {
-    if (linkedDay) card.current?.scrollIntoView({ block: 'center' });
-  }, []);
-
   return (
-    <div ref={card} class="person-card">
+    <div class="person-card">
       <Card
         title={day === today ? 'Today' : formatDate(day, { weekday: 'long', month: 'long' })}
         subtitle="Active time and pauses"
@@ -97,7 +90,7 @@ function Day({ timeline }: { timeline: Schema<'UserTimeline'> }): VNode {
   const midnight = Date.parse(timeline.window.from ?? first.start);
   const hourOf = (time: string): number => (Date.parse(time) - midnight) / HOUR_MS;
   const firstHour = Math.floor(hourOf(first.start));
-  const step = Math.ceil((hourOf(last.end) - firstHour) / TICKS_MAX);
+  const step = Math.ceil((hourOf(last.end) - firstHour) / STEPS_MAX);
   const steps = Math.ceil((hourOf(last.end) - firstHour) / step);
   const ticks = Array.from({ length: steps + 1 }, (_, i) => midnight + (firstHour + i * step) * HOUR_MS);
   const percent = (hours: number): string => `${(100 * hours) / (steps * step)}%`;

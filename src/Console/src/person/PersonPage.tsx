@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
 import type { Schema } from '../api/client';
 import { canSeeTeam, me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
@@ -38,6 +39,7 @@ function Person({ userId, isMe }: { userId: string; isMe: boolean }): VNode {
   const summaryInput = { path, query: { ...selectedWindow(), project_id } };
   const summary = useQuery('/api/v1/stats/users/{user_id}/summary', summaryInput, REFRESH_MS);
   const tasks = useQuery('/api/v1/users/{user_id}/open-tasks', { path, query: { project_id, limit: 200 } }, REFRESH_MS);
+  const [isDayLinked] = useState(param('day') !== undefined);
   const name = summary.data?.user_name ?? userId;
   const lastEventAt = summary.data?.last_event_at;
   const openTasks = <Load query={tasks}>{list => <OpenTasks list={list} />}</Load>;
@@ -73,9 +75,10 @@ function Person({ userId, isMe }: { userId: string; isMe: boolean }): VNode {
             Task numbers are still being computed. They are complete up to {formatDateTime(data.tasks_complete_to)}.
           </Banner>
         )}
-        {/* An annotator comes for what to do next, and a team lead for the period. */}
+        {/* A link to a day is about that day. Otherwise, annotators come for their tasks and leads for the period. */}
+        {isDayLinked && day}
         {isMe ? openTasks : period}
-        {day}
+        {!isDayLinked && day}
         {isMe ? period : openTasks}
       </>
     );
