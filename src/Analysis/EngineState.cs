@@ -10,15 +10,15 @@ sealed record EngineState(
     int? RunningTasks,
     long BytesInFlight,
     CacheStatistics Cache,
-    EngineState.Looks SharedCache,
-    object Python,
-    EngineState.Pool Workers,
-    object RefusedFiles
+    EngineState.SharedCacheCounts SharedCache,
+    PythonState Python,
+    EngineState.WorkerCounts Workers,
+    IReadOnlyList<AlgorithmFault> RefusedFiles
 )
 {
-    public sealed record Looks(long Hits, long Misses);
+    public sealed record SharedCacheCounts(long Hits, long Misses);
 
-    public sealed record Pool(int Living, int Idle, int Waiting, IReadOnlyDictionary<string, long> Retired);
+    public sealed record WorkerCounts(int Living, int Idle, int Waiting, IReadOnlyDictionary<string, long> Retired);
 
     /// <param name="runningTasks">
     /// Requests of the topic that this process executes now; null where it takes none from there.
@@ -38,10 +38,17 @@ sealed record EngineState(
             runningTasks,
             services.GetRequiredService<BinaryBodies>().Bytes,
             services.GetRequiredService<ResultCache>().Statistics,
-            new Looks(shared.Hits, shared.Misses),
+            new SharedCacheCounts(shared.Hits, shared.Misses),
             python.State,
-            new Pool(python.Pool.Living, python.Pool.Idle, python.Pool.Waiting, python.Pool.Retired),
+            new WorkerCounts(python.Pool.Living, python.Pool.Idle, python.Pool.Waiting, python.Pool.Retired),
             python.Catalogue.Faults
         );
     }
 }
+
+/// <param name="JobsWaitingHere">Long jobs that wait for a slot in this process, by priority. Null without RabbitMQ.</param>
+/// <param name="Rabbitmq">The number of messages in each RabbitMQ queue, as of the last poll.</param>
+sealed record EngineQueues(
+    IReadOnlyDictionary<string, int>? JobsWaitingHere,
+    IReadOnlyDictionary<string, long> Rabbitmq
+);

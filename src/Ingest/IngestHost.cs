@@ -4,6 +4,7 @@ using Npgsql;
 using Pipeline.Analysis;
 using Pipeline.Analysis.Gateway;
 using Pipeline.Analysis.Jobs;
+using Pipeline.Analysis.Jobs.Requests;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
@@ -84,7 +85,7 @@ static class IngestHost
         services.AddOperations();
         services.AddKafkaOperations();
         services.AddAnalysisApi();
-        services.AddSingleton<IJobProducer, KafkaJobProducer>();
+        services.AddSingleton<IJobProducer, KafkaJobProducer>().AddSingleton<IJobRecordReader, KafkaJobRecordReader>();
         services.AddImporters().AddSingleton<IImportPublisher, ImportPublisher>();
         services.AddConnectors().AddSingleton<IEventsTopic, EventsTopicEnds>();
         services.AddHealth();

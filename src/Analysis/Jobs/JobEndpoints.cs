@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Options;
 using Pipeline.Analysis.Gateway;
+using Pipeline.Analysis.Jobs.Requests;
 using Pipeline.Contracts;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Hosting.Access;
@@ -25,6 +26,7 @@ static class JobEndpoints
         services
             .AddSingleton<JobSubmissionStore>()
             .AddSingleton<JobReader>()
+            .AddSingleton<JobRequestReader>()
             .AddSingleton<JobSubmitter>()
             .AddSingleton<JobCompletionPoller>()
             .AddHostedService(p => p.GetRequiredService<JobCompletionPoller>());
@@ -50,6 +52,7 @@ static class JobEndpoints
             .AddEndpointFilter<StoreFilter>()
             .Produces<JobDetails>()
             .ProducesProblems(404, 409, 503);
+        api.MapJobRequests();
     }
 
     static async Task<Results<JsonHttpResult<JobAccepted>, Problem>> ComputeAsync(
@@ -67,7 +70,19 @@ static class JobEndpoints
             return rejection.Status == 503 ? rejection with { RetryAfter = options.Value.RetryAfter }
                 : rejection.Status == 413 ? TooLarge()
                 : rejection;
-        if (AnalysisRequestReader.Read(body.Span, out var request) is { } fault)
+        return await SubmitAsync(http, submitter, body.Memory, pseudonyms, options.Value);
+    }
+
+    /// <param name="pseudonyms">Null to leave the request's user id as it is.</param>
+    public static async Task<Results<JsonHttpResult<JobAccepted>, Problem>> SubmitAsync(
+        HttpContext http,
+        JobSubmitter submitter,
+        ReadOnlyMemory<byte> json,
+        Pseudonyms? pseudonyms,
+        IngestOptions options
+    )
+    {
+        if (AnalysisRequestReader.Read(json.Span, out var request) is { } fault)
             return new Problem(fault.Reason == AnalysisFaultCode.TooLarge ? 413 : 400, fault.Code, fault.Message)
             {
                 Parameter = fault.Path.Length > 0 ? fault.Path : null,
@@ -79,7 +94,7 @@ static class JobEndpoints
             return InvalidId(
                 $"request_id must not start with {Topics.ScheduledRequests}, which is reserved for schedules."
             );
-        var pseudonymized = pseudonyms.ApplyToAnalysisJobs(http.Tenant(), body.Memory);
+        var pseudonymized = pseudonyms?.ApplyToAnalysisJobs(http.Tenant(), json) ?? json;
         var job = new NewJob(
             new JobKey(http.Tenant(), id),
             SHA256.HashData(pseudonymized.Span),
@@ -103,7 +118,7 @@ static class JobEndpoints
                 $"Kafka did not acknowledge the job ({problem}). Retry the request later."
             )
             {
-                RetryAfter = options.Value.RetryAfter,
+                RetryAfter = options.RetryAfter,
             };
         var location = $"/api/v1/task/{Uri.EscapeDataString(id)}";
         http.Response.Headers.Location = location;
@@ -112,7 +127,7 @@ static class JobEndpoints
 
     static Problem InvalidId(string detail) => new(400, "invalid_request", detail) { Parameter = "/request_id" };
 
-    static Problem TooLarge() =>
+    public static Problem TooLarge() =>
         new(
             413,
             "too_large",
@@ -155,9 +170,9 @@ static class JobEndpoints
     /// The server decodes everything in a path except %2F, which then looks the same as %252F, so the id comes from the
     /// raw path. PostgreSQL can't store NUL, so no job has an id that contains it.
     /// </summary>
-    static JobKey KeyOf(HttpContext http, string id) =>
-        new(http.Tenant(), (http.LastSegment() ?? id).Replace('\0', '\uFFFD'));
+    public static JobKey KeyOf(HttpContext http, string id, int behind = 0) =>
+        new(http.Tenant(), (http.LastSegment(behind) ?? id).Replace('\0', '\uFFFD'));
 
-    static Problem NotFound() =>
+    public static Problem NotFound() =>
         new(404, "no_such_task", "No job has this id. Finished jobs are deleted after their retention period.");
 }

@@ -57,6 +57,27 @@ sealed class JobErasureFilter
         CancellationToken cancellationToken
     )
     {
+        var users =
+            from result in results
+            where MayNameUsers(result)
+            from user in UsersIn(JsonElement.Parse(result.Metadata!))
+            select (result.Key, user);
+        var erased = await FindErasedAsync(session, users, cancellationToken);
+        return
+        [
+            .. results.Select(r =>
+                erased.Contains(r.Key) ? new JobResult(r.Key, TaskState.Abandoned, null, Erased, null) : r
+            ),
+        ];
+    }
+
+    /// <returns>The jobs with a user who was erased during or after the job's submission.</returns>
+    public async Task<List<JobKey>> FindErasedAsync(
+        NpgsqlConnection session,
+        IEnumerable<(JobKey Key, string User)> users,
+        CancellationToken cancellationToken
+    )
+    {
         // Either an erasure waits for this transaction to commit its tombstone, or the tombstone is visible here.
         var version = await session.Command(Tombstones.ReadVersion + " FOR SHARE").SingleAsync<long>(cancellationToken);
         List<(JobKey Key, byte[] UserHash)> named = [];
@@ -64,18 +85,19 @@ sealed class JobErasureFilter
         try
         {
             await _tombstones.RefreshAsync(session, version, cancellationToken);
-            foreach (var result in results.Where(r => _tombstones.Any && MayNameUsers(r)))
-            foreach (var user in UsersIn(JsonElement.Parse(result.Metadata!)))
-                if (_tombstones.HashOf(result.Key.Tenant, user) is { } hash)
-                    named.Add((result.Key, hash));
+            if (!_tombstones.Any)
+                return [];
+            foreach (var (key, user) in users)
+                if (_tombstones.HashOf(key.Tenant, user) is { } hash)
+                    named.Add((key, hash));
         }
         finally
         {
             _tombstonesLock.Release();
         }
         if (named.Count == 0)
-            return results;
-        var erased = await session
+            return [];
+        return await session
             .Command(
                 ErasedSql,
                 named.Column(n => n.Key.Tenant),
@@ -83,11 +105,5 @@ sealed class JobErasureFilter
                 named.Column(n => n.UserHash)
             )
             .ToListAsync<JobKey>(cancellationToken);
-        return
-        [
-            .. results.Select(r =>
-                erased.Contains(r.Key) ? new JobResult(r.Key, TaskState.Abandoned, null, Erased, null) : r
-            ),
-        ];
     }
 }

@@ -68,6 +68,8 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
             AND NOT f.interrupted AND NOT f.has_result AND NOT f.failed
         """;
 
+    const string SetPosition = "log_topic = f.log_topic, log_partition = f.log_partition, log_offset = f.log_offset";
+
     const string ErrorsSql = $"""
         SELECT tenant, request_id, error_code, error_message, error_path
         FROM control.tasks t JOIN unnest($1, $2) AS g(tenant, request_id) USING (tenant, request_id) WHERE {HasFailed}
@@ -75,10 +77,12 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
 
     static readonly string AdmitSql = $"""
         WITH given AS (
-            SELECT * FROM unnest($1, $2, $3, $4, $5, $6, $9::timestamptz[], $10) WITH ORDINALITY
-                AS g(tenant, request_id, digest, algorithm, priority, runs, logged_at, has_result, i)
+            SELECT * FROM unnest($1, $2, $3, $4, $5, $6, $9::timestamptz[], $10, $12, $13, $14) WITH ORDINALITY
+                AS g(tenant, request_id, digest, algorithm, priority, runs, logged_at, has_result,
+                    log_topic, log_partition, log_offset, i)
         ), found AS (
             SELECT g.i, g.runs, t.tenant, t.request_id, t.state, t.digest = g.digest AS same,
+                g.log_topic, g.log_partition, g.log_offset,
                 t.state = 4 AND t.owner IS DISTINCT FROM $7 AS interrupted,
                 t.state = 4 AND t.owner = $7 AND g.has_result AS has_result,
                 coalesce(t.error_code = '{JobResultStore.NotRead}', false) AS unread,
@@ -86,19 +90,20 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
             FROM given g JOIN control.tasks t USING (tenant, request_id)
             ORDER BY t.tenant, t.request_id FOR NO KEY UPDATE OF t
         ), queued AS (
-            UPDATE control.tasks t SET {JobColumns.Enter(2)}, {Lease.Release}
+            UPDATE control.tasks t SET {JobColumns.Enter(2)}, {Lease.Release}, {SetPosition}
             FROM found f WHERE NOT f.runs AND {IsAdmitted} AND (t.state <> 4 OR {Lease.IsExpired})
         ), running AS (
-            UPDATE control.tasks t SET {JobColumns.Enter(2, 4)}, attempts = t.attempts + 1, {Lease.Take("$7", "$8")}
+            UPDATE control.tasks t SET {JobColumns.Enter(2, 4)}, attempts = t.attempts + 1, {Lease.Take("$7", "$8")},
+                {SetPosition}
             FROM found f WHERE f.runs AND {IsAdmitted}
         ), inserted AS (
             INSERT INTO control.tasks (tenant, request_id, digest, algorithm, priority, state, states, entered,
-                attempts, submitted_at, owner, lease_until)
+                attempts, submitted_at, owner, lease_until, log_topic, log_partition, log_offset)
             SELECT tenant, request_id, digest, algorithm, priority, CASE WHEN runs THEN 4 ELSE 2 END,
                 CASE WHEN runs THEN ARRAY[1, 2, 4]::smallint[] ELSE ARRAY[1, 2]::smallint[] END,
                 array_fill(clock_timestamp(), ARRAY[CASE WHEN runs THEN 3 ELSE 2 END]), runs::int,
                 least(clock_timestamp(), logged_at), CASE WHEN runs THEN $7 END,
-                CASE WHEN runs THEN {Lease.End("$8")} END
+                CASE WHEN runs THEN {Lease.End("$8")} END, log_topic, log_partition, log_offset
             FROM given g WHERE NOT EXISTS (SELECT FROM found f WHERE f.i = g.i)
             ORDER BY tenant, request_id ON CONFLICT DO NOTHING RETURNING tenant, request_id
         )
@@ -177,7 +182,10 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
                     lease,
                     batch.Column(j => j.Job.LoggedAt?.ToUniversalTime()),
                     batch.Column(j => j.Job.HasResult),
-                    IsolationMemory
+                    IsolationMemory,
+                    batch.Column(j => j.Job.Position?.Topic),
+                    batch.Column(j => j.Job.Position?.Partition),
+                    batch.Column(j => j.Job.Position?.Offset)
                 )
                 .ToListAsync<(long Ordinal, int Admission)>(cancellationToken);
             foreach (var (ordinal, admission) in rows)

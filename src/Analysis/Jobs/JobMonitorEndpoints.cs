@@ -12,7 +12,28 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Analysis.Jobs;
 
 /// <param name="WithinS">The statistics cover the jobs submitted at most this many seconds ago.</param>
-sealed record JobStatistics(double WithinS, IReadOnlyList<AlgorithmStatistics> Algorithms);
+sealed record JobStatistics(double WithinS, IReadOnlyList<AlgorithmStatistics> Algorithms)
+{
+    /// <summary>The counts of all algorithms together.</summary>
+    public JobCounts Total =>
+        new(
+            Algorithms.Sum(a => a.Tasks),
+            Algorithms.Sum(a => a.Unfinished),
+            Algorithms.Sum(a => a.Completed),
+            Algorithms.Sum(a => a.Abandoned),
+            Algorithms.Sum(a => a.Cancelled)
+        );
+}
+
+sealed record JobCounts(long Tasks, long Unfinished, long Completed, long Abandoned, long Cancelled);
+
+// These two only describe responses in OpenAPI. Each state is passed on unparsed, because the engine may be of another
+// release.
+sealed record EngineReports<TState>(IReadOnlyList<EngineReport<TState>> Engines)
+    where TState : class;
+
+sealed record EngineReport<TState>(Uri Address, int Pending, TState? State, string? Error)
+    where TState : class;
 
 /// <summary>Shows operators the analysis jobs, the workers that run them, and the queues they wait in.</summary>
 static class JobMonitorEndpoints
@@ -41,11 +62,13 @@ static class JobMonitorEndpoints
             )
             .WithName("ListWorkers")
             .WithSummary("Show what each engine is running, and its Python workers")
+            .Produces<EngineReports<Analysis.EngineState>>()
             .Needs(Scope.Operations, forAllTenants: true);
         operations
             .MapGet("queues", (HttpContext http, EnginePool engines) => CollectAsync(http, engines, "analysis/queues"))
             .WithName("ListQueues")
             .WithSummary("Show what is waiting in each engine, and the RabbitMQ queue lengths that it last saw")
+            .Produces<EngineReports<EngineQueues>>()
             .Needs(Scope.Operations, forAllTenants: true);
     }
 

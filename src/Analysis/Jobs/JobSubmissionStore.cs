@@ -46,6 +46,10 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
         FROM control.tasks WHERE tenant = $1 AND request_id = $2
         """;
 
+    const string SetPositionSql = $"""
+        UPDATE control.tasks SET log_topic = $4, log_partition = $5, log_offset = $6 WHERE {IsSameJob}
+        """;
+
     static readonly string CancelSql = $"""
         UPDATE control.tasks t SET {JobColumns.Finish("9")}, lease_until = NULL
         WHERE tenant = $1 AND request_id = $2 AND state < 7
@@ -73,6 +77,19 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
                     return (Submission.Known, known.State, default);
             }
             // The row was deleted after the insert, or deleted or read while the second statement ran.
+        }
+    }
+
+    public async Task TrySetPositionAsync(NewJob job, JobPosition position)
+    {
+        try
+        {
+            await Command(SetPositionSql, job, position.Topic, position.Partition, position.Offset)
+                .RunAsync(CancellationToken.None);
+        }
+        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        {
+            // The job is accepted anyway, and the processor that reads it records the position too.
         }
     }
 

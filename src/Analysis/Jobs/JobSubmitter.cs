@@ -37,13 +37,16 @@ sealed class JobSubmitter(JobSubmissionStore jobs, IJobProducer producer, TimePr
             if (submission == Submission.Conflict || state != TaskState.Submitted)
                 return new(submission, state, null);
             // 2. Produce the record. After a crash here the job runs, and the client's retry gets the same job.
-            if (await producer.ProduceAsync(job.Key.Tenant, job.Key.RequestId, request) is { } problem)
+            var (position, problem) = await producer.ProduceAsync(job.Key.Tenant, job.Key.RequestId, request);
+            if (position is null)
             {
                 if (submission == Submission.New)
                     await jobs.RemoveAsync(job, at, CancellationToken.None);
                 return new(submission, state, problem);
             }
-            // 3. If the broker was slow, the job may have been abandoned meanwhile, and then its record is not run.
+            // 3. Record where the request is, so that it can be read even if no processor gets to the job.
+            await jobs.TrySetPositionAsync(job, position);
+            // 4. If the broker was slow, the job may have been abandoned meanwhile, and then its record is not run.
             if (
                 clock.GetElapsedTime(started) < UnreadAfterMin
                 || !await jobs.IsAbandonedUnreadAsync(job, CancellationToken.None)

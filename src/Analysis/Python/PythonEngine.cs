@@ -1,7 +1,10 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Pipeline.Contracts;
 
 namespace Pipeline.Analysis.Python;
 
+[JsonConverter(typeof(PythonStatusConverter))]
 enum PythonStatus
 {
     Off,
@@ -14,6 +17,8 @@ enum PythonStatus
     /// <summary>No interpreter has the packages.</summary>
     Unavailable,
 }
+
+sealed class PythonStatusConverter() : JsonStringEnumConverter<PythonStatus>(JsonNamingPolicy.SnakeCaseLower);
 
 /// <summary>What <c>/health</c> shows of Python.</summary>
 sealed record PythonState(PythonStatus Status, string Reason)

@@ -4,13 +4,18 @@ using Microsoft.Extensions.Options;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Contracts;
 using Pipeline.Ingest.Events;
+using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Ingest.Kafka;
 
 /// <summary>Produces analysis jobs to the requests topic.</summary>
 sealed class KafkaJobProducer(RecordProducer records, IOptions<KafkaOptions> kafka, TimeProvider clock) : IJobProducer
 {
-    public async Task<string?> ProduceAsync(string tenant, string requestId, ReadOnlyMemory<byte> request)
+    public async Task<(JobPosition? Position, string? Error)> ProduceAsync(
+        string tenant,
+        string requestId,
+        ReadOnlyMemory<byte> request
+    )
     {
         var header = new IngestHeader.Template(
             clock.GetUtcNow().ToUnixTimeMilliseconds(),
@@ -28,6 +33,10 @@ sealed class KafkaJobProducer(RecordProducer records, IOptions<KafkaOptions> kaf
             Value = request.ToArray(),
             Headers = [new Header(Topics.IngestHeaderName, text)],
         };
-        return (await records.ProduceAsync(kafka.Value.RequestsTopic, Partition.Any, message)).Error?.Reason;
+        var topic = kafka.Value.RequestsTopic;
+        var delivery = await records.ProduceAsync(topic, Partition.Any, message);
+        return delivery.Error is { } error
+            ? (null, error.Reason)
+            : (new JobPosition(topic, delivery.Partition, delivery.Offset), null);
     }
 }

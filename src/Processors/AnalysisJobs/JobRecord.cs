@@ -45,6 +45,7 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
         )
         {
             LoggedAt = record.LoggedAt,
+            Position = new JobPosition(record.Log.Topic, record.Log.Partition, record.Offset),
         };
         return new JobRecord(record, job, request, fault);
     }

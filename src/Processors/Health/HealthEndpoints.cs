@@ -123,13 +123,10 @@ static class HealthEndpoints
         app.MapGet("analysis/workers", (IServiceProvider services) => TypedResults.Json(StateOf(services), Json));
         app.MapGet("analysis/queues", ([FromServices] FairJobLimiter? turns, RetryMetrics metrics) =>
             TypedResults.Json(
-                new
-                {
-                    jobs_waiting_here = turns is not null
-                        ? FairJobLimiter.Shares.Keys.ToDictionary(p => p.Name(), turns.Waiting)
-                        : null,
-                    rabbitmq = metrics.LastQueueMessages,
-                },
+                new EngineQueues(
+                    turns is not null ? FairJobLimiter.Shares.Keys.ToDictionary(p => p.Name(), turns.Waiting) : null,
+                    metrics.LastQueueMessages
+                ),
                 Json
             )
         );

@@ -5,6 +5,9 @@ namespace Pipeline.Sinks.AnalysisJobs;
 /// <summary>Identifies an analysis job. Request ids are unique only within a tenant.</summary>
 readonly record struct JobKey(string Tenant, string RequestId);
 
+/// <summary>Where a job's request is in Kafka.</summary>
+sealed record JobPosition(string Topic, int Partition, long Offset);
+
 /// <param name="Digest">The SHA-256 hash of the request's bytes.</param>
 sealed record NewJob(JobKey Key, byte[] Digest, string Algorithm, AnalysisPriority Priority)
 {
@@ -13,6 +16,9 @@ sealed record NewJob(JobKey Key, byte[] Digest, string Algorithm, AnalysisPriori
     /// record is read again, the new row must not look like a request that came after the erasure.
     /// </summary>
     public DateTimeOffset? LoggedAt { get; init; }
+
+    /// <summary>Null until the request is in Kafka.</summary>
+    public JobPosition? Position { get; init; }
 
     /// <summary>This process has already produced the result. The row shows that only once it is stored.</summary>
     public bool HasResult { get; init; }

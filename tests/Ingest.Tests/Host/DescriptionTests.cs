@@ -73,6 +73,8 @@ public sealed class DescriptionTests
         "/api/v1/stats/users/{user_id}/summary",
         "/api/v1/stats/users/{user_id}/timeline",
         "/api/v1/task/{id}",
+        "/api/v1/task/{id}/request",
+        "/api/v1/task/{id}/resubmit",
         "/api/v1/users",
         "/api/v1/users/{user_id}/open-tasks",
     ];

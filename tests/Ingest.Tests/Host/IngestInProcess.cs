@@ -31,7 +31,8 @@ sealed class IngestInProcess : IAsyncDisposable
         string topic,
         TestDatabase database,
         TimeSpan deliveryTimeout,
-        TimeProvider? clock = null
+        TimeProvider? clock = null,
+        KeyValuePair<string, string?>[]? settings = null
     )
     {
         var builder = WebApplication.CreateBuilder(
@@ -48,6 +49,7 @@ sealed class IngestInProcess : IAsyncDisposable
                 ["Pipeline:Postgres:ConnectionString"] = database.Uri,
             }
         );
+        builder.Configuration.AddInMemoryCollection(settings);
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.AddIngest();

@@ -6,7 +6,11 @@ namespace Pipeline.Operations.Replays.Diff;
 
 /// <summary>A metric of the statistics API, over all time, that a promotion would change.</summary>
 /// <param name="UserId">Null for the whole tenant.</param>
-sealed record MetricChange(string Metric, string Tenant, string? UserId, double? Live, double? Replay);
+sealed record MetricChange(string Metric, string Tenant, string? UserId, double? Live, double? Replay)
+{
+    /// <summary>The user's display name, if there is one.</summary>
+    public string? UserName { get; init; }
+}
 
 /// <summary>
 /// Runs the statistics API's own queries and formulas on two revisions, so no metric can be left out.
@@ -14,6 +18,8 @@ sealed record MetricChange(string Metric, string Tenant, string? UserId, double?
 static class MetricChanges
 {
     const int PeoplePerMetric = 10;
+
+    const string NamesSql = "SELECT id, name FROM control.names WHERE tenant = $1 AND kind = 'user'";
 
     /// <returns>
     /// The totals of each tenant with differences, then its users who change most. Data quality comes last.
@@ -35,10 +41,14 @@ static class MetricChanges
             var query = new MetricsQuery(tenant, null, null) { Split = MetricsSplit.User };
             var before = await ReadAsync(session, live, query, cancellationToken);
             var after = await ReadAsync(session, replay, query, cancellationToken);
+            var names = (
+                await session.Command(NamesSql, tenant).ToListAsync<(string Id, string Name)>(cancellationToken)
+            ).ToDictionary();
             IEnumerable<MetricChange> Compare(string? user, MetricValues one, MetricValues other) =>
                 MetricCatalog
                     .All.Select(m => new MetricChange(m.Name, tenant, user, m.Of(one), m.Of(other)))
-                    .Where(c => Differs(c, tolerance));
+                    .Where(c => Differs(c, tolerance))
+                    .Select(c => c with { UserName = user is null ? null : names.GetValueOrDefault(user) });
             changes.AddRange(Compare(null, before.Values(), after.Values()));
             changes.AddRange(
                 before

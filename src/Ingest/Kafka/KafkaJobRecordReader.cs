@@ -1,0 +1,65 @@
+using Confluent.Kafka;
+using Pipeline.Analysis.Jobs.Requests;
+using Pipeline.Sinks.AnalysisJobs;
+using Pipeline.Sinks.Offsets;
+
+namespace Pipeline.Ingest.Kafka;
+
+/// <summary>Reads one record with a consumer of its own.</summary>
+sealed class KafkaJobRecordReader(KafkaOptions options) : IJobRecordReader, IDisposable
+{
+    /// <summary>Each consumer has its own threads and connections.</summary>
+    const int ConsumersMax = 4;
+
+    static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    readonly SemaphoreSlim _consumers = new(ConsumersMax);
+
+    public async Task<byte[]?> ReadAsync(JobPosition position, CancellationToken cancellationToken)
+    {
+        if (!await _consumers.WaitAsync(Timeout, cancellationToken))
+            throw new TopicUnavailableException("too many requests are being read at once");
+        try
+        {
+            return await Task.Factory.StartNew(
+                () => Read(position),
+                cancellationToken,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            );
+        }
+        catch (KafkaException e) when (e.Error.Code == ErrorCode.Local_AutoOffsetReset)
+        {
+            return null;
+        }
+        catch (KafkaException e)
+        {
+            throw new TopicUnavailableException(e.Message, e);
+        }
+        finally
+        {
+            _consumers.Release();
+        }
+    }
+
+    byte[]? Read(JobPosition position)
+    {
+        var config = new ConsumerConfig(options.Admin().ToDictionary())
+        {
+            // The client requires a group id, but this consumer neither joins the group nor commits.
+            GroupId = "pipeline.trail",
+            EnableAutoCommit = false,
+            EnablePartitionEof = true,
+            AutoOffsetReset = AutoOffsetReset.Error,
+            QueuedMinMessages = 1,
+            FetchWaitMaxMs = 10,
+        };
+        using var consumer = new ConsumerBuilder<Ignore, byte[]>(config).SetLogHandler((_, _) => { }).Build();
+        consumer.Assign(new TopicPartitionOffset(position.Topic, position.Partition, position.Offset));
+        var record = consumer.Consume(Timeout)
+            ?? throw new TopicUnavailableException("Kafka didn't respond in time, or the topic no longer exists");
+        return record.IsPartitionEOF || record.Offset.Value != position.Offset ? null : record.Message.Value ?? [];
+    }
+
+    public void Dispose() => _consumers.Dispose();
+}
