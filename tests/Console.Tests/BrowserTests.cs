@@ -2,10 +2,12 @@ using Pipeline.Support;
 
 namespace Pipeline.Console.Tests;
 
-/// <summary>Runs each Playwright spec of src/Console/tests in Chromium, one at a time, against one real pipeline.</summary>
+/// <summary>Runs each Playwright spec of src/Console/tests in Chromium, one at a time, against a real pipeline.</summary>
 [Slow]
 public sealed class BrowserTests(ConsolePipeline pipeline) : IClassFixture<ConsolePipeline>
 {
+    const string SmallTeam = "--users 3 --projects 1 --days 7 --rate 10";
+
     public static IEnumerable<TheoryDataRow<string>> Specs =>
         from path in Directory
             .EnumerateFiles(Path.Combine(TestServers.Repository, "src", "Console", "tests"), "*.spec.js")
@@ -18,7 +20,9 @@ public sealed class BrowserTests(ConsolePipeline pipeline) : IClassFixture<Conso
     {
         await Npm.RequireAsync();
         Chromium.Require();
-        var variables = await pipeline.StartOnceAsync();
+        // A replay reads all events again, and its promotion changes all tenants.
+        await using var own = spec == "replays.spec.js" ? new ConsolePipeline { Team = SmallTeam } : null;
+        var variables = await (own ?? pipeline).StartOnceAsync();
 
         await Npm.RunAsync($"test -- tests/{spec}", $"{variables} PIPELINE_CHROMIUM={Chromium.Executable}");
     }

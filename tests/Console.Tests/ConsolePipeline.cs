@@ -10,10 +10,12 @@ namespace Pipeline.Console.Tests;
 public sealed class ConsolePipeline : IAsyncDisposable
 {
     const int Partitions = 2;
-    const string Team = "--users 9 --projects 3 --days 63 --rate 45";
 
     Task<string>? _started;
     PipelineUnderTest? _pipeline;
+
+    /// <summary>The simulator's arguments.</summary>
+    public string Team { get; init; } = "--users 9 --projects 3 --days 63 --rate 45";
 
     /// <returns>The environment variables of the specs, in shell syntax.</returns>
     public Task<string> StartOnceAsync() => _started ??= StartAsync();
@@ -48,6 +50,7 @@ public sealed class ConsolePipeline : IAsyncDisposable
         await _pipeline.StoredToTheEndAsync();
         await _pipeline.TasksFollowedAsync();
         return $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} PIPELINE_API_KEY={key} "
+            + $"PROCESSORS_URL={processors.Url.GetLeftPart(UriPartial.Authority)} "
             + $"KAFKA={_pipeline.Topic.Servers} TOPIC={_pipeline.Topic.Name}";
     }
 

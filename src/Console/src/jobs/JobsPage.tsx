@@ -1,6 +1,37 @@
 import type { VNode } from 'preact';
+import { canOperateAllTenants } from '../api/identity';
+import { param, setParams } from '../shell/location';
 import { Page } from '../shell/Page';
+import { Choice } from '../ui/Form';
+import { JobDetails } from './JobDetails';
+import { JobList } from './JobList';
+import { AlgorithmTable, JobCounts, useStatistics } from './JobStatistics';
+import { Queues, Workers } from './Workers';
+
+const PERIODS: [seconds: number, label: string][] = [
+  [3600, 'Last hour'],
+  [86_400, '24 hours'],
+  [604_800, '7 days'],
+];
 
 export function JobsPage(): VNode {
-  return <Page title="Jobs">Not built yet.</Page>;
+  const id = param('job');
+  return id ? <JobDetails key={id} id={id} /> : <Overview />;
+}
+
+function Overview(): VNode {
+  const within = PERIODS.find(([seconds]) => `${seconds}` === param('within'))?.[0] ?? 86_400;
+  const statistics = useStatistics(within);
+  return (
+    <Page
+      title="Analysis jobs"
+      controls={<Choice label="Period" options={PERIODS} value={within} onChange={within => setParams({ within })} />}
+    >
+      <JobCounts query={statistics} />
+      {canOperateAllTenants() && <Workers />}
+      <JobList algorithms={statistics.data?.algorithms.map(row => row.algorithm) ?? []} />
+      {statistics.data && <AlgorithmTable rows={statistics.data.algorithms} />}
+      {canOperateAllTenants() && <Queues />}
+    </Page>
+  );
 }
