@@ -18,6 +18,7 @@ using Pipeline.Ingest.Web;
 using Pipeline.Operations;
 using Pipeline.Operations.Audit;
 using Pipeline.Reporting;
+using Pipeline.Reporting.Plans;
 
 namespace Pipeline.Ingest;
 
@@ -58,6 +59,7 @@ static class IngestEndpoints
         var strict = api.MapGroup("").CheckQuery();
         strict.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyLimits.AnalysisFilter>().MapJobs();
         strict.MapGroup("").Needs(Scope.Figures).MapReporting();
+        strict.MapAuditedGroup("").MapPlanChanges(AuditFilter.RecordBody);
         var hasOperations = options.Operations ?? auth.IsOn;
         strict.MapIdentity(auth, hasOperations);
         if (hasOperations)

@@ -3,6 +3,7 @@ using Pipeline.Reporting.Insights;
 using Pipeline.Reporting.Names;
 using Pipeline.Reporting.People;
 using Pipeline.Reporting.Performance;
+using Pipeline.Reporting.Plans;
 using Pipeline.Reporting.Quality;
 using Pipeline.Reporting.Statistics;
 using Pipeline.Reporting.UserActivity;
@@ -15,6 +16,7 @@ static class ReportingApi
     public static void AddReporting(this IServiceCollection services)
     {
         services.AddUserActivity();
+        services.AddPlans();
         services.AddStatistics().AddQuality().AddInsights().AddPeople().AddNames().AddAnnotationTasks();
     }
 
@@ -25,6 +27,7 @@ static class ReportingApi
         api.MapInsights();
         api.MapUserActivity();
         api.MapPeople();
+        api.MapPlans();
         api.MapPerformance();
         api.MapAnnotationTasks();
         api.MapNames();

@@ -16,7 +16,10 @@ public sealed class BoundKeyTests
     static readonly string[] TeamRoutes =
     [
         "events/analysis/comparison/{user_id}",
+        "projects/{project_id}/forecast",
+        "projects/{project_id}/plan",
         "stats/people",
+        "stats/projects",
         "stats/projects/{project_id}",
         "stats/projects/{project_id}/leaderboard",
         "stats/projects/{project_id}/throughput",
@@ -134,7 +137,9 @@ public sealed class BoundKeyTests
             query.Add($"user_id={user}");
         if (boundProject is not null && Lacks("{project_id}") && route is not ("names" or "projects"))
             query.Add($"project_id={project}");
-        if (route.Split('/')[0] is "events" or "stats")
+        if (route is "stats/projects" or "projects/{project_id}/forecast")
+            query.Add("to=2024-01-02");
+        else if (route.Split('/')[0] is "events" or "stats")
             query.Add(Window);
         var path = route
             .Replace("{user_id}", user, StringComparison.Ordinal)

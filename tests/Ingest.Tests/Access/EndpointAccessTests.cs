@@ -99,6 +99,7 @@ public sealed partial class EndpointAccessTests
             var expected = (method, path) switch
             {
                 ("PUT", "/api/v1/names") => Scope.Operations,
+                ("PUT" or "DELETE", "/api/v1/projects/1/plan") => Scope.Analyses,
                 ("PUT" or "DELETE", "/api/v1/connectors/1") => Rights.All,
                 _ => Expected(Pattern(endpoint)),
             };

@@ -1,0 +1,63 @@
+using MathNet.Numerics.Distributions;
+using MathNet.Numerics.Random;
+
+namespace Pipeline.Reporting.Plans;
+
+/// <summary>
+/// Plays the rest of a project many times. Each run draws how far the true pace is from the measured one, and then a
+/// past day for each future day. The seed is fixed, so the same data gives the same forecast.
+/// </summary>
+sealed class FinishSimulation
+{
+    /// <summary>A run that takes longer continues at its mean pace, because single days no longer matter.</summary>
+    public const int SimulatedDays = 26 * 7;
+
+    const int Runs = 500;
+    const int DaysMax = 36_500;
+
+    readonly DateOnly _today;
+    readonly long _left;
+    readonly int[] _finishDays = new int[Runs];
+    readonly List<double>[]? _paths;
+
+    /// <param name="doneToday">Today is simulated as a whole day, of which these tasks are already done.</param>
+    /// <param name="keepsPaths">Whether <see cref="DoneBy"/> will be called.</param>
+    public FinishSimulation(RecentPace pace, DateOnly today, long left, long doneToday, bool keepsPaths = false)
+    {
+        (_today, _left) = (today, left);
+        _paths = keepsPaths ? [.. _finishDays.Select(_ => new List<double>())] : null;
+        var random = new Xoshiro256StarStar(seed: 1, threadSafe: false);
+        var week = Enumerable.Range(0, 7).Select(day => pace.DaysLike(today.AddDays(day).DayOfWeek)).ToArray();
+        for (var run = 0; run < Runs; run++)
+        {
+            // Student's distribution is wider for a short history.
+            var factor = Math.Exp(pace.Uncertainty * StudentT.Sample(random, 0, 1, Math.Max(2, pace.WorkingDays - 1)));
+            var (done, days) = (0.0, 0);
+            for (; days < SimulatedDays && done < left; days++)
+            {
+                var pastDays = week[days % 7];
+                var tasks = factor * pastDays[(int)(random.NextDouble() * pastDays.Length)];
+                done += days == 0 ? Math.Max(0, tasks - doneToday) : tasks;
+                _paths?[run].Add(done);
+            }
+            _finishDays[run] = done >= left ? days - 1 : (int)Math.Min(DaysMax, SimulatedDays * (left / done));
+        }
+        Array.Sort(_finishDays);
+    }
+
+    /// <summary>The date by which this share of the runs has finished.</summary>
+    public DateOnly FinishDate(double share) => _today.AddDays(_finishDays[Rank(share)]);
+
+    public double ChanceBy(DateOnly date) =>
+        _finishDays.Count(days => days <= date.DayNumber - _today.DayNumber) / (double)Runs;
+
+    /// <summary>The further tasks that this share of the runs has finished by the end of a day. Today is day 0.</summary>
+    public long DoneBy(int day, double share) =>
+        (long)
+            _paths!
+                .Select(path => day < path.Count ? Math.Min(path[day], _left) : _left)
+                .OrderDescending()
+                .ElementAt(Rank(share));
+
+    static int Rank(double share) => (int)Math.Round(share * Runs) - 1;
+}

@@ -1,0 +1,138 @@
+using Pipeline.Contracts.Ids;
+using Pipeline.Reporting.Queries;
+using Pipeline.Reporting.Statistics;
+
+namespace Pipeline.Reporting.Plans;
+
+/// <summary>The parameters that select the moment of a forecast.</summary>
+sealed class ForecastQuery
+{
+    [FromQuery(Name = "to")]
+    [Description(
+        "Ignores later work, to show the forecast as it would have been: an RFC 3339 time that is a multiple of 15 "
+            + "minutes, or a date (the whole day is included). Default: now."
+    )]
+    public string? To { get; init; }
+
+    [FromQuery(Name = "tz"), Description("The IANA time zone for days, such as Asia/Kathmandu. Default: UTC.")]
+    public string? Zone { get; init; }
+
+    [FromServices]
+    public required TimeProvider Clock { get; init; }
+
+    /// <returns>Null if the parameters are valid.</returns>
+    internal Problem? Read(out ForecastMoment moment)
+    {
+        moment = default;
+        if (WindowQuery.ReadZone(Zone, out var zone) is { } invalidZone)
+            return invalidZone;
+        if (WindowTimes.Read(To == "now" ? null : To, "to", TimeLimits.End, out var to, zone) is { } invalidTime)
+            return invalidTime;
+        // Days that haven't happened yet would count as days without work.
+        var now = Clock.GetUtcNow().UtcDateTime;
+        var today = DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(to < now ? to : now, zone));
+        moment = new ForecastMoment(to < now ? to : WindowTimes.Now(Clock), today, zone);
+        return null;
+    }
+}
+
+readonly record struct ForecastMoment(DateTime Until, DateOnly Today, TimeZoneInfo Zone)
+{
+    /// <summary>The start of each of the last whole days, and of today.</summary>
+    public DateTime[] DayStarts(int wholeDays)
+    {
+        var (today, zone) = (Today, Zone);
+        return [.. Enumerable.Range(-wholeDays, wholeDays + 1).Select(i => TimeBuckets.Begin(today.AddDays(i), zone))];
+    }
+}
+
+/// <summary>The progress and expected finish date of one project, or of all.</summary>
+static class ForecastEndpoints
+{
+    const int HistoryDays = 90;
+
+    public static void Map(IEndpointRouteBuilder api)
+    {
+        api.MapGet("projects/{project_id}/forecast", GetOneAsync)
+            .WithName("GetForecast")
+            .ConfinedBy("project_id")
+            .WithSummary("Get a project's progress by day, and its expected finish date with a range")
+            .AddEndpointFilter<StoreFilter>()
+            .Produces<ProjectForecast>()
+            .ProducesProblems(400, 503);
+        api.MapGet("stats/projects", GetAllAsync)
+            .WithName("GetProjectOverview")
+            .ConfinedBy("project_id")
+            .WithSummary("List all projects with their progress, plan and forecast, late ones first")
+            .AddEndpointFilter<StoreFilter>()
+            .Produces<ProjectOverview>()
+            .ProducesProblems(400, 503);
+    }
+
+    static async Task<Results<JsonHttpResult<ProjectForecast>, Problem>> GetOneAsync(
+        [FromRoute(Name = "project_id")] string projectId,
+        [AsParameters] ForecastQuery query,
+        HttpContext http,
+        ProgressReader progress,
+        MetricsReader metrics
+    )
+    {
+        if ((query.Read(out var moment) ?? PlanEndpoints.ReadProjectId(http, ref projectId)) is { } problem)
+            return problem;
+        var days = moment.DayStarts(HistoryDays);
+        var projects = await progress.ReadAsync(http.Tenant(), projectId, days, moment.Until, http.RequestAborted);
+        var outlook = new ProjectOutlook(projects.Single(), moment.Today, withProjection: true);
+        var tasks = await metrics.ReadTaskCompletenessAsync(http.RequestAborted);
+        return TypedResults.Json(
+            new ProjectForecast(
+                moment.Today,
+                outlook.Progress(),
+                outlook.History(),
+                outlook.Projection(),
+                tasks.From,
+                tasks.To
+            ),
+            ApiJson.Options
+        );
+    }
+
+    static async Task<Results<JsonHttpResult<ProjectOverview>, Problem>> GetAllAsync(
+        [FromQuery(Name = "project_id"), Description("Include only this project.")] string? projectId,
+        [AsParameters] ForecastQuery query,
+        HttpContext http,
+        ProgressReader progress,
+        MetricsReader metrics
+    )
+    {
+        if ((query.Read(out var moment) ?? WindowQuery.CheckIds(projectId)) is { } problem)
+            return problem;
+        var histories = await progress.ReadAsync(
+            http.Tenant(),
+            projectId is null ? null : IdText.Normal(projectId),
+            moment.DayStarts(RecentPace.DaysMax),
+            moment.Until,
+            http.RequestAborted
+        );
+        var projects = histories
+            .Select(history => new ProjectOutlook(history, moment.Today).Progress())
+            .OrderBy(p => Array.IndexOf(ProjectOutlook.Statuses, p.Status))
+            .ThenBy(p => p.Plan.DueDate ?? DateOnly.MaxValue)
+            .ThenBy(p => p.ProjectName ?? p.ProjectId, StringComparer.OrdinalIgnoreCase)
+            .ThenBy(p => p.ProjectId, StringComparer.Ordinal)
+            .ToList();
+        int Count(string status) => projects.Count(p => p.Status == status);
+        var counts = new ProjectCounts(
+            Count(ProjectOutlook.Late),
+            Count(ProjectOutlook.AtRisk),
+            Count(ProjectOutlook.Unknown),
+            Count(ProjectOutlook.OnTrack),
+            Count(ProjectOutlook.NoDeadline),
+            Count(ProjectOutlook.Finished)
+        );
+        var tasks = await metrics.ReadTaskCompletenessAsync(http.RequestAborted);
+        return TypedResults.Json(
+            new ProjectOverview(moment.Today, counts, projects, tasks.From, tasks.To),
+            ApiJson.Options
+        );
+    }
+}

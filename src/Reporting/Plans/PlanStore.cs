@@ -1,0 +1,39 @@
+using NpgsqlTypes;
+
+namespace Pipeline.Reporting.Plans;
+
+/// <summary>A project's goal. Both values are null if the project has no plan.</summary>
+/// <param name="TotalTasks">All tasks of the project, including those that are done.</param>
+/// <param name="DueDate">The last day on which finishing is on time.</param>
+sealed record Plan(int? TotalTasks = null, DateOnly? DueDate = null);
+
+/// <summary>Table <c>control.plans</c>.</summary>
+sealed class PlanStore(NpgsqlDataSource database)
+{
+    const string OfProject = "FROM control.plans WHERE tenant = $1 AND project_id = $2";
+
+    const string SetSql = """
+        INSERT INTO control.plans (tenant, project_id, total_tasks, due_date) VALUES ($1, $2, $3, $4)
+        ON CONFLICT (tenant, project_id) DO UPDATE SET total_tasks = $3, due_date = $4
+        """;
+
+    public async Task<Plan> ReadAsync(string tenant, string projectId, CancellationToken cancellationToken) =>
+        await database
+            .Command($"SELECT total_tasks, due_date {OfProject}", tenant, projectId)
+            .FirstOrDefaultAsync<Plan>(cancellationToken)
+        ?? new Plan();
+
+    public Task SetAsync(string tenant, string projectId, Plan plan, CancellationToken cancellationToken) =>
+        database
+            .Command(
+                SetSql,
+                (tenant, NpgsqlDbType.Text),
+                (projectId, NpgsqlDbType.Text),
+                (plan.TotalTasks, NpgsqlDbType.Integer),
+                (plan.DueDate, NpgsqlDbType.Date)
+            )
+            .RunAsync(cancellationToken);
+
+    public Task RemoveAsync(string tenant, string projectId, CancellationToken cancellationToken) =>
+        database.Command($"DELETE {OfProject}", tenant, projectId).RunAsync(cancellationToken);
+}

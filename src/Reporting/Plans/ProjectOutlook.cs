@@ -1,0 +1,146 @@
+namespace Pipeline.Reporting.Plans;
+
+/// <summary>Compares a project's history with its plan, as docs/metrics.md defines it.</summary>
+sealed class ProjectOutlook
+{
+    public const string Late = "late",
+        AtRisk = "at_risk",
+        Unknown = "unknown",
+        OnTrack = "on_track",
+        NoDeadline = "no_deadline",
+        Finished = "finished";
+
+    /// <summary>The most urgent first.</summary>
+    public static readonly string[] Statuses = [Late, AtRisk, Unknown, OnTrack, NoDeadline, Finished];
+
+    const int StalledDays = 14;
+
+    const double LateBelow = 0.5,
+        AtRiskBelow = 0.8;
+
+    readonly ProjectHistory _project;
+    readonly DateOnly _today;
+    readonly long? _total;
+    readonly bool _isStalled;
+    readonly RecentPace? _pace;
+    readonly FinishSimulation? _simulation;
+
+    /// <param name="withProjection">Whether <see cref="Projection"/> will be called.</param>
+    public ProjectOutlook(ProjectHistory project, DateOnly today, bool withProjection = false)
+    {
+        (_project, _today) = (project, today);
+        _total = project.Plan.TotalTasks;
+        if (project is { ReportsCreation: true, KnownTasks: > 0 })
+            _total ??= project.KnownTasks;
+        var stalledFrom = project.Finished.Length - 1 - StalledDays;
+        _isStalled = project.FirstDay < stalledFrom && project.Finished.Skip(stalledFrom).All(tasks => tasks <= 0);
+        _pace = _isStalled ? null : RecentPace.Of(project.Finished.SkipLast(1), today);
+        if (_pace is not null && Left is { } left and > 0)
+            _simulation = new FinishSimulation(_pace, today, left, DoneToday, withProjection);
+    }
+
+    long Done => _project.Done[^1];
+
+    long DoneToday => Math.Max(0, _project.Finished[^1]);
+
+    long? Left => _total is { } total ? Math.Max(0, total - Done) : null;
+
+    DateOnly? DueDate => _project.Plan.DueDate;
+
+    double? OnTimeChance =>
+        DueDate is not { } due || Left is null or 0 ? null
+        : due < _today ? 0
+        : _simulation?.ChanceBy(due);
+
+    string Status =>
+        Left == 0 ? Finished
+        : DueDate is null ? NoDeadline
+        : OnTimeChance switch
+        {
+            < LateBelow => Late,
+            < AtRiskBelow => AtRisk,
+            null => _isStalled && Left > 0 ? AtRisk : Unknown,
+            _ => OnTrack,
+        };
+
+    string ForecastCode =>
+        Left switch
+        {
+            0 => "nothing_left",
+            null => "no_total",
+            _ when _isStalled => "no_progress",
+            _ => _simulation is null ? "too_little_history" : "ok",
+        };
+
+    public ProjectProgress Progress() =>
+        new(
+            _project.Id,
+            _project.Name,
+            Status,
+            _project.Plan,
+            _project.HasReviews ? "accepted" : "submitted",
+            _project.KnownTasks,
+            _total,
+            Done,
+            Left,
+            _project.HasReviews ? _project.Submitted : null,
+            _pace is null ? null : new Pace(_pace.PerWorkingDay, NeededPace(_pace), _pace.WorkingDays, Weekdays(_pace)),
+            new Forecast(
+                ForecastCode,
+                _simulation?.FinishDate(0.1),
+                _simulation?.FinishDate(0.5),
+                _simulation?.FinishDate(0.9),
+                OnTimeChance
+            )
+        );
+
+    /// <summary>Starts with the day before the first task, so that a chart starts at zero.</summary>
+    public List<PastDay> History() =>
+        _project.FirstDay is { } first
+            ?
+            [
+                .. _project
+                    .Done.Select((done, day) => new PastDay(_today.AddDays(day + 1 - _project.Done.Length), done))
+                    .Skip(first - 1),
+            ]
+            : [];
+
+    public List<FutureDay> Projection()
+    {
+        if (_simulation is not { } runs)
+            return [];
+        var days = Math.Min(FinishSimulation.SimulatedDays, runs.FinishDate(0.9).DayNumber - _today.DayNumber + 1);
+        return
+        [
+            .. Enumerable
+                .Range(0, days)
+                .Select(day => new FutureDay(
+                    _today.AddDays(day),
+                    Done + runs.DoneBy(day, 0.9),
+                    Done + runs.DoneBy(day, 0.5),
+                    Done + runs.DoneBy(day, 0.1)
+                )),
+        ];
+    }
+
+    /// <summary>Today counts as a whole day, and the other weekdays keep their pace.</summary>
+    double? NeededPace(RecentPace pace)
+    {
+        if (DueDate is not { } due || due < _today || Left is not ({ } left and > 0))
+            return null;
+        var days = due.DayNumber - _today.DayNumber + 1;
+        var working = Enumerable
+            .Range(0, 7)
+            .Sum(day => pace.IsWorking(_today.AddDays(day).DayOfWeek) ? (days - day + 6) / 7 : 0);
+        return working == 0 ? null : Math.Max(0, left + DoneToday - ((days - working) * pace.PerOtherDay)) / working;
+    }
+
+    static List<string> Weekdays(RecentPace pace) =>
+        [
+            .. Enumerable
+                .Range(1, 7)
+                .Select(day => (DayOfWeek)(day % 7))
+                .Where(pace.IsWorking)
+                .Select(day => day.ToString().ToLowerInvariant()),
+        ];
+}

@@ -1,0 +1,84 @@
+namespace Pipeline.Reporting.Plans;
+
+/// <summary>
+/// The tasks that a project finished on its recent whole days. The team's working weekdays are kept apart from the
+/// others, so that a weekend neither lowers the pace nor counts as variation.
+/// </summary>
+sealed class RecentPace
+{
+    public const int DaysMax = 28;
+
+    /// <summary>Every weekday must have occurred once.</summary>
+    const int DaysMin = 7;
+
+    /// <summary>A team that reviews once a week has this many.</summary>
+    const int DaysWithProgressMin = 4;
+
+    /// <summary>The variation between days counts as much as this many weeks of variation between weeks.</summary>
+    const double DailyWeight = 0.5;
+
+    /// <summary>An unsteady pace also drifts more in the future. This factor was fitted to the public trace.</summary>
+    const double DriftFactor = 6;
+
+    /// <summary>One day of bulk changes would otherwise stretch the range over centuries.</summary>
+    const double UncertaintyMax = 1.2;
+
+    readonly bool[] _isWorking;
+    readonly double[] _workingDays;
+    readonly double[] _otherDays;
+
+    RecentPace(double[] days, DateOnly first)
+    {
+        int Weekday(int index) => (int)first.AddDays(index).DayOfWeek;
+        var means = Enumerable.Range(0, 7).Select(w => days.Where((_, i) => Weekday(i) == w).Average()).ToArray();
+        _isWorking = [.. means.Select(mean => mean >= means.Average() / 2)];
+        _workingDays = [.. days.Where((_, i) => _isWorking[Weekday(i)])];
+        _otherDays = [.. days.Where((_, i) => !_isWorking[Weekday(i)])];
+        PerWorkingDay = _workingDays.Average();
+        PerOtherDay = _otherDays.DefaultIfEmpty().Average();
+
+        double[] deviations = [.. days.Select((n, i) => n - (_isWorking[Weekday(i)] ? PerWorkingDay : PerOtherDay))];
+        var error = Math.Sqrt(VarianceOfSum(deviations)) / days.Sum();
+        Uncertainty = Math.Min(UncertaintyMax, double.Hypot(error, DriftFactor * error * error));
+    }
+
+    public double PerWorkingDay { get; }
+
+    public double PerOtherDay { get; }
+
+    /// <summary>The number of working days in the history.</summary>
+    public int WorkingDays => _workingDays.Length;
+
+    /// <summary>The standard deviation of the logarithm of the future pace.</summary>
+    public double Uncertainty { get; }
+
+    /// <param name="days">The tasks finished on each day. The last is yesterday.</param>
+    /// <returns>Null if there is too little history.</returns>
+    public static RecentPace? Of(IEnumerable<long> days, DateOnly today)
+    {
+        // Days before the work began, or before it resumed, say nothing about its pace.
+        double[] recent = [.. days.TakeLast(DaysMax).SkipWhile(n => n <= 0).Select(n => (double)Math.Max(0, n))];
+        return recent.Length >= DaysMin && recent.Count(n => n > 0) >= DaysWithProgressMin
+            ? new RecentPace(recent, today.AddDays(-recent.Length))
+            : null;
+    }
+
+    public bool IsWorking(DayOfWeek weekday) => _isWorking[(int)weekday];
+
+    /// <summary>The past days that stand in for a future day.</summary>
+    public double[] DaysLike(DayOfWeek weekday) => IsWorking(weekday) ? _workingDays : _otherDays;
+
+    /// <summary>
+    /// Days aren't independent: a holiday lasts a week, and a backlog of reviews is cleared later. So the variance comes
+    /// from all runs of seven days (overlapping batch means), and from single days while there are few such runs.
+    /// </summary>
+    double VarianceOfSum(double[] deviations)
+    {
+        var daily = deviations.Sum(d => d * d) * WorkingDays / Math.Max(1, WorkingDays - 1);
+        var weeks = deviations.Length / 7.0;
+        var weekly = Enumerable
+            .Range(0, deviations.Length - 6)
+            .Average(start => Math.Pow(deviations.Skip(start).Take(7).Sum(), 2));
+        return ((weekly * weeks * weeks) + (DailyWeight * daily)) / (weeks - 1 + DailyWeight);
+    }
+}
