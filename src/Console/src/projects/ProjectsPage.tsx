@@ -1,6 +1,10 @@
 import type { VNode } from 'preact';
-import { Page } from '../shell/Page';
+import { selectedProject } from '../shell/selection';
+import { AllProjects } from './AllProjects';
+import { OneProject } from './OneProject';
+import './projects.css';
 
 export function ProjectsPage(): VNode {
-  return <Page title="Projects">Not built yet.</Page>;
+  const project = selectedProject();
+  return project ? <OneProject key={project} id={project} /> : <AllProjects />;
 }

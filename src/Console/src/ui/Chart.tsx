@@ -12,7 +12,7 @@ export interface Series {
   values: (number | null)[];
   kind: 'area' | 'line' | 'dashed' | 'bars';
   /** A color of base.css. The default is the accent. */
-  color?: 'accent' | 'muted' | 'faint' | 'bad';
+  color?: 'accent' | 'accent-fill' | 'muted' | 'faint' | 'bad';
 }
 
 interface ChartProps {

@@ -1,0 +1,124 @@
+import {
+  adminKey,
+  api,
+  createKey,
+  createTenant,
+  downloadedText,
+  expect,
+  expectAccessible,
+  loaded,
+  MARKUP,
+  number,
+  open,
+  readTable,
+  stat,
+  test,
+} from './support.js';
+
+const DAY_MS = 86_400_000;
+
+/** A zone where it is around noon, so that the day doesn't change during a test. */
+const offsetHours = 12 - new Date().getUTCHours();
+const tz = offsetHours ? `Etc/GMT${offsetHours > 0 ? '-' : '+'}${Math.abs(offsetHours)}` : 'UTC';
+const inZone = new URLSearchParams({ tz });
+const startedAt = Date.now();
+
+const day = fromToday => new Date(startedAt + offsetHours * 3_600_000 + fromToday * DAY_MS).toISOString().slice(0, 10);
+
+function shown(date) {
+  const year = date.slice(0, 4) === day(0).slice(0, 4) ? undefined : 'numeric';
+  return new Date(date).toLocaleDateString('en-GB', { day: 'numeric', month: 'short', year, timeZone: 'UTC' });
+}
+
+/** Five tasks on each of the last days. */
+function work(project_id, days, ...actions) {
+  return Array.from({ length: days * 5 }, (_, task) =>
+    actions.map((type, step) => ({
+      event_type: 'task_status',
+      timestamp: new Date(startedAt - (1 + (task % days)) * DAY_MS + step * 60_000).toISOString(),
+      user_id: `user-${step}`,
+      project_id,
+      data: { type, taskId: `task-${task}` },
+    })),
+  ).flat();
+}
+
+test('the list and a project show the numbers of the API', async ({ page }) => {
+  await open(page, adminKey, `projects?${inZone}`);
+  const { projects } = await api(adminKey, 'GET', `stats/projects?${inZone}`);
+  const simulated = projects.filter(p => p.project_id.startsWith('sim-'));
+  expect(simulated.map(p => p.forecast.code)).toEqual(['ok', 'ok', 'ok']);
+  const rows = await readTable(page, 'Progress');
+  for (const p of simulated)
+    expect(rows.find(row => row.Project === (p.project_name ?? p.project_id))).toMatchObject({
+      'Expected finish': expect.stringMatching(`^${shown(p.forecast.finish_p50)}\n.*${shown(p.forecast.finish_p90)}$`),
+      Done: `${number(p.done)} of ${number(p.total)}`,
+      Left: number(p.left),
+      'In review': number(p.waiting_for_review),
+      'Per day': number(p.pace.per_day, 1),
+    });
+
+  const [first] = simulated;
+  await page
+    .getByRole('table', { name: 'Progress' })
+    .getByText(first.project_name ?? first.project_id)
+    .click();
+  await expect(stat(page, 'Done')).toHaveText(number(first.done));
+  await expect(stat(page, 'Left')).toHaveText(number(first.left));
+  await expect(stat(page, 'Waiting for review')).toHaveText(number(first.waiting_for_review));
+  await expect(stat(page, 'Tasks per day')).toHaveText(number(first.pace.per_day, 1));
+  await expect(stat(page, 'Expected finish')).toHaveText(shown(first.forecast.finish_p50));
+  await expect(page.getByRole('img', { name: /^Tasks done/ })).toBeVisible();
+  await loaded(page);
+  await expectAccessible(page);
+});
+
+test('a team lead sets a plan and learns whether the project is late', async ({ page }) => {
+  const { tenant, key } = await createTenant();
+  const lead = await createKey('analyst', { tenant });
+  const answer = page.locator('.banner-title').first();
+  await open(page, lead, `projects?${inZone}`);
+  await expect(page.getByRole('link', { name: 'Connect a tool or import a file' })).toBeVisible();
+
+  await api(key, 'POST', 'events/batch', {
+    events: [...work(MARKUP, 10, 'submit', 'mark_valid'), ...work('new', 2, 'submit')],
+  });
+  const done = async () => (await api(key, 'GET', 'stats/projects')).projects.map(p => [p.done, p.done_when]);
+  await expect.poll(done).toEqual([
+    [50, 'accepted'],
+    [10, 'submitted'],
+  ]);
+  await page.reload();
+  await page.getByRole('row', { name: MARKUP }).getByRole('button', { name: 'Set plan' }).click();
+  await page.getByLabel('Total tasks').fill('100');
+  await page.getByRole('dialog').getByLabel('Deadline').fill(day(5));
+  await expectAccessible(page);
+  await page.keyboard.press('Enter');
+
+  await expect(answer).toHaveText('1 of 2 projects is late');
+  expect(await readTable(page, 'Progress')).toMatchObject([
+    { Project: MARKUP, Status: 'Late', Deadline: `${shown(day(5))}\n0% chance`, Left: '50', 'Per day': '5.0' },
+    { Project: 'new', Status: 'No deadline', 'Expected finish': 'Needs a plan', Done: '10' },
+  ]);
+  const csv = await downloadedText(page, page.getByRole('button', { name: 'Download Progress as CSV' }));
+  expect(csv).toContain(`"'${MARKUP.replace('"', '""')}",Late,${day(9)},${day(9)},${day(9)},${day(5)},0,50,100,50,0,5`);
+  await expectAccessible(page);
+
+  await page.getByRole('table', { name: 'Progress' }).getByRole('link', { name: MARKUP }).click();
+  await expect(answer).toHaveText(`Late: expected to finish on ${shown(day(9))}`);
+  await page.getByRole('button', { name: 'Edit plan' }).click();
+  await page.getByRole('dialog').getByLabel('Deadline').fill(day(9));
+  await page.getByRole('button', { name: 'Save' }).click();
+  await expect(answer).toHaveText(`On track: expected to finish on ${shown(day(9))}`);
+
+  await page.getByRole('button', { name: 'Edit plan' }).click();
+  for (const input of await page.getByRole('dialog').locator('input').all()) await input.clear();
+  await page.getByRole('button', { name: 'Save' }).click();
+  await expect(answer).toHaveText('A forecast needs a plan');
+
+  await api(lead, 'PUT', 'projects/new/plan', { total_tasks: 40, due_date: day(30) });
+  await open(page, await createKey('reader', { tenant, project_id: 'new' }), `projects?${inZone}`);
+  await expect(answer).toHaveText('Too little history for a forecast');
+  await expect(stat(page, 'Left')).toHaveText('30');
+  await expect(page.getByRole('button', { name: /(Set|Edit) plan/ })).toHaveCount(0);
+});
