@@ -1,6 +1,10 @@
 using System.Globalization;
+using System.Text;
+using System.Text.Unicode;
+using Pipeline.Contracts.Events;
 using Pipeline.Operations.DeadLetters.Redrive;
 using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.Envelopes;
 
 namespace Pipeline.Operations.DeadLetters;
 
@@ -65,12 +69,13 @@ static class DeadLetterEndpoints
 
     static async Task<Results<JsonHttpResult<DeadLetterGroups>, Problem>> GroupAsync(
         [AsParameters] DeadLetterQuery query,
+        [FromQuery(Name = "by_tenant"), Description("Give each tenant its own groups. Default false.")] bool? byTenant,
         DeadLetterReader reader,
         CancellationToken cancellationToken
     ) =>
         query.Validate() is { } problem
             ? problem
-            : Json(await reader.GroupAsync(query.ToFilter(), query.PageSize, cancellationToken));
+            : Json(await reader.GroupAsync(query.ToFilter(), query.PageSize, cancellationToken, byTenant ?? false));
 
     static async Task<Results<JsonHttpResult<StoredDeadLetter>, Problem>> FindAsync(
         string consumer,
@@ -99,7 +104,17 @@ static class DeadLetterEndpoints
                 "no_such_dead_letter",
                 "No dead letter has this consumer, topic id, partition and offset."
             )
-            : Json(deadLetter);
+            : Json(deadLetter with { EventText = UnwrapEvent(deadLetter) });
+    }
+
+    /// <returns>Null if the record has no envelope, or if its content isn't text.</returns>
+    static string? UnwrapEvent(StoredDeadLetter deadLetter)
+    {
+        if (deadLetter.Value is not { } value || DeadLetterUser.IsUnsafeToParse(deadLetter.Reason))
+            return null;
+        ParsedEvent parsed = default;
+        var content = RecordParser.Parse(value, deadLetter.Headers.Select(h => h.ToPair()), ref parsed).Event;
+        return content != value && Utf8.IsValid(content) ? Encoding.UTF8.GetString(content) : null;
     }
 
     static JsonHttpResult<T> Json<T>(T response) => TypedResults.Json(response, ApiJson.Options);

@@ -17,8 +17,15 @@ sealed class DeadLetterQuery
     [FromQuery(Name = "topic"), MaxLength(TextMax), Description("The record's topic.")]
     public string? Topic { get; init; }
 
+    [FromQuery(Name = "topic_id"), MaxLength(TextMax), Description("Kafka's id of the record's topic.")]
+    public string? TopicId { get; init; }
+
     [FromQuery(Name = "partition"), Description("The record's partition.")]
     public int? Partition { get; init; }
+
+    [FromQuery(Name = "offset")]
+    [Description("The record's offset. With consumer, topic_id and partition, it selects one dead letter.")]
+    public long? Offset { get; init; }
 
     [FromQuery(Name = "tenant"), MaxLength(TextMax), Description("The record's tenant.")]
     public string? Tenant { get; init; }
@@ -100,6 +107,8 @@ sealed class DeadLetterQuery
         )
         {
             UserIds = UserId is null ? null : Pseudonyms.StoredIds(tenant!, UserId),
+            TopicId = TopicId,
+            Offset = Offset,
         };
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Serialization;
 using Pipeline.Sinks.DeadLetters;
 
 namespace Pipeline.Operations.DeadLetters;
@@ -7,7 +8,11 @@ namespace Pipeline.Operations.DeadLetters;
 sealed record DeadLetterPage(IReadOnlyList<StoredDeadLetter> DeadLetters, string? NextCursor);
 
 /// <param name="More">Whether there are more groups than the limit.</param>
-sealed record DeadLetterGroups(IReadOnlyList<DeadLetterGroup> Groups, bool More);
+sealed record DeadLetterGroups(IReadOnlyList<DeadLetterGroup> Groups, bool More)
+{
+    /// <summary>The number of dead letters in all groups, including the groups beyond the limit.</summary>
+    public long Total { get; init; }
+}
 
 /// <summary>Dead letters with the same cause.</summary>
 /// <param name="Tenants">The number of affected tenants.</param>
@@ -25,7 +30,12 @@ sealed record DeadLetterGroup(
     DateTime First,
     DateTime Last,
     DeadLetterExample Example
-);
+)
+{
+    /// <summary>Omitted unless the request has <c>by_tenant=true</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Tenant { get; init; }
+}
 
 sealed record DeadLetterExample(string Consumer, string Topic, string TopicId, int Partition, long Offset);
 
@@ -45,6 +55,7 @@ sealed class DeadLetterReader(NpgsqlDataSource database, DeadLetterCipher? ciphe
     /// </summary>
     const string SelectGroups = """
         SELECT fingerprint, consumer, reason, kind, stage, count(*), count(DISTINCT tenant) AS tenants,
+            min(tenant) AS tenant, (sum(count(*)) OVER ())::bigint AS total,
             min(failed_first) AS first, max(failed_last) AS last,
             max(ARRAY[to_char(failed_first AT TIME ZONE 'UTC', 'YYYYMMDDHH24MISSUS') COLLATE "C",
                 topic, topic_id, partition::text, "offset"::text]) AS newest
@@ -97,17 +108,23 @@ sealed class DeadLetterReader(NpgsqlDataSource database, DeadLetterCipher? ciphe
     public async Task<DeadLetterGroups> GroupAsync(
         DeadLetterFilter filter,
         int limit,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        bool byTenant = false
     )
     {
         await using var command = database.CreateCommand();
         var where = await UserDeadLetters.WhereAsync(database, cipher, filter, command, cancellationToken);
         command.CommandText = $"""
-            {SelectGroups}{where} GROUP BY fingerprint, consumer, reason, kind, stage
-            ORDER BY count(*) DESC, max(failed_last) DESC, 1, 2, 3, 4, 5 LIMIT {where.Bind(limit + 1)}
+            {SelectGroups}{where} GROUP BY fingerprint, consumer, reason, kind, stage{(
+                byTenant ? ", dead_letters.tenant" : ""
+            )}
+            ORDER BY count(*) DESC, max(failed_last) DESC, 1, 2, 3, 4, 5, min(tenant) LIMIT {where.Bind(limit + 1)}
             """;
         var rows = await command.ToListAsync<GroupRow>(cancellationToken);
-        return new DeadLetterGroups([.. rows.Take(limit).Select(row => row.ToGroup())], rows.Count > limit);
+        return new DeadLetterGroups([.. rows.Take(limit).Select(row => row.ToGroup(byTenant))], rows.Count > limit)
+        {
+            Total = rows.FirstOrDefault()?.Total ?? 0,
+        };
     }
 
     /// <summary>
@@ -145,11 +162,16 @@ sealed class DeadLetterReader(NpgsqlDataSource database, DeadLetterCipher? ciphe
         long Tenants,
         DateTime First,
         DateTime Last,
+        string Tenant,
+        long Total,
         string[] Newest
     )
     {
-        public DeadLetterGroup ToGroup() =>
-            new(Fingerprint, Consumer, Reason, Kind, Stage, Count, Tenants, First, Last, Example());
+        public DeadLetterGroup ToGroup(bool byTenant) =>
+            new(Fingerprint, Consumer, Reason, Kind, Stage, Count, Tenants, First, Last, Example())
+            {
+                Tenant = byTenant ? Tenant : null,
+            };
 
         DeadLetterExample Example() =>
             new(

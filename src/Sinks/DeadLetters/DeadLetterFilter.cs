@@ -34,6 +34,10 @@ sealed record DeadLetterFilter(
     /// </summary>
     public IReadOnlyList<string>? UserIds { get; init; }
 
+    public string? TopicId { get; init; }
+
+    public long? Offset { get; init; }
+
     /// <summary>
     /// Dead letters with these reasons are filed under the topic's tenant, but may belong to any tenant.
     /// </summary>
@@ -44,7 +48,9 @@ sealed record DeadLetterFilter(
     {
         where.Compare("consumer =", Consumer);
         where.Compare("topic =", Topic);
+        where.Compare("topic_id =", TopicId);
         where.Compare("partition =", Partition);
+        where.Compare("\"offset\" =", Offset);
         where.Compare("tenant =", Tenant);
         where.Compare("stage =", Stage);
         where.Compare("kind =", Kind);

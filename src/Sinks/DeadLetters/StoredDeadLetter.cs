@@ -59,6 +59,10 @@ sealed record StoredDeadLetter(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Unreadable { get; init; }
 
+    /// <summary>The event without its envelope, which is what a patch applies to. Omitted in lists.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? EventText { get; init; }
+
     /// <summary>Whether the consumer trusted the record's headers. Null if that is unknown.</summary>
     [JsonIgnore]
     public bool? HeadersTrusted { get; init; }

@@ -61,6 +61,8 @@ public sealed class DeadLetterTests
             "Consumer=c2&_=1700000000",
             "topic=t2",
             "partition=4",
+            "offset=2",
+            "consumer=c2&topic_id=a%2Fb%2Bc&partition=4&offset=2",
             "tenant=o%27Neill",
             "tenant=o%27Neill&user_id=eve",
             "stage=sending",
@@ -77,6 +79,7 @@ public sealed class DeadLetterTests
         Assert.Equal("1", await OffsetsAsync(host, "to=2024-01-01T00:00:02Z"));
         Assert.Equal(("1", ""), (await OffsetsAsync(host, "user_id=ben"), await OffsetsAsync(host, "user_id=eve")));
         Assert.Equal("", await OffsetsAsync(host, "consumer=c2&kind=invalid"));
+        Assert.Equal("", await OffsetsAsync(host, "topic_id=other&offset=2"));
         Assert.Equal("", await OffsetsAsync(host, "tenant=%27+OR+true--"));
         Assert.Equal(
             ("2,1", "3", "3,2,1"),
@@ -146,6 +149,38 @@ public sealed class DeadLetterTests
         Assert.True((await host.GetAsync($"{Path}/groups?limit=1")).Json.GetProperty("more").GetBoolean());
     }
 
+    [Fact]
+    public async Task Groups_can_be_split_by_tenant_and_the_total_includes_those_beyond_the_limit()
+    {
+        await using var host = await StartAsync();
+        await AddAsync(host, 1);
+        await AddAsync(host, 2, "tenant = 'b'");
+        await AddAsync(host, 3, "tenant = 'b'");
+        var groups = (await host.GetAsync($"{Path}/groups?by_tenant=true")).Json.GetProperty("groups");
+        Assert.Equal(
+            [("b", 2), ("default", 1)],
+            groups
+                .EnumerateArray()
+                .Select(g => (g.GetProperty("tenant").GetString(), g.GetProperty("count").GetInt32()))
+        );
+        foreach (var (query, total) in new[] { ("by_tenant=true&limit=1", 3), ("tenant=b", 2), ("tenant=c", 0) })
+            Assert.Equal(total, (await host.GetAsync($"{Path}/groups?{query}")).Json.GetProperty("total").GetInt32());
+    }
+
+    [Fact]
+    public async Task A_record_in_an_envelope_is_returned_with_its_event()
+    {
+        await using var host = await StartAsync();
+        const string Event = """{"user_id":"ada","n":12345678901234567890}""";
+        await AddAsync(host, 1, $$"""value = '{"schema":null,"payload":{{Event}}}'""");
+        await AddAsync(host, 2, $"value = '{Event}'");
+        Assert.Equal(
+            Event,
+            (await host.GetAsync($"{Path}/c%2F1/a%2Fb+c/3/1")).Json.GetProperty("event_text").GetString()
+        );
+        Assert.False((await host.GetAsync($"{Path}/c%2F1/a%2Fb+c/3/2")).Json.TryGetProperty("event_text", out _));
+    }
+
     [Theory]
     [InlineData("colour=red", "colour")]
     [InlineData("topics=t", "topics")]
@@ -156,6 +191,11 @@ public sealed class DeadLetterTests
     [InlineData("limit=", "limit")]
     [InlineData("partition=-1", "partition")]
     [InlineData("partition=2147483648", "partition")]
+    [InlineData("offset=-1", "offset")]
+    [InlineData("offset=", "offset")]
+    [InlineData("offset=9223372036854775808", "offset")]
+    [InlineData("topic_id=", "topic_id")]
+    [InlineData("by_tenant=maybe", "by_tenant")]
     [InlineData("stage=nowhere", "stage")]
     [InlineData("kind=Fatal", "kind")]
     [InlineData("state=0", "state")]
