@@ -11,8 +11,13 @@ sealed record UserTrail(
     string Tenant,
     DateTime From,
     IReadOnlyList<UserTrailEntry> Entries,
-    IReadOnlyList<string> Notes
+    IReadOnlyList<string> Notes,
+    UserTrailTotals Totals
 );
+
+/// <summary>The sums of the entries with the scope user.</summary>
+/// <param name="Waiting">Null if Kafka cannot be read.</param>
+sealed record UserTrailTotals(long Stored, long? Waiting, long Dropped, long DeadLettered);
 
 /// <summary>Reports what happened to the recent events of one user.</summary>
 static class UserTrailEndpoint
@@ -33,6 +38,7 @@ static class UserTrailEndpoint
         [FromQuery(Name = "user_id"), Description("The user. Required.")] string? userId,
         [Range(1, 366), Description("The number of days before now, 1 to 366. Default 7.")] int? days,
         [Description("The user's tenant. Default: the tenant of this request.")] string? tenant,
+        [Description("The IANA time zone of the days by which stored events are counted. Default: UTC.")] string? tz,
         HttpContext http,
         UserTrailReader reader,
         IWaitingEvents waiting,
@@ -48,6 +54,8 @@ static class UserTrailEndpoint
             return Problem.InvalidParameter("tenant", "must not be empty or contain control characters.");
         if (DeadLetterQuery.CheckTenant(http, tenant) is { } problem)
             return problem;
+        if (WindowQuery.ReadZone(tz, out var zone) is { } invalidZone)
+            return invalidZone;
 
         tenant ??= http.Tenant();
         var query = new UserTrailQuery(
@@ -57,16 +65,15 @@ static class UserTrailEndpoint
             http.Caller().Tenant is not null
         );
         // Kafka first: an event that is stored in between is counted twice instead of not at all.
-        List<UserTrailEntry> found =
-        [
-            await waiting.CountAsync(query, http.RequestAborted),
-            .. await reader.ReadAsync(query, http.RequestAborted),
-        ];
+        var inKafka = await waiting.CountAsync(query, http.RequestAborted);
+        List<UserTrailEntry> found = [inKafka, .. await reader.ReadAsync(query, zone, http.RequestAborted)];
+        long Sum(string state) => found.Where(e => e.State == state && e.Scope == "user").Sum(e => e.Count ?? 0);
+        var totals = new UserTrailTotals(Sum("stored"), inKafka.Count, Sum("dropped"), Sum("dead_lettered"));
         var entries = States.SelectMany(state =>
             found.Where(e => e.State == state).DefaultIfEmpty(new UserTrailEntry(state, 0, "user"))
         );
         return TypedResults.Json(
-            new UserTrail(userId, tenant, query.From, [.. entries], [.. Notes(found)]),
+            new UserTrail(userId, tenant, query.From, [.. entries], [.. Notes(found)], totals),
             ApiJson.Options
         );
     }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.IngestCounts;
 
@@ -18,7 +19,16 @@ sealed record UserTrailEntry(
     DateTime? From = null,
     DateTime? To = null,
     string Detail = ""
-);
+)
+{
+    /// <summary>The project of stored events. Omitted for other entries.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ProjectId { get; init; }
+
+    /// <summary>Omitted if the project has no name.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ProjectName { get; init; }
+}
 
 /// <param name="UserIds">Every id under which the user's events may be stored.</param>
 /// <param name="IsTenantBound">Whether the caller must not learn anything about other tenants.</param>
@@ -29,15 +39,18 @@ sealed class UserTrailReader(NpgsqlDataSource database, DeadLetterCipher? cipher
 {
     /// <summary>
     /// Includes events that were received in the window but are dated outside it, which is how a wrong clock hides
-    /// work. An event can be dated up to a day after it was logged.
+    /// work. An event can be dated up to a day after it was logged. Days in every time zone consist of whole 15-minute
+    /// buckets.
     /// </summary>
     const string Stored = """
-        SELECT 'stored' AS state, count(*), 'user' AS scope, min(occurred_at) AS "from", max(occurred_at) AS "to",
-            'project ' || project_id AS detail
-        FROM pipeline.events
-        WHERE tenant = $1 AND user_id = ANY ($2) AND logged_at >= $3 - interval '1 day'
-            AND (received_at >= $3 OR occurred_at >= $3)
-        GROUP BY (occurred_at AT TIME ZONE 'UTC')::date, project_id ORDER BY 4, 6
+        SELECT 'stored' AS state, 'user' AS scope, 'project ' || project_id AS detail, n.name AS project_name, b.*
+        FROM (SELECT project_id, count(*), min(occurred_at) AS "from", max(occurred_at) AS "to"
+            FROM pipeline.events
+            WHERE tenant = $1 AND user_id = ANY ($2) AND logged_at >= $3 - interval '1 day'
+                AND (received_at >= $3 OR occurred_at >= $3)
+            GROUP BY floor(extract(epoch FROM occurred_at) / 900), project_id) b
+        LEFT JOIN control.names n ON n.tenant = $1 AND n.kind = 'project' AND n.id = project_id
+        ORDER BY "from", project_id
         """;
 
     /// <summary>
@@ -68,12 +81,17 @@ sealed class UserTrailReader(NpgsqlDataSource database, DeadLetterCipher? cipher
         GROUP BY kind, reason ORDER BY 2 DESC, 6
         """;
 
-    public async Task<List<UserTrailEntry>> ReadAsync(UserTrailQuery query, CancellationToken cancellationToken)
+    /// <param name="zone">The time zone of the days by which stored events are counted.</param>
+    public async Task<List<UserTrailEntry>> ReadAsync(
+        UserTrailQuery query,
+        TimeZoneInfo zone,
+        CancellationToken cancellationToken
+    )
     {
         var (tenant, users, from, isBound) = query;
         return
         [
-            .. await ReadAsync(Stored, tenant, users, from),
+            .. SumByDay(await ReadAsync(Stored, tenant, users, from), zone),
             .. await ReadAsync(Dropped, tenant, users, from, isBound),
             .. await ReadDeadLettersAsync(query, cancellationToken),
             .. await ReadAsync(CountedByIngest, tenant, from),
@@ -82,6 +100,11 @@ sealed class UserTrailReader(NpgsqlDataSource database, DeadLetterCipher? cipher
         Task<List<UserTrailEntry>> ReadAsync(string sql, params object?[] values) =>
             database.Command(sql, values).ToListAsync<UserTrailEntry>(cancellationToken);
     }
+
+    static IEnumerable<UserTrailEntry> SumByDay(List<UserTrailEntry> buckets, TimeZoneInfo zone) =>
+        buckets
+            .GroupBy(b => (TimeZoneInfo.ConvertTimeFromUtc(b.From!.Value, zone).Date, b.ProjectId))
+            .Select(day => day.First() with { Count = day.Sum(b => b.Count), To = day.Last().To });
 
     /// <summary>Omits dead letters that a redrive closed, because their events are stored.</summary>
     async Task<IEnumerable<UserTrailEntry>> ReadDeadLettersAsync(
