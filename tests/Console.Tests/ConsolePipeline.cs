@@ -51,7 +51,7 @@ public sealed class ConsolePipeline : IAsyncDisposable
         await _pipeline.TasksFollowedAsync();
         return $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} PIPELINE_API_KEY={key} "
             + $"PROCESSORS_URL={processors.Url.GetLeftPart(UriPartial.Authority)} "
-            + $"KAFKA={_pipeline.Topic.Servers} TOPIC={_pipeline.Topic.Name}";
+            + $"KAFKA={_pipeline.Topic.Servers} TOPIC={_pipeline.Topic.Name} DEVTOOL={HostBuild.Program("DevTool")}";
     }
 
     public ValueTask DisposeAsync() => _pipeline?.DisposeAsync() ?? default;

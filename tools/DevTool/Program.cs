@@ -15,6 +15,7 @@ static class Program
           topics       --kafka ADDRESS                                       list the topics and their partition counts
           send-http    --url URL (--file NDJSON [--from N] [--count N] [--batch N] | --body FILE)
           send-topic   --kafka ADDRESS --topic NAME --file NDJSON [--from N] [--count N]
+                       [--tenant NAME] [--raw-key KEY]                       with --raw-key, each line is any record in base64
           simulate     [OPTION…]                                             generate simulated annotation work (see --help)
           stats        --url URL --user ID                                   print a user's statistics
           week         --url URL [--postgres URI] [--users N]                summarize the simulated work and check that it is stored

@@ -1,15 +1,20 @@
 using System.Text;
 using System.Text.Json;
 using Confluent.Kafka;
+using Pipeline.Contracts;
 
 namespace Pipeline.DevTool;
 
-/// <summary>Publishes events directly, as a back end would: key user_id, the event's bytes, no header.</summary>
+/// <summary>
+/// Publishes events directly, as a back end would: key user_id, the event's bytes, and a header only to name a tenant.
+/// Raw records aren't parsed, so they can be used to make dead letters.
+/// </summary>
 static class TopicSender
 {
     public static async Task<int> Run(Arguments arguments, CancellationToken stop)
     {
         var topic = arguments.Text("topic");
+        var (rawKey, tenant) = (arguments.Find("raw-key"), arguments.Find("tenant"));
         var events = EventFile.Read(arguments);
         var configuration = new ProducerConfig
         {
@@ -27,7 +32,7 @@ static class TopicSender
         using var producer = new ProducerBuilder<byte[], byte[]>(configuration).Build();
         foreach (var line in events)
         {
-            var message = new Message<byte[], byte[]> { Key = Key(line), Value = Encoding.UTF8.GetBytes(line) };
+            var message = ToMessage(line, rawKey, tenant);
             var ticket = await room.TakeAsync(message.Key, message.Value.Length, stop);
             producer.Produce(topic, message, report =>
             {
@@ -46,6 +51,22 @@ static class TopicSender
         return delivered == events.Count
             ? 0
             : throw new FailureException($"{events.Count - delivered} events were not delivered: {problem?.Reason}");
+    }
+
+    static Message<byte[], byte[]> ToMessage(string line, string? rawKey, string? tenant)
+    {
+        var message = new Message<byte[], byte[]>
+        {
+            Key = rawKey is null ? Key(line) : Encoding.UTF8.GetBytes(rawKey),
+            Value = rawKey is null ? Encoding.UTF8.GetBytes(line) : Convert.FromBase64String(line),
+        };
+        if (tenant is not null)
+        {
+            var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+            var header = new IngestHeader(nowMs, tenant, null, 0, null, null, null);
+            message.Headers = new Headers { { Topics.IngestHeaderName, header.Encode() } };
+        }
+        return message;
     }
 
     static byte[] Key(string line)
