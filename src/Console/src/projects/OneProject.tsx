@@ -5,6 +5,7 @@ import { ProjectFilter, TimeZoneFilter } from '../shell/Filters';
 import { pageUrl } from '../shell/location';
 import { Page } from '../shell/Page';
 import { timeZone } from '../shell/selection';
+import { ProjectTasks } from '../tasks/ProjectTasks';
 import { formatCount, formatDate, formatNumber, formatPercent, projectName } from '../ui/format';
 import { Banner, Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
@@ -47,6 +48,7 @@ export function OneProject({ id }: { id: string }): VNode {
           );
         }}
       </Load>
+      {!!forecast.data?.project.known_tasks && <ProjectTasks />}
     </Page>
   );
 }
