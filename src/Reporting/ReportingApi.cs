@@ -1,4 +1,5 @@
 using Pipeline.Reporting.AnnotationTasks;
+using Pipeline.Reporting.Attention;
 using Pipeline.Reporting.Insights;
 using Pipeline.Reporting.Names;
 using Pipeline.Reporting.People;
@@ -18,12 +19,14 @@ static class ReportingApi
         services.AddUserActivity();
         services.AddPlans();
         services.AddStatistics().AddQuality().AddInsights().AddPeople().AddNames().AddAnnotationTasks();
+        services.AddAttention();
     }
 
     public static void MapReporting(this IEndpointRouteBuilder api)
     {
         api.MapStatistics();
         api.MapQuality();
+        api.MapAttention();
         api.MapInsights();
         api.MapUserActivity();
         api.MapPeople();

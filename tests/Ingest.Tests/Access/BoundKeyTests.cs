@@ -18,6 +18,7 @@ public sealed class BoundKeyTests
         "events/analysis/comparison/{user_id}",
         "projects/{project_id}/forecast",
         "projects/{project_id}/plan",
+        "stats/attention",
         "stats/people",
         "stats/projects",
         "stats/projects/{project_id}",
@@ -137,7 +138,7 @@ public sealed class BoundKeyTests
             query.Add($"user_id={user}");
         if (boundProject is not null && Lacks("{project_id}") && route is not ("names" or "projects"))
             query.Add($"project_id={project}");
-        if (route is "stats/projects" or "projects/{project_id}/forecast")
+        if (route is "stats/attention" or "stats/projects" or "projects/{project_id}/forecast")
             query.Add("to=2024-01-02");
         else if (route.Split('/')[0] is "events" or "stats")
             query.Add(Window);

@@ -63,6 +63,7 @@ public sealed class DescriptionTests
         "/api/v1/sources/cvat",
         "/api/v1/sources/label-studio",
         "/api/v1/sources/table",
+        "/api/v1/stats/attention",
         "/api/v1/stats/export",
         "/api/v1/stats/people",
         "/api/v1/stats/projects",

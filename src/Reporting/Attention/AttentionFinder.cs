@@ -1,0 +1,67 @@
+using Pipeline.Reporting.Queries;
+
+namespace Pipeline.Reporting.Attention;
+
+/// <summary>Runs all checks and keeps the most urgent items.</summary>
+sealed class AttentionFinder(TeamHistoryReader histories, ErrorMessageReader errors)
+{
+    const int ItemsMax = 5;
+
+    public async Task<AttentionList> FindAsync(
+        MetricsQuery query,
+        DateTime now,
+        TimeZoneInfo zone,
+        CancellationToken cancellationToken
+    )
+    {
+        var history = await histories.ReadAsync(query, now, zone, cancellationToken);
+        var checks = RunChecks(history);
+        // Each check gets a place before any gets a second one, so that many backlogs can't hide a person's problem.
+        var selected = checks
+            .SelectMany((found, urgency) => found.Select((item, rank) => (Item: item, Urgency: urgency, Rank: rank)))
+            .OrderBy(entry => entry.Rank)
+            .Take(ItemsMax)
+            .OrderBy(entry => entry.Urgency);
+
+        var items = new List<AttentionItem>();
+        foreach (var (item, _, _) in selected)
+        {
+            var ofItem = query with { ProjectId = item.ProjectId ?? query.ProjectId, Edges = [item.Since, now] };
+            items.Add(
+                item with
+                {
+                    ProjectName = history.ProjectNames.GetValueOrDefault(item.ProjectId ?? ""),
+                    UserName = history.UserNames.GetValueOrDefault(item.UserId ?? ""),
+                    ErrorMessage =
+                        item.Kind == ToolCheck.Failing
+                            ? await errors.ReadAsync(ofItem, item.Tool, cancellationToken)
+                            : null,
+                }
+            );
+        }
+        return new AttentionList(
+            now,
+            items,
+            checks.Sum(found => found.Count) - items.Count,
+            history.Work.DistinctBy(row => row.ProjectId).Count(),
+            history.Work.CountPeople()
+        );
+    }
+
+    /// <summary>The items of each check, most urgent first: lost events, then lost time, then the rest.</summary>
+    static List<AttentionItem>[] RunChecks(TeamHistory history)
+    {
+        var work = history.UnfinishedWork();
+        var silent = new HashSet<WorkDay>(ReferenceEqualityComparer.Instance);
+        return
+        [
+            SilenceCheck.Find(history, work, silent),
+            [.. ToolCheck.Find(history)],
+            [.. TaskChecks.ReviewBacklogs(history)],
+            AcceptanceChecks.Find(history),
+            [.. TaskChecks.StuckTasks(history)],
+            // The empty days of a silent source are no second finding.
+            [.. UnusualDayCheck.Find(history, work.FindAll(row => !silent.Contains(row)))],
+        ];
+    }
+}

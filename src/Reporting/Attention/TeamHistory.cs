@@ -1,0 +1,89 @@
+namespace Pipeline.Reporting.Attention;
+
+/// <summary>What one user did in one project and tool on one day.</summary>
+/// <param name="Day">An index into <see cref="TeamHistory.DayStarts"/>.</param>
+/// <param name="Failures">Annotation and tool_efficiency events that didn't succeed.</param>
+sealed record WorkDay(
+    string ProjectId,
+    string UserId,
+    string Tool,
+    int Day,
+    DateTime FirstAt,
+    DateTime LastAt,
+    long Events,
+    long Errors,
+    long Failures,
+    long Completed,
+    long Items,
+    byte[]? LoadTimes,
+    byte[]? SaveTimes,
+    byte[]? FrameSwitchTimes
+);
+
+/// <param name="Unfinished">Tasks that are to do, in work or returned.</param>
+/// <param name="HandedIn">Tasks that are submitted, accepted or skipped.</param>
+/// <param name="Planned">The total of the project's plan, if it has one.</param>
+/// <param name="Reviewed">Verdicts in the last <see cref="TaskChecks.PaceDays"/> days.</param>
+sealed record ProjectTaskCounts(
+    string ProjectId,
+    long Unfinished,
+    long HandedIn,
+    long? Planned,
+    long Waiting,
+    DateTime LastChangeAt,
+    bool ReportsCreation,
+    DateTime? FirstReviewAt,
+    long Reviewed
+)
+{
+    /// <summary>Whether annotators have nothing left to do. Only a plan or created tasks can show that.</summary>
+    public bool IsFinished => Planned is { } total ? HandedIn >= total : ReportsCreation && Unfinished == 0;
+}
+
+/// <summary>A project's submitted tasks, or its started ones, that haven't changed for some days.</summary>
+/// <param name="OverAWeek">Those that have been in their state for more than a week.</param>
+sealed record IdleTasks(
+    string ProjectId,
+    bool IsSubmitted,
+    long Count,
+    long Returned,
+    long OverAWeek,
+    DateTime OldestAt,
+    string[] OldestIds
+);
+
+/// <summary>The verdicts on a person's submissions of one week. Week 0 is the last seven days.</summary>
+sealed record VerdictWeek(string ProjectId, string UserId, int Week, int Judged, int Accepted);
+
+/// <summary>Everything that the checks look at.</summary>
+/// <param name="DayStarts">The local midnights, oldest first. The last one starts the day that is in progress.</param>
+sealed record TeamHistory(
+    DateTime Now,
+    TimeZoneInfo Zone,
+    DateTime[] DayStarts,
+    List<WorkDay> Work,
+    List<ProjectTaskCounts> Projects,
+    List<IdleTasks> IdleTasks,
+    List<VerdictWeek> Verdicts,
+    Dictionary<string, string> ProjectNames,
+    Dictionary<string, string> UserNames
+)
+{
+    public int Today => DayStarts.Length - 1;
+
+    public string ProjectName(string id) => ProjectNames.GetValueOrDefault(id, id);
+
+    public string UserName(string id) => UserNames.GetValueOrDefault(id, id);
+
+    /// <summary>The end of a phrase, such as " in Streets". Empty without a project.</summary>
+    public string InProject(string? id) => id is null ? "" : $" in {ProjectName(id)}";
+
+    public string DayName(int day) => $"{TimeZoneInfo.ConvertTimeFromUtc(DayStarts[day], Zone):dddd, d MMM}";
+
+    /// <summary>The work in projects where more work is expected.</summary>
+    public List<WorkDay> UnfinishedWork()
+    {
+        var finished = Projects.Where(p => p.IsFinished).Select(p => p.ProjectId).ToHashSet();
+        return Work.FindAll(row => !finished.Contains(row.ProjectId));
+    }
+}
