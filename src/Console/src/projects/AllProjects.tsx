@@ -3,6 +3,7 @@ import { useEffect } from 'preact/hooks';
 import type { Schema } from '../api/client';
 import { can } from '../api/identity';
 import { useQuery } from '../api/useQuery';
+import { Attention } from '../attention/Attention';
 import { ProjectFilter, TimeZoneFilter } from '../shell/Filters';
 import { ProjectLink } from '../shell/links';
 import { pageUrl } from '../shell/location';
@@ -46,6 +47,7 @@ export function AllProjects(): VNode {
             <>
               <Summary {...data} />
               <MissingTasks {...data} />
+              <Attention />
               <Table title="Progress" columns={columns(overview.reload)} rows={data.projects} pageSize={10} empty="" />
               <MostUrgent projects={data.projects} />
             </>

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { can, me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
+import { Attention } from '../attention/Attention';
 import { ProjectFilter, TimeZoneFilter } from '../shell/Filters';
 import { pageUrl } from '../shell/location';
 import { Page } from '../shell/Page';
@@ -43,6 +44,7 @@ export function OneProject({ id }: { id: string }): VNode {
               </Banner>
               <MissingTasks {...data} />
               <Numbers {...project} />
+              <Attention />
               {data.history.length > 0 && <BurnUp title="Tasks done" forecast={data} />}
             </>
           );
