@@ -45,8 +45,11 @@ sealed class FinishSimulation
         Array.Sort(_finishDays);
     }
 
-    /// <summary>The date by which this share of the runs has finished.</summary>
-    public DateOnly FinishDate(double share) => _today.AddDays(_finishDays[Rank(share)]);
+    public DateOnly Median => _today.AddDays(_finishDays[Rank(0.5)]);
+
+    public DateOnly RangeStart => _today.AddDays(_finishDays[NearestDayBoundary(0.1)]);
+
+    public DateOnly RangeEnd => _today.AddDays(_finishDays[NearestDayBoundary(0.9) - 1]);
 
     public double ChanceBy(DateOnly date) =>
         _finishDays.Count(days => days <= date.DayNumber - _today.DayNumber) / (double)Runs;
@@ -58,6 +61,17 @@ sealed class FinishSimulation
                 .Select(path => day < path.Count ? Math.Min(path[day], _left) : _left)
                 .OrderDescending()
                 .ElementAt(Rank(share));
+
+    /// <summary>
+    /// Many runs finish on the same day. If the range always included the days of both percentiles, a short range would
+    /// hold well over 80 % of the runs.
+    /// </summary>
+    /// <returns>The number of runs before the boundary.</returns>
+    int NearestDayBoundary(double share) =>
+        Enumerable
+            .Range(0, Runs + 1)
+            .Where(run => run is 0 or Runs || _finishDays[run] != _finishDays[run - 1])
+            .MinBy(run => Math.Abs(run - (share * Runs)));
 
     static int Rank(double share) => (int)Math.Round(share * Runs) - 1;
 }

@@ -87,9 +87,9 @@ sealed class ProjectOutlook
             _pace is null ? null : new Pace(_pace.PerWorkingDay, NeededPace(_pace), _pace.WorkingDays, Weekdays(_pace)),
             new Forecast(
                 ForecastCode,
-                _simulation?.FinishDate(0.1),
-                _simulation?.FinishDate(0.5),
-                _simulation?.FinishDate(0.9),
+                _simulation?.RangeStart,
+                _simulation?.Median,
+                _simulation?.RangeEnd,
                 OnTimeChance
             )
         );
@@ -109,7 +109,7 @@ sealed class ProjectOutlook
     {
         if (_simulation is not { } runs)
             return [];
-        var days = Math.Min(FinishSimulation.SimulatedDays, runs.FinishDate(0.9).DayNumber - _today.DayNumber + 1);
+        var days = Math.Min(FinishSimulation.SimulatedDays, runs.RangeEnd.DayNumber - _today.DayNumber + 1);
         return
         [
             .. Enumerable

@@ -18,7 +18,7 @@ sealed class RecentPace
     const double DailyWeight = 0.5;
 
     /// <summary>An unsteady pace also drifts more in the future. This factor was fitted to the public trace.</summary>
-    const double DriftFactor = 6;
+    const double DriftFactor = 7;
 
     /// <summary>One day of bulk changes would otherwise stretch the range over centuries.</summary>
     const double UncertaintyMax = 1.2;

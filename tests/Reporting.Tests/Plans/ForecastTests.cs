@@ -143,6 +143,7 @@ public sealed class ForecastTests
         Assert.True(late.Forecast.FinishP10 < late.Forecast.FinishP90);
         Assert.Equal(late.Forecast.FinishP50, projection.First(day => day.DoneP50 == 300).Date);
         Assert.Equal(late.Forecast.FinishP90, projection[^1].Date);
+        Assert.True(projection[7].DoneP10 < projection[7].DoneP50 && projection[7].DoneP50 < projection[7].DoneP90);
     }
 
     [Fact]
