@@ -8,24 +8,20 @@ static class ActiveTime
 {
     public const int SlotSeconds = 10;
 
-    /// <param name="slots">
-    /// Distinct occupied slots in ascending order. Slots outside the window only bound gaps.
-    /// </param>
-    /// <param name="gapSeconds">Adjacent occupied slots that start at most this far apart belong to one run.</param>
+    /// <param name="ranges">The first and last slot of each run.</param>
     /// <param name="edges">
     /// The first slot of each bucket, followed by the end of the last bucket. Slots outside are not counted.
     /// </param>
     /// <param name="counted">The slot count of each bucket, which this method increases.</param>
     /// <param name="runs">The same for runs, which count in the bucket where they start. May be empty.</param>
     public static void Count(
-        IReadOnlyList<long> slots,
-        int gapSeconds,
+        IEnumerable<(long First, long Last)> ranges,
         ReadOnlySpan<long> edges,
         Span<long> counted,
         Span<long> runs
     )
     {
-        foreach (var (first, last) in Runs(slots, gapSeconds))
+        foreach (var (first, last) in ranges)
         {
             Add(first, last, edges, counted);
             if (!runs.IsEmpty && BucketOf(first, edges) is >= 0 and var bucket)
@@ -34,6 +30,10 @@ static class ActiveTime
     }
 
     /// <summary>The first and last slot of each run.</summary>
+    /// <param name="slots">
+    /// Distinct occupied slots in ascending order. Slots outside the window only bound gaps.
+    /// </param>
+    /// <param name="gapSeconds">Adjacent occupied slots that start at most this far apart belong to one run.</param>
     public static IEnumerable<(long First, long Last)> Runs(IReadOnlyList<long> slots, int gapSeconds)
     {
         var start = 0;

@@ -59,6 +59,9 @@ sealed record MetricsQuery(string Tenant, string? UserId, string? ProjectId)
     /// <summary>Restricts a query without a single user to these users. Null for all users.</summary>
     public IReadOnlyList<string>? Users { get; init; }
 
+    /// <summary>False leaves session time at 0. Active time alone takes less than half as long to read.</summary>
+    public bool HasSessions { get; init; } = true;
+
     /// <summary>Whether the result has time, which is not recorded by tool or annotation type.</summary>
     public bool HasTime =>
         Tool is null && AnnotationType is null && Split is not (MetricsSplit.Tool or MetricsSplit.AnnotationType);

@@ -62,10 +62,11 @@ static class MetricsSql
         var sql = new QuerySql(query);
         var margin = TimeSpan.FromSeconds(TimeLimits.SessionGapSeconds) + TimeSpan.FromMinutes(15);
         var (from, to) = (query.Edges[0] - margin, query.Edges[^1] + margin + TimeSpan.FromMinutes(30));
+        var other = query.HasSessions ? "other_slots" : "NULL::bytea";
         var rows = RollupSql.From(
             sql,
             "user_id, bucket, event_type <= 4, substring(bit_send(slots) FROM 5), NULL, NULL",
-            "user_id, day AS start, NULL::boolean AS is_work, NULL::bytea AS slots, work_slots, other_slots",
+            $"user_id, day AS start, NULL::boolean AS is_work, NULL::bytea AS slots, work_slots, {other} AS other_slots",
             (from, to),
             (from.Date, RollupSql.Ceiling(to))
         );

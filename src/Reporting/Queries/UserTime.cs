@@ -18,7 +18,8 @@ sealed class UserTime(MetricsQuery query)
     public void Add(string user, DateTime bucket, bool isWork, ReadOnlySpan<byte> slots)
     {
         Begin(user);
-        _present.Unite(bucket, slots);
+        if (query.HasSessions)
+            _present.Unite(bucket, slots);
         if (isWork)
             _active.Unite(bucket, slots);
     }
@@ -27,9 +28,11 @@ sealed class UserTime(MetricsQuery query)
     public void AddDay(string user, DateTime day, ReadOnlySpan<byte> work, ReadOnlySpan<byte> other)
     {
         Begin(user);
+        _active.UniteDay(day, work);
+        if (!query.HasSessions)
+            return;
         _present.UniteDay(day, work);
         _present.UniteDay(day, other);
-        _active.UniteDay(day, work);
     }
 
     void Begin(string user)
@@ -55,8 +58,8 @@ sealed class UserTime(MetricsQuery query)
         long[] active = new long[buckets],
             session = new long[buckets],
             sessions = new long[buckets];
-        ActiveTime.Count(_active.Slots, query.GapSeconds, _edges, active, []);
-        ActiveTime.Count(_present.Slots, TimeLimits.SessionGapSeconds, _edges, session, sessions);
+        ActiveTime.Count(_active.Runs(query.GapSeconds), _edges, active, []);
+        ActiveTime.Count(_present.Runs(TimeLimits.SessionGapSeconds), _edges, session, sessions);
         for (var i = 0; i < buckets; i++)
             Add(i, new TimeSums(active[i], session[i], sessions[i], active[i] > 0 ? 1 : 0));
         Add(

@@ -1,5 +1,6 @@
 using Pipeline.Metrics;
 using Pipeline.Reporting.Insights;
+using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Support;
 
 namespace Pipeline.Reporting.Tests.Metrics;
@@ -16,9 +17,31 @@ public sealed class ActiveTimeTests
             runs = new long[2];
         // 90 bounds the gap to 100 from outside; 108 and 119 are 11 slots apart, which is more than 100 s; 125 is
         // outside.
-        ActiveTime.Count([90, 100, 108, 119, 125], 100, edges, counted, runs);
+        ActiveTime.Count(ActiveTime.Runs([90, 100, 108, 119, 125], 100), edges, counted, runs);
         Assert.Equal([9L, 1L], counted);
         Assert.Equal([0L, 1L], runs);
+    }
+
+    [Fact]
+    public void Runs_of_the_bits_equal_runs_of_the_listed_slots()
+    {
+        var random = Seeds.Next();
+        var start = new DateTime(2024, 3, 1, 20, 0, 0, DateTimeKind.Utc);
+        var (union, row) = (new SlotUnion(), new byte[SlotBits.Bytes]);
+        for (var round = 0; round < 500; round++)
+        {
+            union.Clear();
+            for (var ranges = round % 60; ranges > 0; ranges--)
+            {
+                var bits = default(SlotBits);
+                var first = random.Next(SlotBits.Count);
+                bits.Set(first, Math.Min(SlotBits.Count - 1, first + random.Next(round % 2 == 0 ? 3 : 200)));
+                bits.Write(row);
+                union.Unite(start.AddMinutes(15 * random.Next(32)), row);
+            }
+            foreach (var gap in (int[])[TimeLimits.GapSecondsMin, 105, TimeLimits.SessionGapSeconds])
+                Assert.Equal(ActiveTime.Runs(union.Slots, gap), union.Runs(gap));
+        }
     }
 
     [Fact]
@@ -44,7 +67,7 @@ public sealed class ActiveTimeTests
                 runs = new long[edges.Length - 1];
             if (edges.Length < 2)
                 continue;
-            ActiveTime.Count(slots, gap, edges, counted, runs);
+            ActiveTime.Count(ActiveTime.Runs(slots, gap), edges, counted, runs);
 
             var filled = slots
                 .Zip(slots.Skip(1))

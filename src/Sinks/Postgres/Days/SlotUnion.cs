@@ -33,6 +33,41 @@ sealed class SlotUnion
         }
     }
 
+    /// <summary>
+    /// The same as <see cref="ActiveTime.Runs"/> of <see cref="Slots"/>, but it takes one step for each range of
+    /// occupied slots instead of one for each slot.
+    /// </summary>
+    public List<(long First, long Last)> Runs(int gapSeconds)
+    {
+        var gap = gapSeconds / ActiveTime.SlotSeconds;
+        List<(long, long)> runs = [];
+        // The first slot always ends this made-up run, which is removed below.
+        long first = 0,
+            last = int.MinValue;
+        foreach (var (number, page) in _pages.OrderBy(p => p.Key))
+            for (var i = 0; i < PageWords; i++)
+            {
+                var slot = ((number * PageWords) + i) * WordBits;
+                for (var bits = page[i]; bits != 0; )
+                {
+                    var free = BitOperations.LeadingZeroCount(bits);
+                    var occupied = BitOperations.LeadingZeroCount(~(bits << free));
+                    if (slot + free - last > gap)
+                    {
+                        runs.Add((first, last));
+                        first = slot + free;
+                    }
+                    slot += free + occupied;
+                    last = slot - 1;
+                    // In two steps, because a shift by 64 does nothing.
+                    bits = bits << (free + occupied - 1) << 1;
+                }
+            }
+        runs.Add((first, last));
+        runs.RemoveAt(0);
+        return runs;
+    }
+
     public static long SlotOf(DateTime time) => SlotBits.SlotOf((time - DateTime.UnixEpoch).Ticks / 10);
 
     /// <param name="bucket">The start of the row's bucket.</param>
