@@ -27,6 +27,7 @@ using Pipeline.Operations;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.Keys;
 using Pipeline.Reporting;
+using Pipeline.Reporting.People;
 using Pipeline.Reporting.Performance;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Influx;
@@ -81,6 +82,7 @@ static class IngestHost
         services.AddEvents();
         services.AddBacklog();
         services.AddReporting();
+        services.AddSingleton<IPendingWork, PendingWork>();
         services.AddPerformance(builder.Configuration);
         services.AddOperations();
         services.AddKafkaOperations();

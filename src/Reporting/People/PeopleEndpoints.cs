@@ -59,6 +59,8 @@ static class PeopleEndpoints
         services
             .AddOnQueryPool<DirectoryReader>()
             .AddOnQueryPool<TimesheetReader>()
+            .AddOnQueryPool<TimesheetCompleteness>()
+            .AddOnQueryPool<WorkloadReader>()
             .AddSingleton<PeopleMetricsReader>()
             .AddSingleton<TimesheetEntries>();
 
@@ -71,7 +73,9 @@ static class PeopleEndpoints
             .AddEndpointFilter<StoreFilter>()
             .Produces<PeopleTable>(200, "application/json", "text/csv")
             .ProducesProblems(400, 503);
+        PeopleSummaryEndpoint.Map(api);
         TimesheetEndpoint.Map(api);
+        TimesheetSummaryEndpoint.Map(api);
         DirectoryEndpoints.Map(api);
     }
 

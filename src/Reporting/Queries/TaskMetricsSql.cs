@@ -11,6 +11,23 @@ static class TaskMetricsSql
         // Tasks have no annotation type.
         if (query.AnnotationType is not null)
             yield break;
+        foreach (var statement in Counts(query))
+            yield return statement;
+        // A task's times count at its first submission. A time of 0 means that none was measured.
+        if (query.HasTime)
+            yield return Select(
+                query,
+                """
+                array_agg(annotated_s) FILTER (WHERE annotated_s > 0) AS task_times,
+                array_agg(reviewed_s) FILTER (WHERE reviewed_s > 0) AS review_times
+                """,
+                ("all_task_states", "submitted_at", "submitted_by", "submitted_tool")
+            );
+    }
+
+    /// <summary>Submissions, skips and reviews, without the times of tasks.</summary>
+    public static IEnumerable<NpgsqlBatchCommand> Counts(MetricsQuery query)
+    {
         // Submissions and skips count when they happen.
         yield return Select(
             query,
@@ -30,16 +47,6 @@ static class TaskMetricsSql
             """,
             ("task_outcomes", "judged_at", "judged_by", "judged_tool")
         );
-        // A task's times count at its first submission. A time of 0 means that none was measured.
-        if (query.HasTime)
-            yield return Select(
-                query,
-                """
-                array_agg(annotated_s) FILTER (WHERE annotated_s > 0) AS task_times,
-                array_agg(reviewed_s) FILTER (WHERE reviewed_s > 0) AS review_times
-                """,
-                ("all_task_states", "submitted_at", "submitted_by", "submitted_tool")
-            );
     }
 
     static NpgsqlBatchCommand Select(

@@ -20,6 +20,7 @@ public sealed class BoundKeyTests
         "projects/{project_id}/plan",
         "stats/attention",
         "stats/people",
+        "stats/people/summary",
         "stats/projects",
         "stats/projects/{project_id}",
         "stats/projects/{project_id}/leaderboard",
@@ -149,8 +150,12 @@ public sealed class BoundKeyTests
         return $"/api/v1/{path}?{string.Join('&', query)}";
     }
 
-    static string Comparable(Answer response) =>
-        $"{response.Status} {Regex.Replace(response.Text, "\"(last_updated|trace_?[iI]d)\":\"[^\"]*\"", "")}";
+    static string Comparable(Answer response)
+    {
+        // A timesheet's completeness depends on the events that other tests have sent by then.
+        var text = Regex.Replace(response.Text, "\"is_complete\":\\w+,\"incomplete_reasons\":[^]]*]", "");
+        return $"{response.Status} {Regex.Replace(text, "\"(last_updated|trace_?[iI]d)\":\"[^\"]*\"", "")}";
+    }
 
     /// <summary>
     /// Anna works in atlas and cosmos, Ben in atlas and borealis, and Carl in borealis. Ben assigned and accepted Anna's

@@ -1,0 +1,150 @@
+using System.Text.Json.Serialization;
+using Pipeline.Reporting.Exports;
+using Pipeline.Reporting.Statistics;
+
+namespace Pipeline.Reporting.People;
+
+/// <param name="Amount">The pay, rounded to two decimal places. Null without a rate.</param>
+record TimesheetTotals(
+    double ActiveHours,
+    long TasksSubmitted,
+    long TasksAccepted,
+    long TasksFixed,
+    long TasksReturned,
+    long TasksReviewed,
+    long AnnotationsCompleted,
+    double? Amount
+);
+
+sealed record TimesheetPerson(string UserId, string? UserName, [property: JsonIgnore] TimesheetTotals Totals)
+    : TimesheetTotals(Totals);
+
+/// <param name="IsComplete">Whether incomplete_reasons is empty.</param>
+/// <param name="Total">Its amount is the sum of the people's rounded amounts.</param>
+/// <param name="People">Everyone who worked in the window, sorted by name.</param>
+sealed record TimesheetSummary(
+    string? ProjectId,
+    ReportWindow Window,
+    string PayBy,
+    double? Rate,
+    bool IsComplete,
+    IReadOnlyList<IncompleteReason> IncompleteReasons,
+    TimesheetTotals Total,
+    IReadOnlyList<TimesheetPerson> People
+);
+
+/// <summary>What to pay each person for a period, and whether those numbers are complete.</summary>
+static class TimesheetSummaryEndpoint
+{
+    const string Hour = "hour",
+        AcceptedTask = "accepted_task",
+        Submission = "submission",
+        Annotation = "annotation",
+        Review = "review";
+
+    const int SecondsPerHour = 3600,
+        RateMax = 1_000_000_000;
+
+    static readonly (TableColumn Column, Func<TimesheetPerson, object?> Of)[] Columns =
+    [
+        (new("user_id"), p => p.UserId),
+        (new("user_name"), p => p.UserName),
+        (new("active_hours", 4), p => p.ActiveHours),
+        (new("tasks_submitted"), p => p.TasksSubmitted),
+        (new("tasks_accepted"), p => p.TasksAccepted),
+        (new("tasks_fixed"), p => p.TasksFixed),
+        (new("tasks_returned"), p => p.TasksReturned),
+        (new("tasks_reviewed"), p => p.TasksReviewed),
+        (new("annotations_completed"), p => p.AnnotationsCompleted),
+        (new("amount", 2), p => p.Amount),
+    ];
+
+    public static void Map(IEndpointRouteBuilder api) =>
+        api.MapGet("stats/timesheet/summary", GetAsync)
+            .WithName("GetTimesheetSummary")
+            .ConfinedBy("user_id", "project_id")
+            .WithSummary("Total each user's hours, tasks and pay for a period, and report whether they are complete")
+            .AddEndpointFilter<StoreFilter>()
+            .Produces<TimesheetSummary>(200, "application/json", "text/csv")
+            .ProducesProblems(400, 503);
+
+    static async Task<Results<JsonHttpResult<TimesheetSummary>, TableStream, Problem>> GetAsync(
+        [AsParameters] TimesheetEndpoint.TimesheetWindow parameters,
+        [FromQuery(Name = "project_id"), Description("Include only this project.")] string? projectId,
+        [FromQuery(Name = "user_id"), Description("Include only this user.")] string? userId,
+        [Range(0d, RateMax), Description("The pay per unit of pay_by, in any currency. It is not stored.")]
+            double? rate,
+        [FromQuery(Name = "pay_by"), AllowedValues(Hour, AcceptedTask, Submission, Annotation, Review)]
+        [Description("The unit of rate: hour, accepted_task, submission, annotation or review. Default hour.")]
+            string? payBy,
+        [AsParameters] TableFormat format,
+        WorkloadReader workloads,
+        TimesheetCompleteness completeness,
+        CancellationToken cancellationToken
+    )
+    {
+        if (parameters.Read(userId, projectId, out var query) is { } problem)
+            return problem;
+        if (WindowQuery.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
+            return invalidZone;
+        // The same window as that of the daily rows.
+        if (parameters.StartsWithWholeBucket)
+            query = query with { Edges = [TimeBuckets.Begin(query.Edges[0], BucketUnit.Day, zone), query.Edges[^1]] };
+        var unit = payBy ?? Hour;
+
+        // Checked first: work that is stored in between is then reported as missing, and never the other way round.
+        var reasons = format.IsJson
+            ? await completeness.CheckAsync(query, parameters.Http.Caller(), unit == AcceptedTask, cancellationToken)
+            : [];
+        var work = await workloads.ReadAsync(query, withCompletions: true, cancellationToken);
+        var people = work.OrderBy(p => p.UserName ?? p.UserId, StringComparer.OrdinalIgnoreCase)
+            .Select(p => new TimesheetPerson(p.UserId, p.UserName, Sum([p.Values], unit, rate)))
+            .ToList();
+        if (!format.IsJson)
+        {
+            var rows = people.Select(IReadOnlyList<object?> (p) => [.. Columns.Select(c => c.Of(p))]);
+            IReadOnlyList<TableColumn> columns = [.. Columns.Select(c => c.Column)];
+            return await format.StreamAsync("timesheet-summary", columns, new[] { rows }.ToAsyncEnumerable());
+        }
+        var total = Sum([.. work.Select(p => p.Values)], unit, rate);
+        return TypedResults.Json(
+            new TimesheetSummary(
+                projectId,
+                ReportWindow.Of(query),
+                unit,
+                rate,
+                reasons.Count == 0,
+                reasons,
+                total,
+                people
+            ),
+            ApiJson.Options
+        );
+    }
+
+    static TimesheetTotals Sum(MetricValues[] people, string unit, double? rate) =>
+        new(
+            people.Sum(p => p.ActiveTimeS!.Value) / SecondsPerHour,
+            people.Sum(p => p.TasksSubmitted),
+            people.Sum(p => p.TasksAccepted),
+            people.Sum(p => p.TasksFixed),
+            people.Sum(p => p.TasksReturned),
+            people.Sum(p => p.TasksReviewed),
+            people.Sum(p => p.AnnotationsCompleted),
+            rate is null ? null : (double)people.Sum(p => Amount(p, unit, (decimal)rate.Value))
+        );
+
+    /// <summary>Uses decimals and divides last, so that half a cent is always rounded up.</summary>
+    static decimal Amount(MetricValues work, string unit, decimal rate)
+    {
+        var exact = unit switch
+        {
+            AcceptedTask => rate * (work.TasksAccepted + work.TasksFixed),
+            Submission => rate * work.TasksSubmitted,
+            Annotation => rate * work.AnnotationsCompleted,
+            Review => rate * work.TasksReviewed,
+            _ => rate * (decimal)work.ActiveTimeS!.Value / SecondsPerHour,
+        };
+        return Math.Round(exact, 2, MidpointRounding.AwayFromZero);
+    }
+}

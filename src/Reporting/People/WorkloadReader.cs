@@ -1,0 +1,95 @@
+using Pipeline.Contracts.Ids;
+using Pipeline.Reporting.Queries;
+using Pipeline.Sinks.Names;
+
+namespace Pipeline.Reporting.People;
+
+/// <param name="Values">Holds only active time, submissions, reviews and, on request, completions.</param>
+/// <param name="ActiveSeconds">The active time in each bucket of the query.</param>
+sealed record PersonWorkload(string UserId, string? UserName, MetricValues Values, long[] ActiveSeconds);
+
+/// <summary>
+/// Reads everyone's hours and task counts in one round trip. <see cref="PeopleMetricsReader"/> has all metrics, but its
+/// pages and histograms take seconds for thousands of people.
+/// </summary>
+sealed class WorkloadReader(NpgsqlDataSource database, MemberReader members, NameStore names)
+{
+    /// <returns>The people who worked in the window, in byte order of their ids.</returns>
+    public async Task<List<PersonWorkload>> ReadAsync(
+        MetricsQuery query,
+        bool withCompletions,
+        CancellationToken cancellationToken
+    )
+    {
+        query = await members.ResolveSpellingAsync(query, cancellationToken);
+        // One user isn't split, so that the rows under the id and under its pseudonym are combined.
+        query = query with
+        {
+            Split = query.UserId is null ? MetricsSplit.User : MetricsSplit.None,
+            HasSessions = false,
+        };
+        var result = await ExecuteAsync(query, withCompletions, cancellationToken);
+        var people = (
+            from part in result.Parts
+            let id = query.UserId ?? part
+            let values = result.Values(part)
+            where !SourceIds.IsNobody(id) && HasWork(values)
+            select new PersonWorkload(id, null, values, ActiveSeconds(result, part, query.Edges.Count - 1))
+        ).ToList();
+        var userNames = await names.ReadAsync(
+            query.Tenant,
+            NamedKind.User,
+            people.Select(p => p.UserId),
+            cancellationToken
+        );
+        return
+        [
+            .. people
+                .Select(p => p with { UserName = userNames.GetValueOrDefault(p.UserId) })
+                .OrderBy(p => p.UserId, StringComparer.Ordinal),
+        ];
+    }
+
+    static bool HasWork(MetricValues values) =>
+        values.ActiveTimeS > 0 || values.TasksSubmitted + values.TasksReviewed + values.AnnotationsCompleted > 0;
+
+    static long[] ActiveSeconds(MetricsResult result, string part, int buckets) =>
+        [.. Enumerable.Range(0, buckets).Select(i => (long)result.Time!.GetValueOrDefault((part, i)).ActiveSeconds)];
+
+    async Task<MetricsResult> ExecuteAsync(
+        MetricsQuery query,
+        bool withCompletions,
+        CancellationToken cancellationToken
+    )
+    {
+        await using var session = await database.OpenConnectionAsync(cancellationToken);
+        await using var transaction = await session.BeginTransactionAsync(cancellationToken);
+        // For thousands of members, PostgreSQL would spend longer compiling these statements than running them.
+        await session.Command("SET LOCAL jit = off").RunAsync(cancellationToken);
+        await using var batch = session.CreateBatch();
+        batch.BatchCommands.Add(MetricsSql.Known(query));
+        batch.BatchCommands.Add(MetricsSql.Slots(query));
+        var wholeWindow = query with { Edges = [query.Edges[0], query.Edges[^1]] };
+        foreach (var statement in TaskMetricsSql.Counts(wholeWindow))
+            batch.BatchCommands.Add(statement);
+        if (withCompletions)
+            batch.BatchCommands.Add(Completions(wholeWindow));
+        return await MetricsReader.ExecuteAsync(batch, query, cancellationToken);
+    }
+
+    static NpgsqlBatchCommand Completions(MetricsQuery query)
+    {
+        const string columns = "user_id, completed";
+        var sql = new QuerySql(query);
+        var window = (From: query.Edges[0], To: query.Edges[^1]);
+        var days = (From: RollupSql.Ceiling(window.From), To: window.To.Date);
+        var rows =
+            days.From < days.To
+                ? RollupSql.From(sql, columns, columns, window, days)
+                : $"(SELECT {columns} FROM {sql.Activity()}) AS r";
+        var part = query.Split == MetricsSplit.User ? "r.user_id" : "''";
+        return sql.InBatch(
+            $"SELECT {part} AS part, 0 AS bucket, coalesce(sum(r.completed), 0)::bigint AS completed FROM {rows} GROUP BY 1"
+        );
+    }
+}
