@@ -6,42 +6,143 @@ import { PersonLink } from '../shell/links';
 import { Page } from '../shell/Page';
 import { selectedProject, selectedWindow } from '../shell/selection';
 import { formatHours, formatNumber, formatWindow, personName } from '../ui/format';
-import { Empty, Load } from '../ui/Messages';
-import { Stat, Stats } from '../ui/Stat';
+import { Banner, ErrorMessage, Load } from '../ui/Messages';
+import { Change, Stat, Stats } from '../ui/Stat';
 import { type Column, Table } from '../ui/Table';
+import { HEATMAP_DAYS_MAX, Heatmap } from './Heatmap';
+import { matchingPeople, NoPeople, PersonSearch } from './search';
+import './people.css';
 
-const COLUMNS: Column<Schema<'Person'>>[] = [
+type Workload = Schema<'Workload'>;
+type Person = Schema<'PersonComparison'>;
+
+interface Measure {
+  label: string;
+  metric: keyof Workload;
+  format: (value: number) => string;
+}
+
+/** Keeps the line free for the comparison, so that nothing moves when it arrives. */
+const PENDING = '\u00A0';
+
+const MEASURES: Measure[] = [
+  { label: 'Hours', metric: 'active_time_s', format: formatHours },
+  { label: 'Submitted', metric: 'tasks_submitted', format: formatNumber },
+  { label: 'Reviewed', metric: 'tasks_reviewed', format: formatNumber },
+];
+
+const RETURNED = {
+  label: 'Returned',
+  metric: 'tasks_returned',
+  definition: 'Returned submissions, out of those that have a verdict. Small counts vary a lot by chance.',
+} as const;
+
+const COLUMNS: Column<Person>[] = [
   { label: 'Person', value: personName, cell: p => <PersonLink id={p.user_id} name={p.user_name} /> },
-  {
-    label: 'Hours',
-    metric: 'active_time_s',
-    isNumber: true,
-    value: p => p.active_time_s,
-    cell: p => formatHours(p.active_time_s),
-  },
-  { label: 'Submitted', metric: 'tasks_submitted', isNumber: true, value: p => p.tasks_submitted },
+  { label: 'User id', value: p => p.user_id, isDownloadOnly: true },
+  ...MEASURES.flatMap(measure =>
+    columnPair(measure, ({ current, previous }) => (
+      <Compared value={measure.format(current[measure.metric])} note={change(measure, current, previous)} />
+    )),
+  ),
+  ...columnPair(RETURNED, ({ current, previous }) => (
+    <Compared value={returned(current)} note={previous && `${returned(previous)} before`} />
+  )),
+  ...columnPair({ label: 'Judged', metric: 'tasks_judged' }),
 ];
 
 export function PeoplePage(): VNode {
-  const people = useQuery('/api/v1/stats/people', { query: { ...selectedWindow(), project_id: selectedProject() } });
+  const query = { ...selectedWindow(), project_id: selectedProject() };
+  const isLong = (Date.parse(query.to ?? '') - Date.parse(query.from ?? '')) / 86_400_000 >= HEATMAP_DAYS_MAX;
+  const summary = useQuery('/api/v1/stats/people/summary', { query: { ...query, bucket: isLong ? undefined : 'day' } });
+  // The comparison takes twice as long, so the first numbers don't wait for it.
+  const comparison = useQuery(
+    '/api/v1/stats/people/summary',
+    summary.data ? { query: { ...query, compare: 'previous' } } : null,
+  );
+  const before = comparison.data?.previous_window;
+  const subtitle =
+    summary.data && formatWindow(summary.data.window) + (before ? `, compared with ${formatWindow(before)}` : '');
+
   return (
-    <Page title="People" subtitle={people.data && formatWindow(people.data.window)} controls={<Filters />}>
-      <Load query={people}>
-        {({ total, people }) => (
+    <Page title="People" subtitle={subtitle} controls={<Filters />}>
+      <Load query={summary}>
+        {byDay => (
           <>
-            <Stats>
-              <Stat label="Hours" metric="active_time_s" value={formatHours(total.active_time_s)} />
-              <Stat label="Submitted" metric="tasks_submitted" value={formatNumber(total.tasks_submitted)} />
-            </Stats>
-            <Table
-              title="People"
-              columns={COLUMNS}
-              rows={people}
-              empty={<Empty title="No work">Choose another period.</Empty>}
-            />
+            <ErrorMessage error={comparison.error} onRetry={comparison.reload} />
+            <Overview summary={comparison.data ?? byDay} />
+            {byDay.people.length > 0 && <Heatmap dates={byDay.dates} people={matchingPeople(byDay.people)} />}
+            {!comparison.data && !comparison.error && <span aria-busy="true" />}
           </>
         )}
       </Load>
     </Page>
   );
+}
+
+function Overview({ summary }: { summary: Schema<'PeopleSummary'> }): VNode {
+  const { total, previous_total: previous, people, tasks_complete_from: countedFrom } = summary;
+  const start = (summary.previous_window ?? summary.window).from ?? '';
+  const stat = (measure: Measure): VNode => (
+    <Stat
+      key={measure.label}
+      label={measure.label}
+      metric={measure.metric}
+      value={measure.format(total[measure.metric])}
+      note={change(measure, total, previous) ?? PENDING}
+    />
+  );
+  return (
+    <>
+      {summary.tasks_complete_to && (
+        <Banner tone="warn">Task counts are still being computed. Check again in a few minutes.</Banner>
+      )}
+      {countedFrom && countedFrom > start && (
+        <Banner tone="warn">Some older tasks aren't counted, because retention had removed their events.</Banner>
+      )}
+      {people.length > 0 && (
+        <Stats>
+          {MEASURES.map(stat)}
+          <Stat {...RETURNED} value={returned(total)} note={previous && `${returned(previous)} before`} />
+          {stat({ label: 'Active people', metric: 'active_users', format: formatNumber })}
+        </Stats>
+      )}
+      <Table
+        title="People"
+        actions={people.length > 0 && <PersonSearch />}
+        columns={COLUMNS}
+        rows={matchingPeople(people)}
+        pageSize={10}
+        empty={<NoPeople isSearch={people.length > 0} />}
+      />
+    </>
+  );
+}
+
+function Compared({ value, note }: { value: string; note?: VNode | string | null }): VNode {
+  return (
+    <>
+      {value}
+      <div class="muted small">{note ?? PENDING}</div>
+    </>
+  );
+}
+
+function change({ metric, format }: Measure, current: Workload, previous?: Workload | null): VNode | null {
+  return previous ? <Change current={current[metric]} previous={previous[metric]} format={format} /> : null;
+}
+
+function returned({ tasks_returned, tasks_judged }: Workload): string {
+  return `${formatNumber(tasks_returned)} of ${formatNumber(tasks_judged)}`;
+}
+
+/** One column on the page, and one for each period in the file. Without a cell, both are only in the file. */
+function columnPair(measure: Omit<Measure, 'format'>, cell?: (person: Person) => VNode): Column<Person>[] {
+  const { label, metric } = measure;
+  const read = (work?: Workload | null): number | undefined =>
+    work ? work[metric] / (metric === 'active_time_s' ? 3600 : 1) : undefined;
+  return [
+    { ...measure, isNumber: true, value: p => read(p.current), cell, isDownloadOnly: !cell },
+    { label: `${label} before`, value: p => read(p.previous), isDownloadOnly: true },
+  ];
 }

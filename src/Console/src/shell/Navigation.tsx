@@ -40,10 +40,10 @@ export function Navigation({ onSignOut }: { onSignOut: () => void }): VNode {
           <div key={section}>
             {sections.length > 1 && <p class="menu-section">{section}</p>}
             {pages.map(
-              ({ name, menu }) =>
+              ({ name, menu, params }) =>
                 menu?.section === section &&
                 menu && (
-                  <a key={name} href={pageUrl(name)} aria-current={name === pageName() ? 'page' : undefined}>
+                  <a key={name} href={pageUrl(name, params)} aria-current={name === pageName() ? 'page' : undefined}>
                     <Icon name={menu.icon} /> {menu.label}
                   </a>
                 ),

@@ -12,6 +12,8 @@ import { StatusPage } from '../status/StatusPage';
 import { TaskPage } from '../tasks/TaskPage';
 import { TimesheetPage } from '../timesheet/TimesheetPage';
 import type { IconName } from '../ui/Icon';
+import type { Params } from './location';
+import { periodParams } from './selection';
 
 export interface PageEntry {
   /** The last segment of the URL. */
@@ -21,6 +23,8 @@ export interface PageEntry {
   isAllowed: () => boolean;
   /** Pages without it are reached through links. */
   menu?: { section: 'Work' | 'Operations'; label: string; icon: IconName };
+  /** URL parameters that the menu's link sets. */
+  params?: Params;
 }
 
 const work = (label: string, icon: IconName): PageEntry['menu'] => ({ section: 'Work', label, icon });
@@ -33,7 +37,13 @@ export const PAGES: PageEntry[] = [
   { name: 'my-work', component: PersonPage, isAllowed: isAnnotator, menu: work('My work', 'person') },
   { name: 'projects', component: ProjectsPage, isAllowed: canSeeTeam, menu: work('Projects', 'folder') },
   { name: 'people', component: PeoplePage, isAllowed: canSeeTeam, menu: work('People', 'people') },
-  { name: 'timesheet', component: TimesheetPage, isAllowed: canRead, menu: work('Timesheet', 'clock') },
+  {
+    name: 'timesheet',
+    component: TimesheetPage,
+    isAllowed: canRead,
+    menu: work('Timesheet', 'clock'),
+    params: periodParams('last_month'),
+  },
   { name: 'sources', component: SourcesPage, isAllowed: canSeeSources, menu: work('Sources', 'upload') },
   { name: 'person', component: PersonPage, isAllowed: canRead },
   { name: 'task', component: TaskPage, isAllowed: canRead },
