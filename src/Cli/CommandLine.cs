@@ -2,7 +2,6 @@ using System.CommandLine;
 using Pipeline.Cli.Commands;
 using Pipeline.Cli.Commands.Connectors;
 using Pipeline.Cli.Commands.DeadLetters;
-using Pipeline.Cli.Commands.Doctor;
 using Pipeline.Cli.Commands.Imports;
 using Pipeline.Cli.Commands.Replays;
 using Pipeline.Cli.Hosts;

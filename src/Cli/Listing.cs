@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Pipeline.Operations.Doctor;
 using Spectre.Console;
 
 namespace Pipeline.Cli;
@@ -48,23 +48,5 @@ static class Listing
 
     public static void Write(JsonNode answer) => Console.WriteLine(answer.ToJsonString(Indented));
 
-    public static string Text(JsonNode? row, string field)
-    {
-        foreach (var name in field.Split('.'))
-            row = (row as JsonObject)?[name];
-        return row switch
-        {
-            null => "",
-            JsonValue value when value.TryGetValue<string>(out var text) => Time(text),
-            _ => row.ToJsonString(),
-        };
-    }
-
-    /// <summary>Times to the second; whoever needs more has the JSON.</summary>
-    static string Time(string text) =>
-        text.Length > 19
-        && text[10] == 'T'
-        && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-            ? time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture)
-            : text;
+    public static string Text(JsonNode? row, string field) => JsonFields.Text(row, field);
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 
-namespace Pipeline.Cli.Commands.Doctor;
+namespace Pipeline.Operations.Doctor;
 
 /// <param name="Fix">What the operator should do.</param>
 sealed record Finding(string Host, string What, string Fix);
@@ -202,7 +202,7 @@ static class Findings
             );
     }
 
-    static string Text(JsonNode? node, string field) => Listing.Text(node, field);
+    static string Text(JsonNode? node, string field) => JsonFields.Text(node, field);
 
     static double Number(JsonNode? node, string field) =>
         double.TryParse(Text(node, field), CultureInfo.InvariantCulture, out var number) ? number : 0;

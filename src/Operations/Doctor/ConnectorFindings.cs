@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Pipeline.Contracts;
 
-namespace Pipeline.Cli.Commands.Doctor;
+namespace Pipeline.Operations.Doctor;
 
 /// <summary>Turns the connectors in <c>/health/delivery</c> into findings.</summary>
 static class ConnectorFindings
@@ -12,22 +12,22 @@ static class ConnectorFindings
     {
         foreach (var connector in connectors ?? [])
         {
-            var (name, tenant) = (Listing.Text(connector, "name"), Listing.Text(connector, "tenant"));
+            var (name, tenant) = (JsonFields.Text(connector, "name"), JsonFields.Text(connector, "tenant"));
             var subject = tenant == Topics.DefaultTenant ? $"connector {name}" : $"connector {name} of tenant {tenant}";
-            var lastSync = Listing.Text(connector, "last_sync_at") is { Length: > 0 } at ? at : "never";
-            if (Listing.Text(connector, "error.detail") is { Length: > 0 } error)
+            var lastSync = JsonFields.Text(connector, "last_sync_at") is { Length: > 0 } at ? at : "never";
+            if (JsonFields.Text(connector, "error.detail") is { Length: > 0 } error)
                 yield return new Finding(
                     Host,
                     $"{subject} is failing (last sync: {lastSync}): {error}",
                     "fix the cause, and the connector catches up; see docs/guides/connectors.md, \"Troubleshooting\""
                 );
-            else if (Listing.Text(connector, "is_behind") == "true")
+            else if (JsonFields.Text(connector, "is_behind") == "true")
                 yield return new Finding(
                     Host,
                     $"{subject} is behind (last sync: {lastSync})",
                     "pipeline connect list shows its progress; check the load on the tool, and pipeline lag"
                 );
-            if (Listing.Text(connector, "own_work_only") == "true")
+            if (JsonFields.Text(connector, "own_work_only") == "true")
                 yield return new Finding(
                     Host,
                     $"the account of {subject} sees only its own work",

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 
-namespace Pipeline.Cli.Commands.Doctor;
+namespace Pipeline.Operations.Doctor;
 
 /// <summary>Reads out of <c>/health/servers</c> whose disk is nearly full, and who is too old.</summary>
 static class ServerFindings
@@ -19,20 +19,20 @@ static class ServerFindings
     {
         foreach (var server in servers ?? [])
         {
-            var (kind, address) = (Listing.Text(server, "server"), Listing.Text(server, "address"));
-            if (IsOlder(Listing.Text(server, "version"), Listing.Text(server, "version_min")))
+            var (kind, address) = (JsonFields.Text(server, "server"), JsonFields.Text(server, "address"));
+            if (IsOlder(JsonFields.Text(server, "version"), JsonFields.Text(server, "version_min")))
                 yield return new Finding(
                     kind,
-                    $"{address} is version {Listing.Text(server, "version")}",
-                    $"upgrade to {Listing.Text(server, "version_min")} or later; see docs/servers.md, \"Supported versions\""
+                    $"{address} is version {JsonFields.Text(server, "version")}",
+                    $"upgrade to {JsonFields.Text(server, "version_min")} or later; see docs/servers.md, \"Supported versions\""
                 );
             // Without an address the server is unreachable, which /health reports.
-            if (kind == "influxdb" && address.Length > 0 && Listing.Text(server, "problem") is { Length: > 0 } error)
+            if (kind == "influxdb" && address.Length > 0 && JsonFields.Text(server, "problem") is { Length: > 0 } error)
                 yield return new Finding(kind, $"{address} rejects writes: {error}", Remedies.For(kind, error));
             if (Number(server, "free_bytes") is not { } free)
             {
                 // Kafka's brokers may keep it to themselves. The address of RabbitMQ's API was given to be asked.
-                if (kind == "rabbitmq" && Listing.Text(server, "problem") is { Length: > 0 } problem)
+                if (kind == "rabbitmq" && JsonFields.Text(server, "problem") is { Length: > 0 } problem)
                     yield return address.Length > 0
                         // The API answers, and says it of one of its nodes.
                         ? new Finding(kind, $"{address}: {problem}", "start the node")
@@ -59,7 +59,7 @@ static class ServerFindings
         && has < needed;
 
     static double? Number(JsonNode? server, string field) =>
-        double.TryParse(Listing.Text(server, field), CultureInfo.InvariantCulture, out var number) ? number : null;
+        double.TryParse(JsonFields.Text(server, field), CultureInfo.InvariantCulture, out var number) ? number : null;
 
     static string Size(double bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e9:0.##} GB");
 }

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace Pipeline.Cli.Commands.Doctor;
+namespace Pipeline.Operations.Doctor;
 
 /// <summary>Turns the response of <c>/health/delivery</c> into findings.</summary>
 static class DeliveryFindings
@@ -11,11 +11,11 @@ static class DeliveryFindings
     {
         foreach (var rule in delivery?["traffic_rules"] as JsonArray ?? [])
         {
-            var (id, kind) = (Listing.Text(rule, "id"), Listing.Text(rule, "kind"));
+            var (id, kind) = (JsonFields.Text(rule, "id"), JsonFields.Text(rule, "kind"));
             yield return new Finding(
                 Host,
                 $"{kind} rule {id} {(kind == "redirect" ? "turns events into dead letters" : "discards events")} "
-                    + $"until {Listing.Text(rule, "expires_at")}: {Listing.Text(rule, "events")} so far",
+                    + $"until {JsonFields.Text(rule, "expires_at")}: {JsonFields.Text(rule, "events")} so far",
                 $"pipeline switch list shows which events and why; pipeline switch end {id} ends it"
             );
         }
@@ -26,7 +26,7 @@ static class DeliveryFindings
                     + $"({string.Join(", ", reasons.Select(r => $"{r!["count"]} {r["reason"]}"))})",
                 "inspect them with pipeline dlq groups, then run pipeline dlq redrive or pipeline dlq discard"
             );
-        if (Listing.Text(delivery, "influxdb_error") is { Length: > 0 } error)
+        if (JsonFields.Text(delivery, "influxdb_error") is { Length: > 0 } error)
             yield return new Finding(Host, $"cannot query InfluxDB: {error}", Remedies.For("influxdb", error));
     }
 }

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Pipeline.Cli.Commands.Doctor;
+namespace Pipeline.Operations.Doctor;
 
 /// <summary>Suggests what to do about an error from a server.</summary>
 static partial class Remedies

@@ -4,8 +4,9 @@ using System.Text.Json.Nodes;
 using Pipeline.Cli.Api;
 using Pipeline.Contracts;
 using Pipeline.Hosting;
+using Pipeline.Operations.Doctor;
 
-namespace Pipeline.Cli.Commands.Doctor;
+namespace Pipeline.Cli.Commands;
 
 /// <summary><c>pipeline doctor</c>: what both hosts and their servers say is wrong, each with what helps.</summary>
 static class DoctorCommand
