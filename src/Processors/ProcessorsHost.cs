@@ -45,7 +45,7 @@ static class ProcessorsHost
         AuditOptions.Section,
     ];
 
-    static string Version =>
+    public static string Version =>
         typeof(ProcessorsHost)
             .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
             ?.InformationalVersion

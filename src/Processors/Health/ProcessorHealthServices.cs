@@ -1,4 +1,5 @@
 using Pipeline.Hosting.Health;
+using Pipeline.Operations.Instances;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Servers;
 using Pipeline.Sinks.Postgres;
@@ -15,6 +16,9 @@ static class ProcessorHealthServices
         services.AddDependencyWatch();
         services.AddSingleton<IServerStates, KafkaStates>().AddSingleton<IServerStates, PostgresState>();
         services.AddSingleton<Readiness>().AddHealthChecks().AddCheck<Readiness>("ready");
+        services.AddSingleton<HealthDetails>().AddSingleton<ProgressMeter>().AddSingleton<InstanceStore>();
+        services.AddSingleton<ServerStateMonitor>().AddHostedService(p => p.GetRequiredService<ServerStateMonitor>());
+        services.AddHostedService<HeartbeatWorker>();
     }
 
     /// <summary>Runs from the start, so it rejects a broker without topic ids as soon as that responds.</summary>

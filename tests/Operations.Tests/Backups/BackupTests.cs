@@ -171,6 +171,20 @@ public sealed class BackupTests : IDisposable
         Assert.Equal(0, await other.CountAsync("pipeline.conservation"));
     }
 
+    [Fact]
+    public async Task Heartbeats_are_not_backed_up_and_do_not_block_a_restore()
+    {
+        await using var store = await Store.MigratedAsync();
+        await using var other = await Store.MigratedAsync();
+        foreach (var database in (Store[])[store, other])
+            await database.ExecuteAsync("INSERT INTO control.instances VALUES (gen_random_uuid(), now(), '{}')");
+        await BackUpAsync(store);
+
+        await RestoreAsync(other);
+
+        Assert.Equal(0, await other.CountAsync("control.instances"));
+    }
+
     async Task BackUpAsync(Store store)
     {
         await new Backup(store.Pool, Settings(store), _ => { }).WriteAsync(File, Stop);

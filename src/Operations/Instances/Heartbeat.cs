@@ -1,0 +1,42 @@
+using System.Text.Json.Nodes;
+
+namespace Pipeline.Operations.Instances;
+
+/// <summary>
+/// What a processor reports about itself. Hosts of other versions read it during an upgrade, so only add fields.
+/// </summary>
+/// <param name="Name">The machine's name and the process id.</param>
+/// <param name="Consumers">The names of its consumers, including those that have no partition.</param>
+/// <param name="Health">The response of <c>/health</c>.</param>
+/// <param name="Servers">The list in the response of <c>/health/servers</c>.</param>
+sealed record Heartbeat(
+    string Name,
+    string Version,
+    DateTimeOffset StartedAt,
+    IReadOnlyList<string> Roles,
+    IReadOnlyList<string> Consumers,
+    IReadOnlyList<PartitionProgress> Partitions,
+    JsonObject Health,
+    JsonArray Servers
+);
+
+/// <summary>The progress of one consumer in one partition. Unknown values are null.</summary>
+/// <param name="State">As in <c>/health</c>.</param>
+/// <param name="Next">The first offset that is not processed.</param>
+/// <param name="End">The partition's end at the last fetch. A consumer that isn't running stops fetching.</param>
+/// <param name="OldestAt">The time of the oldest record that was fetched but not processed.</param>
+sealed record PartitionProgress(
+    string Consumer,
+    string Topic,
+    int Partition,
+    string State,
+    long? Next,
+    long? End,
+    DateTimeOffset? OldestAt = null,
+    string? Error = null,
+    double? ProcessedPerS = null,
+    double? AppendedPerS = null
+);
+
+/// <param name="IsLive">Whether the heartbeat is recent.</param>
+sealed record Instance(Heartbeat Heartbeat, DateTime SeenAt, bool IsLive);

@@ -1,0 +1,99 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using Pipeline.Hosting;
+using Pipeline.Hosting.Access;
+using Pipeline.Hosting.Health;
+using Pipeline.Operations.Retention;
+using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Retries;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Processors.Health;
+
+/// <summary>Describes this process from memory, for <c>/health</c> and the heartbeat.</summary>
+/// <param name="services">Resolves what depends on the hosted services, because the heartbeat is one of them.</param>
+sealed class HealthDetails(
+    Readiness readiness,
+    DependencyWatch watch,
+    Breakers breakers,
+    ClockSkew skew,
+    IEnumerable<MissingServer> missing,
+    IServiceProvider services
+)
+{
+    public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.SnakeCaseLower) },
+    };
+
+    public bool IsProbed => watch.Dependencies.All(d => d.State is not null);
+
+    public List<ConsumerHost> Consumers => [.. services.GetServices<IHostedService>().OfType<ConsumerHost>()];
+
+    public JsonObject Describe()
+    {
+        var consumers = Consumers;
+        var partitions = consumers.ToDictionary(c => c.Name, PartitionsOf);
+        var isHealthy =
+            readiness.IsReady && partitions.Values.All(all => all.TrueForAll(p => p.State != PartitionState.Stopped));
+        var details = new
+        {
+            status = isHealthy ? "healthy" : "unhealthy",
+            open_to_all = services.GetRequiredService<Exposure>().IsOpenToAll,
+            dependencies = watch.Dependencies.ToDictionary(d => d.Name, d => d.State),
+            not_configured = missing,
+            clock_skew_s = skew.Seconds,
+            breakers = breakers.All.ToDictionary(
+                b => b.Dependency,
+                b => new
+                {
+                    state = b.State,
+                    opened = b.Opened,
+                    opened_at = b.OpenedAt,
+                    last_error = b.LastError,
+                }
+            ),
+            groups = consumers.ToDictionary(c => c.Name, c => c.Group),
+            // The field's name is older than the word consumer.
+            roads = partitions,
+            failures = services.GetService<FailureWork>()?.States,
+            retention = services.GetService<RetentionStatus>()?.State,
+            point_troubles = services.GetService<PointTroubles>()?.All,
+        };
+        return JsonSerializer.SerializeToNode(details, Json)!.AsObject();
+    }
+
+    static List<PartitionHealth> PartitionsOf(ConsumerHost consumer) =>
+        [
+            .. consumer
+                .Workers.OrderBy(w => w.Partition.Topic, StringComparer.Ordinal)
+                .ThenBy(w => w.Partition.Partition.Value)
+                .Select(PartitionHealth.Of),
+        ];
+
+    sealed record PartitionHealth(
+        string Topic,
+        int Partition,
+        PartitionState State,
+        long NextOffset,
+        int Queued,
+        PartitionCounts Counts,
+        string? LastError,
+        PartitionFailures Failures
+    )
+    {
+        public static PartitionHealth Of(PartitionWorker worker) =>
+            new(
+                worker.Partition.Topic,
+                worker.Partition.Partition.Value,
+                worker.State,
+                worker.NextOffset,
+                worker.Queue.Count,
+                worker.Counts,
+                worker.LastError,
+                worker.Failures
+            );
+    }
+}

@@ -1,0 +1,40 @@
+using Pipeline.Operations.Instances;
+using Pipeline.Support;
+
+namespace Pipeline.Operations.Tests.Instances;
+
+public sealed class InstanceStoreTests
+{
+    static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_silent_processor_is_listed_until_others_have_its_roles_or_an_hour_has_passed()
+    {
+        await using var store = await Store.MigratedAsync();
+        var instances = new InstanceStore(store.Pool);
+        await SaveAsync("expired", minutesAgo: 61, "schedules");
+        await SaveAsync("replaced", minutesAgo: 1, "events-postgres");
+        await SaveAsync("crashed before", minutesAgo: 3, "events-postgres", "events-influx");
+        await SaveAsync("crashed", minutesAgo: 2, "events-postgres", "events-influx");
+        // These times are in the future, so the heartbeats stay live however slow the test is.
+        await SaveAsync("live", minutesAgo: -31, "events-postgres");
+        await SaveAsync("live \0 too", minutesAgo: -30, "events-postgres");
+
+        Assert.Equal(
+            [("live", true), ("live \0 too", true), ("crashed", false)],
+            (await instances.ListAsync(Token)).Select(i => (i.Heartbeat.Name, i.IsLive))
+        );
+        Assert.Equal(5, await store.CountAsync("control.instances"));
+
+        async Task SaveAsync(string name, int minutesAgo, params string[] roles)
+        {
+            var id = Guid.NewGuid();
+            await instances.SaveAsync(id, new Heartbeat(name, "1", default, roles, roles, [], [], []), Token);
+            await store.ExecuteAsync(
+                "UPDATE control.instances SET seen_at = now() - $2 WHERE id = $1",
+                id,
+                TimeSpan.FromMinutes(minutesAgo)
+            );
+        }
+    }
+}
