@@ -14,6 +14,7 @@ using Pipeline.Ingest.Events;
 using Pipeline.Ingest.Health;
 using Pipeline.Ingest.Kafka;
 using Pipeline.Ingest.Limits;
+using Pipeline.Ingest.Status;
 using Pipeline.Ingest.Web;
 using Pipeline.Operations;
 using Pipeline.Operations.Audit;
@@ -73,6 +74,7 @@ static class IngestEndpoints
         allTenants.MapJobReplays();
         allTenants.MapLag();
         allTenants.MapTopics();
+        allTenants.MapStatus();
         strict.MapAuditedGroup("").MapConnectors(AuditFilter.RecordBody);
         // Not audited, so the result cache can be cleared while PostgreSQL is unavailable.
         strict.MapGroup("ops").Needs(Scope.Operations, forAllTenants: true).MapCache();

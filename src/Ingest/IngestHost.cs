@@ -22,6 +22,7 @@ using Pipeline.Ingest.Imports;
 using Pipeline.Ingest.Kafka;
 using Pipeline.Ingest.Limits;
 using Pipeline.Ingest.Privacy;
+using Pipeline.Ingest.Status;
 using Pipeline.Ingest.Web;
 using Pipeline.Operations;
 using Pipeline.Operations.Audit;
@@ -91,6 +92,7 @@ static class IngestHost
         services.AddImporters().AddSingleton<IImportPublisher, ImportPublisher>();
         services.AddConnectors().AddSingleton<IEventsTopic, EventsTopicEnds>();
         services.AddHealth();
+        services.AddStatus();
         services.AddTelemetry("System.Runtime", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Server.Kestrel");
         services.AddApiDocs();
         services.AddIngestCors();

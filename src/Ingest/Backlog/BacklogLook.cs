@@ -46,6 +46,7 @@ sealed class BacklogLook(StoredOffsetReader stored, TopicBacklog backlog, TimePr
         Publish(described, held);
         if (!IsDue(_ageAt, StoreByAge))
             return;
+        backlog.RatePerS = _age.RateUntil(held);
         (backlog.Unstored, backlog.StoreBy) = await _age.LookAsync(topic, backlog.Bound!.TimeMs, held, _places.Next);
         _ageAt = clock.GetTimestamp();
     }

@@ -52,6 +52,9 @@ sealed class TopicBacklog
 
     public Unstored? Unstored { get; set; }
 
+    /// <summary>Records appended per second, over about 10 seconds. Null until it is measured.</summary>
+    public double? RatePerS { get; set; }
+
     /// <summary>Each partition of the topic, as last seen; null until a broker answered.</summary>
     public SeenLogs? Logs { get; set; }
 

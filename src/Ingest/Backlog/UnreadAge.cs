@@ -9,6 +9,13 @@ sealed class UnreadAge(TimeProvider clock)
     Dictionary<int, HeldOffsets> _before = [];
     DateTimeOffset _beforeAt;
 
+    /// <returns>Records appended per second since the last <see cref="LookAsync"/>, or null before the first.</returns>
+    public double? RateUntil(Dictionary<int, HeldOffsets> held) =>
+        _before.Count == 0
+            ? null
+            : held.Sum(h => Math.Max(0, h.Value.End - _before.GetValueOrDefault(h.Key, h.Value).End))
+                / Math.Max(1, (clock.GetUtcNow() - _beforeAt).TotalSeconds);
+
     /// <returns>What is not stored, and by when it has to be: null where nothing expires.</returns>
     public async Task<(Unstored Unstored, DateTimeOffset? StoreBy)> LookAsync(
         TopicLog topic,

@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Mvc;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
 using Pipeline.Importers.Connectors;
@@ -18,55 +17,56 @@ namespace Pipeline.Ingest.Health;
 /// </summary>
 static class DeliveryEndpoint
 {
-    const int GroupsMax = 500;
-
     public static void MapDeliveryHealth(this IEndpointRouteBuilder app) =>
-        app.MapGet("health/delivery", GetAsync)
+        app.MapGet("health/delivery", async (DeliveryReader reader, CancellationToken cancellationToken) =>
+                TypedResults.Json(await reader.ReadAsync(cancellationToken), ApiJson.Options)
+            )
             .AddEndpointFilter<StoreFilter>()
             .Needs(Scope.Metrics, forAllTenants: true)
             .ExcludeFromDescription();
+}
 
-    static async Task<IResult> GetAsync(
-        HttpContext http,
-        TrafficRuleStore rules,
-        DeadLetterReader deadLetters,
-        ConnectorStore connectors,
-        [FromServices] PerformanceReader? influx
-    )
+sealed class DeliveryReader(
+    TrafficRuleStore rules,
+    DeadLetterReader deadLetters,
+    ConnectorStore connectors,
+    PerformanceReader? influx = null
+)
+{
+    const int GroupsMax = 500;
+
+    public async Task<object> ReadAsync(CancellationToken cancellationToken)
     {
-        var influxError = CheckInfluxAsync(influx, http.RequestAborted);
-        var active = await rules.ListAsync(all: false, http.RequestAborted);
-        var (groups, _) = await deadLetters.GroupAsync(new DeadLetterFilter(), GroupsMax, http.RequestAborted);
-        return TypedResults.Json(
-            new
-            {
-                traffic_rules = active
-                    .Where(r => r.Kind != "pause")
-                    .Select(r => new
-                    {
-                        r.Id,
-                        r.Kind,
-                        r.Events,
-                        r.ExpiresAt,
-                    }),
-                open_dead_letters = groups
-                    .GroupBy(g => g.Reason, (reason, same) => new { reason, count = same.Sum(g => g.Count) })
-                    .OrderByDescending(g => g.count),
-                connectors = (await connectors.ListAsync(null, http.RequestAborted))
-                    .Select(ConnectorStatus.Of)
-                    .Select(c => new
-                    {
-                        c.Name,
-                        c.Tenant,
-                        c.LastSyncAt,
-                        c.IsBehind,
-                        c.OwnWorkOnly,
-                        c.Error,
-                    }),
-                influxdb_error = await influxError,
-            },
-            ApiJson.Options
-        );
+        var influxError = CheckInfluxAsync(influx, cancellationToken);
+        var active = await rules.ListAsync(all: false, cancellationToken);
+        var (groups, _) = await deadLetters.GroupAsync(new DeadLetterFilter(), GroupsMax, cancellationToken);
+        return new
+        {
+            traffic_rules = active
+                .Where(r => r.Kind != "pause")
+                .Select(r => new
+                {
+                    r.Id,
+                    r.Kind,
+                    r.Events,
+                    r.ExpiresAt,
+                }),
+            open_dead_letters = groups
+                .GroupBy(g => g.Reason, (reason, same) => new { reason, count = same.Sum(g => g.Count) })
+                .OrderByDescending(g => g.count),
+            connectors = (await connectors.ListAsync(null, cancellationToken))
+                .Select(ConnectorStatus.Of)
+                .Select(c => new
+                {
+                    c.Name,
+                    c.Tenant,
+                    c.LastSyncAt,
+                    c.IsBehind,
+                    c.OwnWorkOnly,
+                    c.Error,
+                }),
+            influxdb_error = await influxError,
+        };
     }
 
     /// <summary>InfluxDB responds to a ping without checking the token, so this runs an empty query.</summary>

@@ -1,12 +1,8 @@
-using Pipeline.Analysis.Gateway;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Http;
-using Pipeline.Importers.Pending;
 using Pipeline.Ingest.Backlog;
-using Pipeline.Ingest.Events;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Ingest.Health;
 
@@ -29,59 +25,8 @@ static class HealthEndpoints
             )
             .AllowAnonymous()
             .ExcludeFromDescription();
-        app.MapGet(
-                "health",
-                (
-                    HttpContext http,
-                    DependencyWatch watch,
-                    FloodedTenantMonitor floods,
-                    InFlightBytes budget,
-                    Readiness readiness,
-                    KafkaState kafka,
-                    TopicBacklog backlog,
-                    ClockSkew skew,
-                    EnginePool engines,
-                    PendingBatchWorker waiting,
-                    IEnumerable<MissingServer> missing,
-                    Exposure exposure
-                ) =>
-                {
-                    var status =
-                        readiness.Reason is not null ? "unhealthy"
-                        : watch.Dependencies.All(d => d.State is { Healthy: true })
-                        && !floods.Floods.Any()
-                        && backlog.State is not { ClosedPartitions: > 0 }
-                        && backlog.Bound is not { IsCompacted: true }
-                            ? "healthy"
-                        : "degraded";
-                    if (!http.MayWatch())
-                        return Answer(readiness.Reason is null, new { status });
-                    return Answer(
-                        readiness.Reason is null,
-                        new
-                        {
-                            status,
-                            open_to_all = exposure.IsOpenToAll,
-                            dependencies = watch.Dependencies.ToDictionary(d => d.Name, d => d.State),
-                            not_configured = missing,
-                            floods = floods.Floods.Select(f => new
-                            {
-                                f.Tenant,
-                                f.DeadLetters,
-                                f.Records,
-                                f.Until,
-                            }),
-                            backlog = backlog.State,
-                            kafka_client = kafka.LastError,
-                            under_replicated_partitions = kafka.UnderReplicated,
-                            clock_skew_s = skew.Seconds,
-                            engines = engines.States,
-                            waiting_batches = waiting.Count,
-                            in_flight_bytes = budget.Bytes,
-                            in_flight_limit_bytes = budget.Max,
-                        }
-                    );
-                }
+        app.MapGet("health", (HttpContext http, Readiness readiness, HealthDetails health) =>
+                Answer(readiness.Reason is null, http.MayWatch() ? health.Describe() : new { status = health.Status })
             )
             .AllowAnonymous()
             .ExcludeFromDescription();

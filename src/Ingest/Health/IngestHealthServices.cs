@@ -11,6 +11,7 @@ static class IngestHealthServices
     public static void AddHealth(this IServiceCollection services)
     {
         services.AddSingleton<Readiness>().AddSingleton<KafkaState>().AddSingleton<KafkaProbe>();
+        services.AddSingleton<HealthDetails>().AddSingleton<DeliveryReader>();
         services.AddDependency(Dependencies.Kafka, p => _ => p.GetRequiredService<KafkaProbe>().ProbeAsync());
         services.AddSingleton(p =>
         {

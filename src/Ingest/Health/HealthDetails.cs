@@ -1,0 +1,59 @@
+using Pipeline.Analysis.Gateway;
+using Pipeline.Hosting;
+using Pipeline.Hosting.Access;
+using Pipeline.Hosting.Health;
+using Pipeline.Importers.Pending;
+using Pipeline.Ingest.Backlog;
+using Pipeline.Ingest.Events;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Ingest.Health;
+
+/// <summary>Builds the response of <c>/health</c> from memory.</summary>
+sealed class HealthDetails(
+    DependencyWatch watch,
+    FloodedTenantMonitor floods,
+    InFlightBytes budget,
+    Readiness readiness,
+    KafkaState kafka,
+    TopicBacklog backlog,
+    ClockSkew skew,
+    EnginePool engines,
+    PendingBatchWorker waiting,
+    IEnumerable<MissingServer> missing,
+    Exposure exposure
+)
+{
+    public string Status =>
+        readiness.Reason is not null ? "unhealthy"
+        : watch.Dependencies.All(d => d.State is { Healthy: true })
+        && !floods.Floods.Any()
+        && backlog.State is not { ClosedPartitions: > 0 }
+        && backlog.Bound is not { IsCompacted: true }
+            ? "healthy"
+        : "degraded";
+
+    public object Describe() =>
+        new
+        {
+            status = Status,
+            open_to_all = exposure.IsOpenToAll,
+            dependencies = watch.Dependencies.ToDictionary(d => d.Name, d => d.State),
+            not_configured = missing,
+            floods = floods.Floods.Select(f => new
+            {
+                f.Tenant,
+                f.DeadLetters,
+                f.Records,
+                f.Until,
+            }),
+            backlog = backlog.State,
+            kafka_client = kafka.LastError,
+            under_replicated_partitions = kafka.UnderReplicated,
+            clock_skew_s = skew.Seconds,
+            engines = engines.States,
+            waiting_batches = waiting.Count,
+            in_flight_bytes = budget.Bytes,
+            in_flight_limit_bytes = budget.Max,
+        };
+}

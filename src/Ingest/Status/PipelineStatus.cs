@@ -1,0 +1,69 @@
+namespace Pipeline.Ingest.Status;
+
+/// <summary>Whether the accepted events are stored, and the state of each part. Unknown values are null.</summary>
+/// <param name="State">stored, storing (events arrived in the last 10 seconds), behind or unknown.</param>
+/// <param name="Cause">
+/// What keeps events from being stored or counted: postgres_unavailable, kafka_unavailable, or the state of
+/// events-postgres unless it is running.
+/// </param>
+/// <param name="EventsBehind">Events that are in Kafka but not in PostgreSQL.</param>
+/// <param name="BehindSince">When the oldest of them reached Kafka.</param>
+/// <param name="OpenDeadLetters">Of all tenants and consumers.</param>
+sealed record PipelineStatus(
+    DateTimeOffset At,
+    string State,
+    string? Cause,
+    long? EventsBehind,
+    DateTimeOffset? BehindSince,
+    long? OpenDeadLetters,
+    IReadOnlyList<TopicStatus> Topics,
+    IReadOnlyList<ConsumerStatus> Consumers,
+    IReadOnlyList<StoreStatus> Stores,
+    IReadOnlyList<ProcessorStatus> Processors
+);
+
+/// <param name="RatePerS">Records appended per second, over about 10 seconds.</param>
+/// <param name="Lag">The lag of the consumer that is furthest behind.</param>
+sealed record TopicStatus(string Topic, int? Partitions, double? RatePerS, long? Lag);
+
+/// <param name="State">
+/// The worst state of its partitions (stopped, paused, waiting, acquiring or running), not_running or unknown.
+/// </param>
+/// <param name="Partitions">The number of partitions that are assigned to it.</param>
+/// <param name="RatePerS">Records processed per second, over about 10 seconds.</param>
+/// <param name="Lag">Records that it has not processed yet.</param>
+sealed record ConsumerStatus(
+    string Consumer,
+    string State,
+    int? Partitions,
+    double? RatePerS,
+    long? Lag,
+    string? Error
+);
+
+/// <param name="Store">kafka, postgres, influxdb or rabbitmq.</param>
+/// <param name="IsAvailable">Whether it responds to this Ingest and to every processor that uses it.</param>
+/// <param name="LatencyMs">The duration of the slowest host's last probe.</param>
+/// <param name="Breaker">The worst state of the processors' circuit breakers: open, half_open or closed.</param>
+/// <param name="RatePerS">Events written per second.</param>
+/// <param name="Lag">Events that wait to be written.</param>
+sealed record StoreStatus(
+    string Store,
+    bool IsAvailable,
+    double? LatencyMs,
+    string? Breaker,
+    double? RatePerS,
+    long? Lag,
+    string? Error
+);
+
+/// <param name="Name">The machine's name and the process id.</param>
+/// <param name="IsLive">Whether its last heartbeat is at most 15 seconds old.</param>
+sealed record ProcessorStatus(
+    string Name,
+    bool IsLive,
+    string Version,
+    IReadOnlyList<string> Roles,
+    DateTimeOffset StartedAt,
+    DateTime SeenAt
+);

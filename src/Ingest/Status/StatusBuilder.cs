@@ -1,0 +1,187 @@
+using System.Text.Json;
+using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Http;
+using Pipeline.Operations.Doctor;
+using Pipeline.Operations.Instances;
+
+namespace Pipeline.Ingest.Status;
+
+/// <summary>Combines Ingest's measurements with the processors' heartbeats. It does no I/O.</summary>
+/// <param name="topic">Null if Kafka is unavailable.</param>
+/// <param name="database">Null if PostgreSQL is unavailable.</param>
+/// <param name="probes">The state of Ingest's own dependencies.</param>
+sealed class StatusBuilder(
+    string eventsTopic,
+    TopicSnapshot? topic,
+    DatabaseSnapshot? database,
+    IReadOnlyDictionary<string, DependencyState> probes
+)
+{
+    public const string EventsPostgres = "events-postgres";
+
+    const string EventsInflux = "events-influx",
+        Running = "running",
+        Unknown = "unknown";
+
+    /// <summary>A busy pipeline always has some events in flight, so younger ones don't count as behind.</summary>
+    static readonly TimeSpan InFlightFor = TimeSpan.FromSeconds(10);
+
+    static readonly string[] StatesWorstFirst = ["stopped", "paused", "waiting", "acquiring", Running],
+        BreakersWorstFirst = ["open", "half_open", "closed"];
+
+    IReadOnlyList<Instance> Instances => database?.Instances ?? [];
+
+    IEnumerable<Heartbeat> Live => Instances.Where(i => i.IsLive).Select(i => i.Heartbeat);
+
+    /// <summary>After a rebalance, two heartbeats may list a partition. The newer one comes first.</summary>
+    List<PartitionProgress> Partitions =>
+        field ??= [.. Live.SelectMany(h => h.Partitions).DistinctBy(p => (p.Consumer, p.Topic, p.Partition))];
+
+    public PipelineStatus Build(DateTimeOffset now)
+    {
+        var names = Instances.SelectMany(i => i.Heartbeat.Consumers).Order(StringComparer.Ordinal);
+        var consumers = names.Prepend(EventsPostgres).Distinct().Select(DescribeConsumer).ToList();
+        var (behind, since) = (consumers[0].Lag, OldestUnstored());
+        var cause =
+            database is null || topic is { Unstored: null } ? "postgres_unavailable"
+            : topic is null ? "kafka_unavailable"
+            : consumers[0].State == Running ? null
+            : consumers[0].State;
+        var state = behind switch
+        {
+            null => Unknown,
+            0 => "stored",
+            _ => cause is null && now - (since ?? now) <= InFlightFor ? "storing" : "behind",
+        };
+        var topics = Partitions.Select(p => p.Topic).Order(StringComparer.Ordinal).Prepend(eventsTopic).Distinct();
+        return new PipelineStatus(
+            now,
+            state,
+            cause,
+            behind,
+            behind > 0 ? since : null,
+            database?.OpenDeadLetters,
+            [.. topics.Select(DescribeTopic)],
+            consumers,
+            [.. Dependencies.All.Select(name => DescribeStore(name, consumers)).OfType<StoreStatus>()],
+            [.. Instances.Select(DescribeProcessor).OrderBy(p => p.Name, StringComparer.Ordinal)]
+        );
+    }
+
+    ConsumerStatus DescribeConsumer(string name)
+    {
+        if (database is null)
+            return new ConsumerStatus(name, Unknown, null, null, null, null);
+        var partitions = Partitions.FindAll(p => p.Consumer == name);
+        var states = partitions.Select(p => p.State).ToHashSet();
+        var readsEvents = partitions.Exists(p => p.Topic == eventsTopic);
+        if (partitions.Count == 0 || readsEvents && partitions.Count(p => p.Topic == eventsTopic) < topic?.Ends.Count)
+            states.Add("acquiring");
+        var state = Live.Any(h => h.Consumers.Contains(name))
+            ? StatesWorstFirst.FirstOrDefault(states.Contains, Unknown)
+            : "not_running";
+        return new ConsumerStatus(
+            name,
+            state,
+            partitions.Count,
+            Rate(partitions.Select(p => p.ProcessedPerS)),
+            name == EventsPostgres ? CountUnstored(state) : LagOf(partitions),
+            partitions.Find(p => p.State == state && p.Error is not null)?.Error
+        );
+    }
+
+    /// <summary>The partitions of events topics that only the processors know.</summary>
+    List<PartitionProgress> OtherEventPartitions =>
+        Partitions.FindAll(p => p.Consumer == EventsPostgres && p.Topic != eventsTopic);
+
+    /// <returns>Zero only if it is certain that nothing waits.</returns>
+    long? CountUnstored(string state)
+    {
+        var others = OtherEventPartitions;
+        var events = topic?.Unstored?.Events + others.Sum(LagOf);
+        // The stored offset of a stopped partition may be beyond its end, which hides new events.
+        var mayBeMore =
+            state == "stopped"
+            || others.Exists(p => LagOf(p) is null)
+            || state != Running && (database!.HasOtherTopics || others.Count > 0);
+        return events == 0 && mayBeMore ? null : events;
+    }
+
+    DateTimeOffset? OldestUnstored() =>
+        OtherEventPartitions.Select(p => p.OldestAt).Append(topic?.Unstored?.Oldest).Min();
+
+    long? LagOf(List<PartitionProgress> partitions) =>
+        partitions.Count == 0 || partitions.Exists(p => LagOf(p) is null) ? null : partitions.Sum(LagOf);
+
+    /// <summary>A consumer that isn't running may not know the end, but Ingest does for its own topic.</summary>
+    long? LagOf(PartitionProgress partition)
+    {
+        var end =
+            partition.State != Running
+            && partition.Topic == eventsTopic
+            && topic is not null
+            && topic.Ends.TryGetValue(partition.Partition, out var current)
+                ? current
+                : partition.End;
+        return end - partition.Next is { } lag ? Math.Max(0, lag) : null;
+    }
+
+    TopicStatus DescribeTopic(string name)
+    {
+        var partitions = Partitions.FindAll(p => p.Topic == name);
+        var consumers = partitions.GroupBy(p => p.Consumer, (consumer, own) => (Name: consumer, Own: own.ToList()));
+        if (name != eventsTopic)
+            return new TopicStatus(
+                name,
+                partitions.DistinctBy(p => p.Partition).Count(),
+                consumers.Max(c => Rate(c.Own.Select(p => p.AppendedPerS))),
+                consumers.Max(c => LagOf(c.Own))
+            );
+        var lags = consumers.Where(c => c.Name != EventsPostgres).Select(c => LagOf(c.Own));
+        return new TopicStatus(
+            name,
+            topic?.Ends.Count,
+            Rate([topic?.RatePerS]),
+            topic?.Unstored is { } unstored ? lags.Append(unstored.Events).Max() : null
+        );
+    }
+
+    /// <returns>Null if no host uses the store.</returns>
+    StoreStatus? DescribeStore(string name, List<ConsumerStatus> consumers)
+    {
+        var states = Live.Select(h => h.Health["dependencies"]?[name]?.Deserialize<DependencyState>(ApiJson.Options))
+            .Prepend(probes.GetValueOrDefault(name))
+            .OfType<DependencyState>()
+            .ToList();
+        if (states.Count == 0)
+            return null;
+        var breakers = Live.Select(h => h.Health["breakers"]?[name]).ToLookup(b => JsonFields.Text(b, "state"));
+        var failed = states.Find(s => !s.Healthy);
+        var breakerError = breakers["open"].Select(b => JsonFields.Text(b, "last_error")).FirstOrDefault();
+        var writer = consumers.Find(c =>
+            (name, c.Consumer) is (Dependencies.Postgres, EventsPostgres) or (Dependencies.Influx, EventsInflux)
+        );
+        return new StoreStatus(
+            name,
+            failed is null,
+            failed is null ? Math.Round(states.Max(s => s.LatencyMs), 1) : null,
+            BreakersWorstFirst.FirstOrDefault(breakers.Contains),
+            name == Dependencies.Kafka ? Rate([topic?.RatePerS]) : writer?.RatePerS,
+            writer?.Lag,
+            failed?.LastError ?? breakerError
+        );
+    }
+
+    static ProcessorStatus DescribeProcessor(Instance instance) =>
+        new(
+            instance.Heartbeat.Name,
+            instance.IsLive,
+            instance.Heartbeat.Version,
+            instance.Heartbeat.Roles,
+            instance.Heartbeat.StartedAt,
+            instance.SeenAt
+        );
+
+    static double? Rate(IEnumerable<double?> rates) =>
+        rates.OfType<double>().ToList() is { Count: > 0 } known ? Math.Round(known.Sum(), 1) : null;
+}

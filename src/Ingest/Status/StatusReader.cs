@@ -1,0 +1,121 @@
+using Confluent.Kafka;
+using Npgsql;
+using Pipeline.Hosting.Health;
+using Pipeline.Ingest.Backlog;
+using Pipeline.Operations.Instances;
+using Pipeline.Sinks.Offsets;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Ingest.Status;
+
+/// <param name="HasOtherTopics">Whether events-postgres has also read topics that Ingest doesn't write to.</param>
+sealed record DatabaseSnapshot(IReadOnlyList<Instance> Instances, long OpenDeadLetters, bool HasOtherTopics);
+
+/// <summary>The events topic.</summary>
+/// <param name="Ends">The end of each partition.</param>
+/// <param name="Unstored">Null if PostgreSQL is unavailable.</param>
+sealed record TopicSnapshot(IReadOnlyDictionary<int, long> Ends, double? RatePerS, Unstored? Unstored);
+
+/// <summary>
+/// Measures the backlog for each request. <see cref="TopicBacklog"/> won't do, because it is up to 10 seconds old and
+/// keeps its last values during an outage.
+/// </summary>
+sealed class StatusReader(
+    NpgsqlDataSource database,
+    InstanceStore instances,
+    StoredOffsetReader offsets,
+    TopicBacklog backlog,
+    DependencyWatch watch,
+    KafkaOptions kafka,
+    TimeProvider clock
+)
+{
+    const string CountsSql = """
+        SELECT (SELECT count(*) FROM pipeline.dead_letters WHERE closed_at IS NULL),
+            EXISTS (SELECT FROM pipeline.offsets
+                WHERE consumer = 'events-postgres' AND closed_at IS NULL AND topic <> $1)
+        """;
+
+    static readonly TimeSpan PostgresTimeout = TimeSpan.FromSeconds(4),
+        KafkaTimeout = TimeSpan.FromSeconds(8);
+
+    public async Task<PipelineStatus> ReadAsync(CancellationToken cancellationToken)
+    {
+        var now = clock.GetUtcNow();
+        var topic = TryAsync(Dependencies.Kafka, KafkaTimeout, ReadTopicAsync, cancellationToken);
+        var stored = await TryAsync(Dependencies.Postgres, PostgresTimeout, ReadDatabaseAsync, cancellationToken);
+        var probes = watch.Dependencies.Where(d => d.State is not null).ToDictionary(d => d.Name, d => d.State!);
+        return new StatusBuilder(kafka.EventsTopic, await topic, stored, probes).Build(now);
+    }
+
+    async Task<DatabaseSnapshot> ReadDatabaseAsync(CancellationToken cancellationToken)
+    {
+        var (deadLetters, hasOtherTopics) = await database
+            .Command(CountsSql, kafka.EventsTopic)
+            .SingleAsync<(long, bool)>(cancellationToken);
+        return new DatabaseSnapshot(await instances.ListAsync(cancellationToken), deadLetters, hasOtherTopics);
+    }
+
+    async Task<TopicSnapshot> ReadTopicAsync(CancellationToken cancellationToken)
+    {
+        using var topic = new TopicLog(kafka, clock);
+        try
+        {
+            var described = await topic.DescribeAsync();
+            var held = await topic.HeldAsync(described.Partitions);
+            if (held.Count < described.Partitions)
+                throw new KafkaException(ErrorCode.LeaderNotAvailable);
+            // Read after the ends, so events that arrive meanwhile don't count as behind.
+            var stored = await TryAsync(
+                Dependencies.Postgres,
+                PostgresTimeout,
+                token => offsets.ReadAsync(described.Id, token),
+                cancellationToken
+            );
+            var unstored = stored is null ? null : await CountUnstoredAsync(topic, held, stored);
+            return new TopicSnapshot(held.ToDictionary(h => h.Key, h => h.Value.End), backlog.RatePerS, unstored);
+        }
+        catch (Exception e) when (IsKafkaFailure(e))
+        {
+            topic.Recover(e);
+            throw;
+        }
+    }
+
+    /// <summary>Records that Kafka deleted before they were stored count until the loss is accepted.</summary>
+    async Task<Unstored> CountUnstoredAsync(
+        TopicLog topic,
+        Dictionary<int, HeldOffsets> held,
+        IReadOnlyDictionary<int, long> stored
+    )
+    {
+        var events = held.Sum(h => Math.Max(0, h.Value.End - stored.GetValueOrDefault(h.Key, h.Value.Start)));
+        var unread = held.Select(h => (h.Key, Next: Math.Max(h.Value.Start, stored.GetValueOrDefault(h.Key))))
+            .Where(p => p.Next < held[p.Key].End)
+            .ToDictionary();
+        return new Unstored(events, unread.Count == 0 ? null : await topic.OldestAsync(unread, clock.GetUtcNow()));
+    }
+
+    /// <returns>Null if the server is unavailable or too slow.</returns>
+    async Task<T?> TryAsync<T>(
+        string server,
+        TimeSpan timeout,
+        Func<CancellationToken, Task<T>> read,
+        CancellationToken cancellationToken
+    )
+        where T : class
+    {
+        if (watch.Dependencies.Any(d => d.Name == server && d.State is { Healthy: false }))
+            return null;
+        try
+        {
+            return await read(cancellationToken).WaitAsync(timeout, clock, cancellationToken);
+        }
+        catch (Exception e) when (IsKafkaFailure(e) || StoreFilter.IsUnavailable(e))
+        {
+            return null;
+        }
+    }
+
+    static bool IsKafkaFailure(Exception e) => e is KafkaException or TimeoutException or ObjectDisposedException;
+}

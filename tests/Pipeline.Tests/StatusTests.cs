@@ -1,0 +1,214 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Pipeline.Hosting.Http;
+using Pipeline.Support;
+using Pipeline.Support.Oracle;
+
+namespace Pipeline.Pipeline.Tests;
+
+/// <summary><c>ops/status</c> and <c>ops/findings</c> while processors and servers come and go.</summary>
+[Slow]
+public sealed class StatusTests
+{
+    static readonly (string, string) Operations = ("Pipeline__Ingest__Operations", "true");
+
+    static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Events_are_behind_while_the_processors_are_stopped_or_killed()
+    {
+        await using var pipeline = await PipelineUnderTest.CreateAsync(2);
+        var ingest = await pipeline.StartIngestAsync(Operations);
+        var processor = await pipeline.StartProcessorsAsync();
+        await PublishAsync(pipeline, 100);
+        await pipeline.Topic.PublishAsync([new TopicRecord(null, "not an event"u8.ToArray())]);
+        var status = await StatusAsync(ingest, s => s is { State: "stored", Cause: null, OpenDeadLetters: 1 });
+        Assert.Equal((0, null), (status.EventsBehind, status.BehindSince));
+        Assert.Equal($"{Environment.MachineName}:{processor.Id}", Assert.Single(status.Processors).Name);
+
+        processor.Signal(HostProcess.SigTerm);
+        Assert.Equal(0, await processor.EndedAsync());
+        var before = DateTimeOffset.UtcNow;
+        await PublishAsync(pipeline, 30);
+        var after = DateTimeOffset.UtcNow;
+        await PublishAsync(pipeline, 20);
+        status = await StatusAsync(ingest, s => s is { State: not "unknown", Processors: [] });
+        Assert.Equal(("behind", "not_running", 50), (status.State, status.Cause, status.EventsBehind));
+        Assert.InRange(status.BehindSince!.Value, before.AddSeconds(-1), after);
+        Assert.Contains((await FindingsAsync(ingest)).Findings, f => f is { Host: "processors", Processor: null });
+
+        processor = await pipeline.StartProcessorsAsync();
+        await StatusAsync(ingest, s => s is { State: "stored", Cause: null });
+        await processor.KillAsync();
+        await PublishAsync(pipeline, 7);
+        status = await StatusAsync(ingest, s => s.State != "unknown");
+        Assert.Equal(7, status.EventsBehind);
+        status = await StatusAsync(ingest, s => s is { State: "behind", Cause: "not_running" });
+        var silent = Assert.Single(status.Processors);
+        Assert.False(silent.IsLive);
+        Assert.Contains((await FindingsAsync(ingest)).Findings, f => f.Processor == silent.Name);
+
+        await pipeline.StartProcessorsAsync();
+        await StatusAsync(ingest, s => s is { State: "stored", Cause: null, Processors: [{ IsLive: true }] });
+    }
+
+    [Fact]
+    public async Task A_paused_consumer_has_the_same_findings_as_in_doctor_and_a_rate_when_it_resumes()
+    {
+        await using var pipeline = await PipelineUnderTest.CreateAsync(2);
+        var ingest = await pipeline.StartIngestAsync(Operations);
+        var processor = await pipeline.StartProcessorsAsync();
+        await pipeline.Topic.PublishAsync([new TopicRecord(null, "not an event"u8.ToArray())]);
+        await pipeline.StoredToTheEndAsync();
+        Assert.Equal(0, (await CommandLineTests.RunAsync(ingest.Url, "switch", "pause", "events-postgres")).Code);
+        await StatusAsync(ingest, s => s is { State: "stored", Cause: "paused" });
+
+        await PublishAsync(pipeline, 40);
+        var status = await StatusAsync(ingest, s =>
+            s.State != "unknown" && s.Consumers[0] is { State: "paused", RatePerS: 0 }
+        );
+        Assert.Equal(("behind", "paused", 40), (status.State, status.Cause, status.EventsBehind));
+        Assert.Equal(new ConsumerStatus("events-postgres", "paused", 2, 0, 40, null), Assert.Single(status.Consumers));
+        await Until.DoneAsync(
+            "the API and the command report the dead letter and the pause",
+            async () =>
+            {
+                var (_, output) = await CommandLineTests.RunAsync(
+                    ingest.Url,
+                    "doctor",
+                    "--processors-url",
+                    $"{processor.Url}",
+                    "--json"
+                );
+                var command = JsonNode.Parse(output)!.AsArray().Select(f => $"{f!["host"]} {f["finding"]} {f["mend"]}");
+                var api = (await FindingsAsync(ingest)).Findings.Select(f => $"{f.Host} {f.Finding} {f.Fix}");
+                return (Command: string.Join('\n', command), Api: string.Join('\n', api));
+            },
+            both => both.Api == both.Command && both.Api.Split('\n').Length == 2
+        );
+
+        Assert.Equal(0, (await CommandLineTests.RunAsync(ingest.Url, "switch", "end", "1")).Code);
+        await Until.DoneAsync(
+            "the topic and the consumer have a rate",
+            async () =>
+            {
+                await PublishAsync(pipeline, 5);
+                return await GetAsync<PipelineStatus>(ingest, "status");
+            },
+            s => s.Topics[0].RatePerS > 0 && s.Consumers[0] is { State: "running", RatePerS: > 0 }
+        );
+        await StatusAsync(ingest, s => s is { State: "stored", Cause: null });
+    }
+
+    [Fact]
+    public async Task The_state_is_unknown_while_PostgreSQL_or_Kafka_hangs()
+    {
+        await using var pipeline = await PipelineUnderTest.CreateAsync(1);
+        var (postgres, uri) = Relay.Before(pipeline.Database.Uri);
+        await using var _ = postgres;
+        await using var kafka = RelayToKafka();
+        await pipeline.StartProcessorsAsync();
+        var ingest = await pipeline.StartIngestAsync(
+            Operations,
+            ("Pipeline__Postgres__ConnectionString", uri),
+            ("Pipeline__Kafka__BootstrapServers", $"127.0.0.1:{kafka.Port}")
+        );
+
+        foreach (var (relay, server) in new[] { (postgres, "postgres"), (kafka, "kafka") })
+        {
+            await StatusAsync(ingest, s => s is { State: "stored", Cause: null });
+            relay.Hold();
+            // The first request comes before any probe has failed.
+            var first = await GetAsync<PipelineStatus>(ingest, "status");
+            Assert.Equal(("unknown", null), (first.State, first.EventsBehind));
+            await StatusAsync(ingest, s =>
+                s.Cause == $"{server}_unavailable" && s.Stores.Any(store => store.Store == server && !store.IsAvailable)
+            );
+            await Until.DoneAsync(
+                "a finding names the server",
+                () => GetAsync<FindingList>(ingest, "findings"),
+                list =>
+                    list.IsComplete == (server != "postgres")
+                    && list.Findings.Any(f =>
+                        f.Finding.StartsWith($"{server} is unavailable", StringComparison.Ordinal)
+                    )
+            );
+            relay.Release();
+        }
+        await StatusAsync(ingest, s => s is { State: "stored", Cause: null });
+    }
+
+    /// <summary>Replaces the broker's port in its responses, or clients would connect to it directly.</summary>
+    static Relay RelayToKafka()
+    {
+        var broker = TestServers.Kafka.Split(',')[0].Split(':');
+        var port = int.Parse(broker[1], CultureInfo.InvariantCulture);
+        var (brokerPort, relayPort) = (new byte[sizeof(int)], new byte[sizeof(int)]);
+        var relay = new Relay(broker[0], port)
+        {
+            Answers = response =>
+            {
+                for (var rest = response.Span; rest.IndexOf(brokerPort) is >= 0 and var at; rest = rest[at..])
+                    relayPort.CopyTo(rest[at..]);
+            },
+        };
+        BinaryPrimitives.WriteInt32BigEndian(brokerPort, port);
+        BinaryPrimitives.WriteInt32BigEndian(relayPort, relay.Port);
+        return relay;
+    }
+
+    static Task PublishAsync(PipelineUnderTest pipeline, int events) =>
+        pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(events), 1, 1, Seeds.Next()));
+
+    static Task<PipelineStatus> StatusAsync(HostProcess ingest, Func<PipelineStatus, bool> isExpected) =>
+        Until.DoneAsync("the status is as expected", () => GetAsync<PipelineStatus>(ingest, "status"), isExpected);
+
+    static Task<FindingList> FindingsAsync(HostProcess ingest) =>
+        Until.DoneAsync(
+            "all checks have run",
+            () => GetAsync<FindingList>(ingest, "findings"),
+            list => list.IsComplete
+        );
+
+    static async Task<T> GetAsync<T>(HostProcess ingest, string route) =>
+        (
+            await PipelineUnderTest.Http.GetFromJsonAsync<T>(
+                new Uri(ingest.Url, $"api/v1/ops/{route}"),
+                ApiJson.Options,
+                Token
+            )
+        )!;
+
+    sealed record PipelineStatus(
+        string State,
+        string? Cause,
+        long? EventsBehind,
+        DateTimeOffset? BehindSince,
+        long? OpenDeadLetters,
+        TopicStatus[] Topics,
+        ConsumerStatus[] Consumers,
+        StoreStatus[] Stores,
+        ProcessorStatus[] Processors
+    );
+
+    sealed record TopicStatus(double? RatePerS);
+
+    sealed record ConsumerStatus(
+        string Consumer,
+        string State,
+        int? Partitions,
+        double? RatePerS,
+        long? Lag,
+        string? Error
+    );
+
+    sealed record StoreStatus(string Store, bool IsAvailable);
+
+    sealed record ProcessorStatus(string Name, bool IsLive);
+
+    sealed record FindingList(FindingResponse[] Findings, bool IsComplete);
+
+    sealed record FindingResponse(string Host, string? Processor, string Finding, string Fix);
+}
