@@ -1,0 +1,55 @@
+import type { VNode } from 'preact';
+import type { Schema } from '../api/client';
+import { formatAgo, formatCount, formatDateTime } from '../ui/format';
+import { Banner } from '../ui/Messages';
+
+const CAUSES: Record<string, string> = {
+  postgres_unavailable: "PostgreSQL isn't responding. Accepted events wait in Kafka until it is back.",
+  kafka_unavailable: "Kafka isn't responding, so Ingest can't accept or count events.",
+  not_running: 'No processor is storing events. They wait in Kafka until you start one.',
+  stopped: 'A partition has stopped and needs an operator. The findings say what to do.',
+  paused: 'Storing is paused. Events wait in Kafka until the traffic rule ends.',
+  waiting: 'The processors are retrying after an error. Events wait in Kafka until then.',
+  acquiring: 'The processors are taking over their partitions. This usually takes a few seconds.',
+};
+
+interface VerdictProps {
+  status: Schema<'PipelineStatus'>;
+  findings: number;
+  /** Whether a traffic rule discards events. */
+  isDropping: boolean;
+}
+
+/** The page's answer in one sentence, and its cause. */
+export function Verdict({ status, findings, isDropping }: VerdictProps): VNode {
+  const { state, cause, behind_since: since, open_dead_letters: deadLetters } = status;
+  const events = formatCount(status.events_behind ?? 0, 'event is', 'events are');
+  const explanation = cause && CAUSES[cause];
+  if (state === 'unknown')
+    return (
+      <Banner tone="bad" title="It is unknown whether everything is stored">
+        {explanation ?? "The processors haven't reported the lag of every topic yet."}
+      </Banner>
+    );
+  if (state === 'behind')
+    return (
+      <Banner tone={cause ? 'bad' : 'warn'} title={`${events} behind${since ? ` since ${formatDateTime(since)}` : ''}`}>
+        {explanation ?? 'The processors are working through the backlog.'}
+        {since && ` The oldest arrived ${formatAgo(since)}.`}
+      </Banner>
+    );
+  const exceptions = [deadLetters && formatCount(deadLetters, 'dead letter'), isDropping && 'what traffic rules drop']
+    .filter(Boolean)
+    .join(' and ');
+  const except = exceptions && `, except ${exceptions}`;
+  const isStored = state === 'stored';
+  return (
+    <Banner
+      tone={cause || except || findings ? 'warn' : 'good'}
+      title={`${isStored ? 'Everything is stored' : 'Events are stored as they arrive'}${except}`}
+    >
+      {explanation ?? (isStored ? 'No event is waiting in Kafka.' : `${events} in flight from the last 10 seconds.`)}
+      {findings > 0 && ` See ${formatCount(findings, 'finding')} below.`}
+    </Banner>
+  );
+}
