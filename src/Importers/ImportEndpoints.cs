@@ -74,13 +74,13 @@ sealed class ImportRequestHandler(
         if (requested is IConfigurableImporter own && own.Configure(http.Request.Query, out importer) is { } invalid)
             return invalid;
         if (query.Validate(importer.Name, out var isDryRun) is { } invalidQuery)
-            return Reject(http, invalidQuery);
+            return Reject(invalidQuery);
         // Label Studio disconnects after a second, possibly before its webhook has been read, and never retries.
         var cancellationToken = requested?.ReceivesWebhooks ?? true ? stopTokens.Abandoning : http.RequestAborted;
 
         var (file, unreadable) = await ReadBodyAsync(http.Request, cancellationToken);
         if (file is null)
-            return Reject(http, unreadable!);
+            return Reject(unreadable!);
         await using var _ = file;
         var recognized = await RecognizedFile.FindAsync(file, cancellationToken);
         if (importer.Name == ImporterCatalog.Table.Name)
@@ -88,7 +88,7 @@ sealed class ImportRequestHandler(
             var selector = new ImporterSelector(http.Request.Query, DryRunAsync);
             (importer, var unselected) = await selector.SelectAsync(recognized, prefersTable: requested is not null);
             if (unselected is not null)
-                return Reject(http, unselected);
+                return Reject(unselected);
         }
         var session = CreateSession(http, query.SourceOr(importer.Name), isDryRun);
         var other = recognized?.Importer.Name == importer.Name ? null : recognized;
@@ -99,7 +99,6 @@ sealed class ImportRequestHandler(
         cancellationToken = importer.ReceivesWebhooks ? stopTokens.Abandoning : http.RequestAborted;
         if (await runner.RunAsync(importer, file, session, cancellationToken) is { } problem)
             return Reject(
-                http,
                 other is null || problem.Status != 400
                     ? problem
                     : problem with
@@ -114,6 +113,14 @@ sealed class ImportRequestHandler(
         else if (!isDryRun)
             await runner.SaveNamesAsync(session);
         return Results.Json(ImportReport.Of(session, isDryRun), ApiJson.Options);
+
+        // A failed preview loses no work, so it doesn't count against data quality.
+        Problem Reject(Problem rejection)
+        {
+            if (!isDryRun)
+                publisher.CountRejectedRequest(http.Tenant(), rejection.Code);
+            return rejection;
+        }
 
         async Task<ImportSession?> DryRunAsync(IImporter candidate)
         {
@@ -137,10 +144,4 @@ sealed class ImportRequestHandler(
         request.ContentLength > options.SourceBytesMax ? (null, ImportFile.TooLarge(options.SourceBytesMax))
         : BodyEncodings.Decompress(request) is not { } body ? (null, BodyEncodings.UnsupportedEncoding)
         : await ImportFile.ReadAsync(body, options.SourceBytesMax, cancellationToken);
-
-    Problem Reject(HttpContext http, Problem problem)
-    {
-        publisher.CountRejectedRequest(http.Tenant(), problem.Code);
-        return problem;
-    }
 }

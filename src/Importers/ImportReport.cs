@@ -13,6 +13,7 @@ namespace Pipeline.Importers;
 /// <param name="LegacyRows">The number of rows that an earlier release imported and read differently.</param>
 /// <param name="Warnings">What may make the imported numbers wrong, such as an unused column of durations.</param>
 /// <param name="Totals">The work of each person in the file.</param>
+/// <param name="Header">The names of all columns, in order. Null if the file wasn't read as a table.</param>
 sealed record ImportReport(
     string Status,
     string Message,
@@ -27,7 +28,8 @@ sealed record ImportReport(
     string? Format,
     int LegacyRows,
     IReadOnlyList<ImportWarning> Warnings,
-    IReadOnlyList<PersonTotal> Totals
+    IReadOnlyList<PersonTotal> Totals,
+    IReadOnlyList<string>? Header
 )
 {
     internal static ImportReport Of(ImportSession session, bool isDryRun) =>
@@ -50,7 +52,8 @@ sealed record ImportReport(
             session.Format ?? (session.Columns is null ? null : "Table"),
             session.LegacyRows,
             session.Warnings,
-            session.Totals.ToList(session.NameOfUser, isChecked: session.AlreadyKnown is not null)
+            session.Totals.ToList(session.NameOfUser, isChecked: session.AlreadyKnown is not null),
+            session.Header
         );
 
     static string Clause(int? count, string outcome) => count > 0 ? $", {count} {outcome}" : "";

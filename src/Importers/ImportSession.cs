@@ -89,6 +89,9 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     /// </summary>
     public IReadOnlyList<ColumnReport>? Columns { get; set; }
 
+    /// <summary>The names of a table's columns, in order. Null if the file isn't read as a table.</summary>
+    public IReadOnlyList<string>? Header { get; set; }
+
     public IEnumerable<NamedId> Names => _names.Select(n => new NamedId(n.Key.Kind, n.Key.Id, n.Value));
 
     /// <summary>The work of each person. <c>ImportDelivery</c> marks the new events.</summary>

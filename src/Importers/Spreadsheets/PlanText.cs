@@ -12,6 +12,8 @@ static class PlanText
 {
     const string Unreadable = "can't be read";
 
+    public static IReadOnlyList<string> Header(TableRows rows) => [.. rows.Columns.Select(NearNames.Shown)];
+
     public static IEnumerable<ColumnReport> DescribeColumns(
         IReadOnlyList<string> names,
         TableColumns fields,

@@ -34,6 +34,7 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
         if (plan is null)
             return problem;
         session.Columns = plan.Columns;
+        session.Header = PlanText.Header(plan.Rows);
         session.Format = plan.Preset?.Format ?? session.Format;
         foreach (var (reason, detail) in plan.Warnings)
             session.Warn(reason, detail);

@@ -43,13 +43,14 @@ static class TablePlanner
                 cancellationToken
             );
             var preset = TablePreset.Find(rows.Columns);
-            return await ScanAsync(
+            var (plan, problem) = await ScanAsync(
                 file,
                 rows,
                 preset?.Apply(mapping, rows.Columns) ?? mapping,
                 preset,
                 cancellationToken
             );
+            return (plan, problem is null ? null : problem with { Extension = ("header", PlanText.Header(rows)) });
         }
         catch (InvalidDataException e)
         {

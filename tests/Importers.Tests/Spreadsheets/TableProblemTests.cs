@@ -7,6 +7,19 @@ public sealed class TableProblemTests
 {
     const string Row = "ada,streets,2026-12-01,box";
 
+    [Fact]
+    public async Task The_header_lists_every_column_in_order_whether_or_not_the_table_can_be_read()
+    {
+        const string Table = "Wer,,project,Date,Date\nada,,p,2026-12-01,2026-12-02";
+        string[] header = ["Wer", "", "project", "Date", "Date"];
+
+        var problem = (await ImportAsync(Table)).Problem!.ToDetails();
+        var imported = await ImportAsync(Table, "user_id=Wer&timestamp=5");
+
+        Assert.Equal(header, Assert.IsAssignableFrom<IEnumerable<string>>(problem.Extensions["header"]));
+        Assert.Equal(header, ImportReport.Of(imported.Session, isDryRun: true).Header);
+    }
+
     [Theory]
     [InlineData(
         "user,project,date\nada,p,1/12/2026\nbob,p,2/12/2026",
