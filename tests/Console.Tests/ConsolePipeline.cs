@@ -39,6 +39,7 @@ public sealed class ConsolePipeline : IAsyncDisposable
         );
         var ingest = await _pipeline.StartIngestAsync(
             ("Pipeline__Auth__Mode", "Keys"),
+            ("Pipeline__Connectors__KeyFile", Path.Combine(AppContext.BaseDirectory, "connector.key")),
             ("Pipeline__Analysis__Engines__0", processors.Url.ToString())
         );
 

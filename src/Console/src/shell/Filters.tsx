@@ -40,7 +40,7 @@ export function ProjectFilter(): VNode | null {
   );
 }
 
-async function listProjects(signal: AbortSignal): Promise<Schema<'KnownProject'>[]> {
+export async function listProjects(signal: AbortSignal): Promise<Schema<'KnownProject'>[]> {
   const projects: Schema<'KnownProject'>[] = [];
   let cursor: string | undefined;
   do {

@@ -1,0 +1,186 @@
+import { mkdir, writeFile } from 'node:fs/promises';
+import { recording, startLabelStudio, TOKEN } from './labelStudio.js';
+import {
+  api,
+  createKey,
+  createTenant,
+  downloadedText,
+  expect,
+  expectAccessible,
+  MARKUP,
+  open,
+  readTable,
+  stat,
+  test,
+} from './support.js';
+
+const button = (page, name) => page.getByRole('button', { name, exact: true });
+const setting = (page, label) =>
+  page.locator('.field', { has: page.getByText(label, { exact: true }) }).locator('select, input');
+
+test('an admin connects Label Studio, replaces a revoked token and removes the connector', async ({ page }) => {
+  const { tenant, key } = await createTenant();
+  const tool = await startLabelStudio(MARKUP);
+  const connectors = async () => (await api(key, 'GET', 'connectors')).connectors;
+  const table = page.getByRole('table', { name: 'Connectors' });
+  try {
+    await open(page, key, 'sources');
+    await expect(page.getByText('No work has arrived yet.')).toBeVisible();
+    await button(page, 'Connect a tool').click();
+    await setting(page, 'Address').fill(tool.url);
+    await setting(page, 'Token').fill('a.wrong.token');
+    await page.keyboard.press('Enter');
+    await expect(page.getByRole('dialog').getByRole('alert')).toBeVisible();
+    await setting(page, 'Token').fill(TOKEN);
+    await button(page, 'Check').click();
+    await expect(page.getByRole('dialog')).toContainText(`1: ${MARKUP}, 6 tasks, 2 to do`);
+    await expectAccessible(page);
+    expect(await connectors()).toEqual([]);
+
+    await button(page, 'Connect').click();
+    await expect(table).toContainText('Up to date');
+    expect(await readTable(page, 'Connectors')).toMatchObject([{ Projects: '1', Tasks: '6', 'To do': '2' }]);
+    expect(await connectors()).toMatchObject([{ name: 'label-studio', counts: { projects: 1, tasks: 6, to_do: 2 } }]);
+
+    tool.token = 'a.new.token';
+    await open(page, await createKey('operator', { tenant }), 'sources');
+    await expect(page.getByRole('button', { name: /^(Connect|Edit|Remove) / })).toHaveCount(0);
+    await button(page, 'Sync label-studio').click();
+    await expect(page.getByText('1 connector needs attention.')).toBeVisible();
+    await expect(page.getByRole('alert')).toContainText((await connectors())[0].error.detail);
+
+    await open(page, key, 'sources');
+    await expectAccessible(page);
+    await button(page, 'Edit label-studio').click();
+    await setting(page, 'Token').fill(tool.token);
+    await button(page, 'Check').click();
+    await button(page, 'Save').click();
+    await expect(table).toContainText('Up to date');
+
+    await button(page, 'Remove label-studio').click();
+    await button(page, 'Remove').click();
+    await expect(page.getByText('No tool is connected')).toBeVisible();
+    expect(await connectors()).toEqual([]);
+  } finally {
+    tool.close();
+  }
+});
+
+test('a team lead corrects how a table is read, and exactly the previewed bytes are imported', async ({
+  page,
+}, info) => {
+  const { key } = await createTenant();
+  const quoted = `"${MARKUP.replaceAll('"', '""')}"`;
+  const text = `Wer;Date;Boxes;Hours\r\nZoë;03/04/2024 00:30;35;0,25\r\n${quoted};03/04/2024 12:00;20;2\r\nBo;never;1;1\r\n`;
+  // Windows-1252 doesn't survive being decoded as UTF-8 on the way.
+  const bytes = Buffer.from(text, 'latin1');
+  const path = info.outputPath('week.csv');
+  await mkdir(info.outputDir, { recursive: true });
+  await writeFile(path, bytes);
+
+  await open(page, key, 'sources');
+  await page.getByLabel('Choose a file').setInputFiles(path);
+  await expect(page.getByText('Check the setting “Person” below.')).toBeVisible();
+  await expect(button(page, 'Import')).toBeDisabled();
+  await setting(page, 'Person').selectOption('Wer');
+  await expect(page.getByText('Check the setting “Project” below.')).toBeVisible();
+  await setting(page, 'Project for all rows').fill(MARKUP);
+  await page.keyboard.press('Enter');
+  await expect(page.getByText('Check the setting “Date order” below.')).toBeVisible();
+  await expect(setting(page, 'Project for all rows')).toBeFocused();
+  await setting(page, 'Date order').selectOption('Day first');
+  await setting(page, 'Time zone').selectOption('Europe/Berlin');
+  await expect(page.getByRole('table', { name: 'Columns' })).toContainText('2024-04-03 00:30:00 in Europe/Berlin');
+
+  expect(await readTable(page, 'Work in the file')).toEqual([
+    { Person: MARKUP, Hours: '2.00', 'New hours': '2.00', Objects: '20', Submitted: '0' },
+    { Person: 'Zoë', Hours: '0.25', 'New hours': '0.25', Objects: '35', Submitted: '0' },
+  ]);
+  expect(await readTable(page, 'Rejected rows')).toMatchObject([{ Where: 'Row 4' }]);
+  expect(await downloadedText(page, button(page, 'Download Work in the file as CSV'))).toContain(
+    'Zoë,Zoë,0.25,0.25,35,0',
+  );
+  await expectAccessible(page);
+  expect((await api(key, 'GET', 'users')).users).toEqual([]);
+
+  await writeFile(path, 'Someone saved another table under this name.');
+  await button(page, 'Import').click();
+  const settings = { user_id: 'Wer', default_project_id: MARKUP, date_order: 'dmy', time_zone: 'Europe/Berlin' };
+  await expect(page.getByText(/^Imported \d+ events from week\.csv\.$/)).toBeVisible();
+  await expect.poll(async () => (await dryRun(key, bytes, settings)).accepted).toBe(0);
+  const { already_known } = await dryRun(key, bytes, settings);
+  await expect(page.getByText(`Imported ${already_known} events`)).toBeVisible();
+  expect(
+    await api(key, 'GET', `events/stats/${encodeURIComponent('Zoë')}?from=2024-04-02&to=2024-04-02`),
+  ).toMatchObject({ annotations_completed: 35 });
+});
+
+test("a producer drops a tool's export, which isn't read as a table", async ({ page }) => {
+  const { tenant, key } = await createTenant();
+  const bytes = recording('02-boxes-and-edits/export.csv');
+  const settings = { default_project_id: '2' };
+  const { accepted, format, source } = await dryRun(key, bytes, settings);
+  expect(source).toBe('label-studio');
+
+  await open(page, await createKey('producer', { tenant }), 'sources?tz=Europe/Berlin');
+  await expect(page.getByRole('heading', { level: 2 })).toHaveText(['Import a file', 'Send events']);
+  const drop = async content => {
+    const dataTransfer = await page.evaluateHandle(
+      values => {
+        const transfer = new DataTransfer();
+        transfer.items.add(new File([new Uint8Array(values)], 'export.csv'));
+        return transfer;
+      },
+      [...content],
+    );
+    await page.locator('.drop-zone').dispatchEvent('drop', { dataTransfer });
+  };
+  await drop([]);
+  await expect(page.getByRole('dialog').getByRole('alert')).toBeVisible();
+  await button(page, 'Cancel').click();
+  await drop(bytes);
+  await expect(page.getByText('Enter the project number below.')).toBeVisible();
+  await expect(button(page, 'Import')).toBeDisabled();
+  await setting(page, 'Project number').fill('2');
+  await page.keyboard.press('Enter');
+  await expect(page.getByRole('dialog')).toContainText(`${accepted} events are ready to import.Format: ${format}.`);
+  await expect(page.getByRole('heading', { name: 'Settings' })).toHaveCount(0);
+  await button(page, 'Import').click();
+  await expect(page.getByText(`Imported ${accepted} events from export.csv.`)).toBeVisible();
+
+  await expect.poll(async () => (await dryRun(key, bytes, settings)).already_known).toBe(accepted);
+  await drop(bytes);
+  await setting(page, 'Project number').fill('2');
+  await page.keyboard.press('Enter');
+  await expect(page.getByText('This file has no new work.')).toBeVisible();
+});
+
+test('a reader sees what arrived, and what was rejected or not understood', async ({ page }) => {
+  const { tenant, key } = await createTenant();
+  await open(page, key, 'sources');
+  const example = JSON.parse(/-d '(.*)'/s.exec(await page.locator('.code').textContent())[1]).events[0];
+  const unknown = { ...example, project_id: MARKUP, data: { ...example.data, type: 'doodle' } };
+  const events = [example, unknown, { ...example, user_id: undefined }];
+  // A failed preview is not a problem of a sender.
+  expect((await dryRun(key, 'a,b\n1,2')).code).toBe('missing_column');
+  await api(key, 'POST', 'events/batch', { events, metadata: { dropped: 7 } });
+  await expect
+    .poll(() => api(key, 'GET', 'stats/quality?period=last_7_days'))
+    .toMatchObject({ received: 2, client_dropped: 7, rejected: { missing_field: 1 } });
+
+  await open(page, await createKey('reader', { tenant }), 'sources');
+  await expect(page.getByRole('heading', { name: /Connectors|Import/ })).toHaveCount(0);
+  await expect(stat(page, 'Stored')).toHaveText('2');
+  await expect(stat(page, 'Dropped by senders')).toHaveText('7');
+  expect(await readTable(page, 'Problems')).toEqual([
+    { Problem: 'Event rejected', Cause: 'Missing field', Count: '1' },
+    { Problem: 'Unknown word', Cause: `“doodle” as data.type in ${MARKUP}`, Count: '1' },
+  ]);
+  expect((await readTable(page, 'Latest work by project')).map(row => row.Project).sort()).toEqual([MARKUP, 'streets']);
+  await expectAccessible(page);
+});
+
+async function dryRun(key, body, settings = {}) {
+  const url = `${process.env.INGEST_URL}/api/v1/sources?${new URLSearchParams({ ...settings, dry_run: true })}`;
+  return (await fetch(url, { method: 'POST', headers: { 'X-API-Key': key }, body })).json();
+}
