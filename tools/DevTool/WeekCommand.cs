@@ -6,7 +6,7 @@ using Pipeline.DevTool.Simulation;
 namespace Pipeline.DevTool;
 
 /// <summary>
-/// The end of a demo: who of the simulated people did how much, whether all is stored, what to try next.
+/// The end of a demo: who of the simulated people did how much, and whether all is stored.
 /// </summary>
 static class WeekCommand
 {
@@ -30,14 +30,6 @@ static class WeekCommand
             Console.WriteLine(line);
         Console.WriteLine();
         var difference = arguments.Has("postgres") ? await PrintBooks(arguments, stop) : 0;
-        Console.WriteLine(
-            $"""
-            Next steps:
-              ./dev up; ./dev simulate      start Pipeline with simulated work
-              . .dev/env; curl -s "$INGEST_URL/api/v1/events/stats/{people[0].UserId}"
-              docs/api.md                   all available statistics
-            """
-        );
         return difference == 0 ? 0 : 1;
     }
 

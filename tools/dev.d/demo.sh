@@ -4,8 +4,8 @@
 DEMO_SERVERS=(postgres rabbitmq kafka influx)
 DEMO_FILE=tests/Fixtures/activity-2000.ndjson
 DEMO_OLDER_CLIENT=tests/Fixtures/older-client-batch.json
-# A week of a few people, so that every figure has something to show: tasks, sessions, performance, late and repeated events, a wrong clock.
-DEMO_SIMULATION=(--users 5 --days 7 --events 12000 --projects 2 --late 0.03 --duplicates 0.02 --skew 0.25)
+# Five weeks are enough history for a forecast. The rate is low to keep the demo fast, but high enough for heartbeats.
+DEMO_SIMULATION=(--users 6 --days 35 --rate 28 --projects 3 --late 0.03 --duplicates 0.02 --skew 0.25)
 
 demo_command() {
   local keep=
@@ -25,7 +25,7 @@ demo_command() {
   hosts_up
   eval "$(host_addresses)"
   demo_run
-  [ -z "$keep" ] || demo_keep
+  if [ -n "$keep" ]; then demo_keep; else demo_next_steps; fi
 }
 
 # temporary_state: whatever ends this command, nothing stays behind; only after a failure the logs do.
@@ -59,7 +59,8 @@ demo_run() {
   total=$(grep -c . "$sample")
   half=$((total / 2))
   say
-  say "sending $total sample events (half over HTTP, half to the topic), a batch in Xtreme1's format and a simulated week of a small team …"
+  say "sending $total sample events (half over HTTP, half to the topic), a batch in"
+  say "Xtreme1's format and five simulated weeks of a small team …"
   {
     devtool send-http --url "$INGEST_URL" --file "$sample" --count "$half"
     devtool send-topic --kafka "$KAFKA" --topic efficiency.events --file "$sample" --from "$half"
@@ -69,9 +70,15 @@ demo_run() {
   simulated=$(sed -n 's/^\([0-9]*\) sent, .*/\1/p' "$STATE/sent" | tail -n 1)
   say "waiting until all events are stored …"
   report $((total + 1 + simulated)) >"$STATE/report" || { cat "$STATE/report" && exit 1; }
+  devtool demo-setup --url "$INGEST_URL"
+  servers_missing "${DEMO_SERVERS[@]}" | fold -s -w 80
   say
   PIPELINE_DEV_POSTGRES=$POSTGRES devtool week --url "$INGEST_URL"
-  servers_missing "${DEMO_SERVERS[@]}"
+}
+
+demo_next_steps() {
+  say "To see this team in your browser, run the demo again and keep it running:"
+  say "  ./dev demo --keep    prints the address of the console, which ends in /console"
 }
 
 # report EVENTS: waits until that many are stored and none is in flight, then prints what each store holds.
@@ -82,11 +89,11 @@ report() {
 }
 
 demo_keep() {
-  say
   host_addresses
   server_addresses "${DEMO_SERVERS[@]}"
   say
   ! alive telemetry || say "Traces, logs and metrics: http://127.0.0.1:$(port telemetry)"
+  say "Open the console in your browser: $INGEST_URL/console"
   say "Press Ctrl-C to stop everything and delete the data."
   trap 'exit 0' INT TERM
   # A pipe to which nobody writes: a signal interrupts read, and no process stays behind.

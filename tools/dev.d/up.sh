@@ -15,6 +15,7 @@ up_command() {
   say
   servers_missing "${SERVER_PARTS[@]}"
   ! alive telemetry || say "Traces, logs and metrics: http://127.0.0.1:$(port telemetry)"
+  say "Open the console in your browser: http://127.0.0.1:$(port ingest)/console"
   say "To load these variables: . .dev/env    To stop: ./dev down"
 }
 
