@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -12,7 +11,7 @@ static class DemoSetup
     const string Prefix = "sim-";
 
     /// <summary>A project has done five weeks of work, so this leaves about three.</summary>
-    const double TotalPerDone = 1.6;
+    const double TotalPerSubmitted = 1.6;
 
     static readonly string[] People =
     [
@@ -24,28 +23,29 @@ static class DemoSetup
         "Farid Haddad",
     ];
 
-    /// <summary>The first project is late, and the others have time.</summary>
+    /// <summary>The largest project is late, and the others have time.</summary>
     static readonly int[] DaysUntilDue = [14, 42, 56];
 
     public static async Task<int> Run(Arguments arguments, CancellationToken cancellationToken)
     {
         using var http = new HttpClient { BaseAddress = arguments.Url("url"), Timeout = TimeSpan.FromSeconds(30) };
-        var overview = (await http.GetFromJsonAsync<JsonNode>("/api/v1/stats/projects", cancellationToken))!;
-        var today = DateOnly.Parse((string)overview["today"]!, CultureInfo.InvariantCulture);
-        var projects = overview["projects"]!
-            .AsArray()
-            .Select(p => (Id: (string)p!["project_id"]!, Done: (long)p["done"]!, Known: (long)p["known_tasks"]!))
-            .Where(p => p.Id.StartsWith(Prefix, StringComparison.Ordinal))
-            .OrderByDescending(p => p.Done)
-            .ToList();
+        var projects = new List<(string Id, long Submitted)>();
+        var known = await http.GetFromJsonAsync<JsonNode>($"/api/v1/projects?search={Prefix}", cancellationToken);
+        foreach (var id in known!["projects"]!.AsArray().Select(p => (string)p!["project_id"]!))
+        {
+            // Unlike the tasks that are done, this count doesn't lag behind the stored events.
+            var metrics = await http.GetFromJsonAsync<JsonNode>($"/api/v1/stats/projects/{id}", cancellationToken);
+            projects.Add((id, (long)metrics!["items"]!));
+        }
 
         var names = People
             .Select((name, user) => new NameRow("user", Encoding.UTF8.GetString(SimulatedWork.UserId(user)), name))
             .Concat(projects.Select(p => new NameRow("project", p.Id, NameOf(p.Id))));
         await PutAsync("names", names);
-        foreach (var (project, days) in projects.Zip(DaysUntilDue))
+        var today = DateOnly.FromDateTime(TimeProvider.System.GetUtcNow().UtcDateTime);
+        foreach (var (project, days) in projects.OrderByDescending(p => p.Submitted).Zip(DaysUntilDue))
         {
-            var total = (long)Math.Ceiling(Math.Max(project.Known, project.Done * TotalPerDone) / 10) * 10;
+            var total = (long)Math.Ceiling(project.Submitted * TotalPerSubmitted / 10) * 10;
             await PutAsync($"projects/{project.Id}/plan", new { total_tasks = total, due_date = today.AddDays(days) });
         }
         return 0;
