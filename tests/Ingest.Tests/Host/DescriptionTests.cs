@@ -96,6 +96,7 @@ public sealed class DescriptionTests
         "from",
         "kind",
         "limit",
+        "offset",
         "partition",
         "reason",
         "stage",
@@ -103,6 +104,7 @@ public sealed class DescriptionTests
         "tenant",
         "to",
         "topic",
+        "topic_id",
         "user_id",
     ];
 

@@ -5,25 +5,566 @@ export interface paths {
         };
         get: operations["GetMetricDefinitions"];
     };
-    "/api/v1/stats/people": {
+    "/api/v1/stats/quality": {
         parameters: {
         };
-        get: operations["GetPeople"];
+        get: operations["GetQuality"];
+    };
+    "/api/v1/stats/attention": {
+        parameters: {
+        };
+        get: operations["GetAttention"];
+    };
+    "/api/v1/stats/users/{user_id}/summary": {
+        parameters: {
+        };
+        get: operations["GetUserSummary"];
+    };
+    "/api/v1/stats/users/{user_id}/timeline": {
+        parameters: {
+        };
+        get: operations["GetUserTimeline"];
+    };
+    "/api/v1/stats/people/summary": {
+        parameters: {
+        };
+        get: operations["GetPeopleSummary"];
+    };
+    "/api/v1/stats/timesheet": {
+        parameters: {
+        };
+        get: operations["GetTimesheet"];
+    };
+    "/api/v1/stats/timesheet/summary": {
+        parameters: {
+        };
+        get: operations["GetTimesheetSummary"];
+    };
+    "/api/v1/stats/projects": {
+        parameters: {
+        };
+        get: operations["GetProjectOverview"];
+    };
+    "/api/v1/stats/projects/{project_id}/throughput": {
+        parameters: {
+        };
+        get: operations["GetThroughput"];
+    };
+    "/api/v1/users": {
+        parameters: {
+        };
+        get: operations["GetUsers"];
     };
     "/api/v1/projects": {
         parameters: {
         };
         get: operations["GetProjects"];
     };
+    "/api/v1/projects/{project_id}/plan": {
+        parameters: {
+        };
+        get: operations["GetPlan"];
+        put: operations["SetPlan"];
+        delete: operations["RemovePlan"];
+    };
+    "/api/v1/projects/{project_id}/forecast": {
+        parameters: {
+        };
+        get: operations["GetForecast"];
+    };
+    "/api/v1/users/{user_id}/open-tasks": {
+        parameters: {
+        };
+        get: operations["GetOpenTasks"];
+    };
+    "/api/v1/projects/{project_id}/tasks": {
+        parameters: {
+        };
+        get: operations["GetAnnotationTasks"];
+    };
+    "/api/v1/projects/{project_id}/tasks/{task_id}": {
+        parameters: {
+        };
+        get: operations["GetAnnotationTask"];
+    };
+    "/api/v1/events/stats/{user_id}": {
+        parameters: {
+        };
+        get: operations["GetUserStatistics"];
+    };
+    "/api/v1/sources": {
+        parameters: {
+        };
+        post: operations["PostSource"];
+    };
+    "/api/v1/connectors": {
+        parameters: {
+        };
+        get: operations["ListConnectors"];
+    };
+    "/api/v1/connectors/{name}": {
+        parameters: {
+        };
+        get: operations["GetConnector"];
+        put: operations["SaveConnector"];
+        delete: operations["RemoveConnector"];
+    };
+    "/api/v1/connectors/{name}/sync": {
+        parameters: {
+        };
+        post: operations["SyncConnector"];
+    };
+    "/api/v1/task/{id}": {
+        parameters: {
+        };
+        get: operations["GetTask"];
+        delete: operations["CancelTask"];
+    };
+    "/api/v1/task/{id}/request": {
+        parameters: {
+        };
+        get: operations["GetTaskRequest"];
+    };
+    "/api/v1/task/{id}/resubmit": {
+        parameters: {
+        };
+        post: operations["ResubmitTask"];
+    };
+    "/api/v1/ops/dead-letters": {
+        parameters: {
+        };
+        get: operations["ListDeadLetters"];
+    };
+    "/api/v1/ops/dead-letters/groups": {
+        parameters: {
+        };
+        get: operations["GroupDeadLetters"];
+    };
+    "/api/v1/ops/dead-letters/redrive": {
+        parameters: {
+        };
+        post: operations["RedriveDeadLetters"];
+    };
+    "/api/v1/ops/dead-letters/discard": {
+        parameters: {
+        };
+        post: operations["DiscardDeadLetters"];
+    };
+    "/api/v1/ops/dead-letters/{consumer}/{topic_id}/{partition}/{offset}": {
+        parameters: {
+        };
+        get: operations["GetDeadLetter"];
+    };
+    "/api/v1/ops/replays": {
+        parameters: {
+        };
+        get: operations["ListReplays"];
+        post: operations["StartReplay"];
+    };
+    "/api/v1/ops/replays/{name}": {
+        parameters: {
+        };
+        get: operations["GetReplay"];
+        delete: operations["DiscardReplay"];
+    };
+    "/api/v1/ops/replays/{name}/diff": {
+        parameters: {
+        };
+        get: operations["DiffReplay"];
+    };
+    "/api/v1/ops/replays/{name}/promotion": {
+        parameters: {
+        };
+        post: operations["PromoteReplay"];
+    };
     "/api/v1/me": {
         parameters: {
         };
         get: operations["GetIdentity"];
     };
+    "/api/v1/ops/trail/{event_id}": {
+        parameters: {
+        };
+        get: operations["GetTrail"];
+    };
+    "/api/v1/ops/trail/{topic}/{partition}/{offset}": {
+        parameters: {
+        };
+        get: operations["GetTrailOfOffset"];
+    };
+    "/api/v1/ops/trail": {
+        parameters: {
+        };
+        get: operations["GetTrailOfUser"];
+    };
+    "/api/v1/ops/tasks": {
+        parameters: {
+        };
+        get: operations["ListTasks"];
+    };
+    "/api/v1/ops/tasks/algorithms": {
+        parameters: {
+        };
+        get: operations["TaskFigures"];
+    };
+    "/api/v1/ops/workers": {
+        parameters: {
+        };
+        get: operations["ListWorkers"];
+    };
+    "/api/v1/ops/queues": {
+        parameters: {
+        };
+        get: operations["ListQueues"];
+    };
+    "/api/v1/ops/switches": {
+        parameters: {
+        };
+        get: operations["ListSwitches"];
+        post: operations["AddSwitch"];
+    };
+    "/api/v1/ops/switches/{id}": {
+        parameters: {
+        };
+        delete: operations["EndSwitch"];
+    };
+    "/api/v1/ops/status": {
+        parameters: {
+        };
+        get: operations["GetStatus"];
+    };
+    "/api/v1/ops/findings": {
+        parameters: {
+        };
+        get: operations["ListFindings"];
+    };
 }
 export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
+        AlgorithmFault: {
+            file: string;
+            reason: string;
+        };
+        AlgorithmStatistics: {
+            algorithm: string;
+            tasks: number;
+            unfinished: number;
+            completed: number;
+            abandoned: number;
+            cancelled: number;
+            failure_share: null | number;
+            p50_ms: null | number;
+            p95_ms: null | number;
+            answered_p50_ms: null | number;
+            answered_p95_ms: null | number;
+        };
+        AnnotationTask: {
+            task_id: string;
+            state: string;
+            since: string;
+            user_id: null | string;
+            user_name: null | string;
+            assignee: null | string;
+            assignee_name: null | string;
+            submitted_at: null | string;
+            submitted_by: null | string;
+            submitted_by_name: null | string;
+            annotating_s: number;
+            reviewing_s: number;
+        };
+        AnnotationTaskDetails: {
+            project_id: string;
+            project_name: null | string;
+            task: components["schemas"]["AnnotationTask"];
+            history: components["schemas"]["TaskChange"][];
+            submissions: components["schemas"]["TaskSubmission"][];
+            people: components["schemas"]["TaskPersonTime"][];
+        };
+        AnnotationTaskList: {
+            project_id: string;
+            project_name: null | string;
+            tasks: components["schemas"]["AnnotationTask"][];
+            next_cursor: null | string;
+        };
+        AttentionItem: {
+            kind: string;
+            text: string;
+            definition: string;
+            evidence: {
+                [key: string]: number;
+            };
+            project_id?: null | string;
+            project_name?: null | string;
+            user_id?: null | string;
+            user_name?: null | string;
+            tool?: null | string;
+            since: string;
+            task_ids: string[];
+            error_message?: null | string;
+        };
+        AttentionList: {
+            as_of: string;
+            items: components["schemas"]["AttentionItem"][];
+            more: number;
+            projects: number;
+            people: number;
+            tasks_complete_from?: null | string;
+            tasks_complete_to?: null | string;
+        };
+        BucketStatistics: {
+            start: string;
+            end: string;
+            events: number;
+            total_annotations: number;
+            total_time: number;
+            avg_annotation_time?: null | number;
+            active_time_s?: null | number;
+            session_time_s?: null | number;
+            idle_time_s?: null | number;
+            idle_ratio?: null | number;
+            sessions?: null | number;
+            active_users?: null | number;
+            annotations_completed: number;
+            net_annotations: number;
+            annotations_per_hour?: null | number;
+            time_per_object_p50_ms?: null | number;
+            time_per_object_p90_ms?: null | number;
+            time_per_object_mean_ms?: null | number;
+            success_rate?: null | number;
+            save_success_rate?: null | number;
+            rework_rate?: null | number;
+            undo_rate?: null | number;
+            first_pass_rate?: null | number;
+            assist_rate?: null | number;
+            assist_edit_rate?: null | number;
+            items: number;
+            items_per_hour?: null | number;
+            time_per_item_s?: null | number;
+            load_p50_ms?: null | number;
+            load_p95_ms?: null | number;
+            frame_switch_p50_ms?: null | number;
+            frame_switch_p95_ms?: null | number;
+            save_p50_ms?: null | number;
+            save_p95_ms?: null | number;
+            fps_p5?: null | number;
+            fps_p50?: null | number;
+            errors: number;
+            errors_per_hour?: null | number;
+            duration_outliers: number;
+            tasks_submitted: number;
+            tasks_judged: number;
+            tasks_accepted: number;
+            tasks_fixed: number;
+            tasks_returned: number;
+            acceptance_rate?: null | number;
+            tasks_skipped: number;
+            tasks_reviewed: number;
+            reviews_accepted: number;
+            reviews_fixed: number;
+            reviews_returned: number;
+            tasks_timed?: null | number;
+            task_time_p50_s?: null | number;
+            task_time_p90_s?: null | number;
+            task_time_mean_s?: null | number;
+            reviews_timed?: null | number;
+            review_time_p50_s?: null | number;
+            review_time_p90_s?: null | number;
+            review_time_mean_s?: null | number;
+        };
+        CacheStatistics: {
+            entries: number;
+            bytes: number;
+            hits: number;
+            misses: number;
+            evicted: number;
+        };
+        ColumnReport: {
+            column: null | string;
+            read_as: null | string;
+            example: null | string;
+            how: string;
+        };
+        ConnectorCheck: {
+            account: components["schemas"]["ToolAccount"];
+            projects: components["schemas"]["ToolProject"][];
+            warnings: components["schemas"]["ImportWarning"][];
+            connector: null | components["schemas"]["ConnectorStatus"];
+        };
+        ConnectorCounts: {
+            projects: number;
+            tasks: number;
+            to_do: number;
+            events: number;
+            rejected: number;
+            requests: number;
+        };
+        ConnectorError: {
+            code: string;
+            detail: string;
+        };
+        ConnectorList: {
+            connectors: components["schemas"]["ConnectorStatus"][];
+        };
+        ConnectorRequest: {
+            kind?: null | string;
+            url?: null | string;
+            token?: null | string;
+            projects?: null | number[];
+            organization?: null | string;
+            interval_s?: null | number;
+        };
+        ConnectorStatus: {
+            name: string;
+            tenant: string;
+            kind: string;
+            url: string;
+            projects: number[];
+            organization: null | string;
+            interval_s: number;
+            origin: string;
+            state: string;
+            is_sync_pending: boolean;
+            is_behind: boolean;
+            own_work_only: boolean;
+            tool_version: null | string;
+            progress: null | components["schemas"]["SyncProgress"];
+            last_sync_at: null | string;
+            next_sync_at: string;
+            counts: components["schemas"]["ConnectorCounts"];
+            warnings: components["schemas"]["ImportWarning"][];
+            error: null | components["schemas"]["ConnectorError"];
+        };
+        ConsumerStatus: {
+            consumer: string;
+            state: string;
+            partitions: null | number;
+            rate_per_s: null | number;
+            lag: null | number;
+            error: null | string;
+        };
+        DeadLetterExample: {
+            consumer: string;
+            topic: string;
+            topic_id: string;
+            partition: number;
+            offset: number;
+        };
+        DeadLetterGroup: {
+            fingerprint: string;
+            consumer: string;
+            reason: string;
+            kind: string;
+            stage: string;
+            count: number;
+            tenants: number;
+            first: string;
+            last: string;
+            example: components["schemas"]["DeadLetterExample"];
+            tenant?: null | string;
+        };
+        DeadLetterGroups: {
+            groups: components["schemas"]["DeadLetterGroup"][];
+            more: boolean;
+            total: number;
+        };
+        DeadLetterHeader: {
+            name: string;
+            value: null | string;
+        };
+        DeadLetterOutcome: {
+            consumer: string;
+            topic: string;
+            topic_id: string;
+            partition: number;
+            offset: number;
+            outcome: string;
+            detail: null | string;
+        };
+        DeadLetterOutcomes: {
+            dry_run: boolean;
+            outcomes: components["schemas"]["DeadLetterOutcome"][];
+            next_cursor: null | string;
+        };
+        DeadLetterPage: {
+            dead_letters: components["schemas"]["StoredDeadLetter"][];
+            next_cursor: null | string;
+        };
+        DeadLetterPosition: {
+            consumer: string;
+            topic_id: string;
+            partition: number;
+            offset: number;
+        };
+        EngineQueues: {
+            jobs_waiting_here: null | {
+                [key: string]: number;
+            };
+            rabbitmq: {
+                [key: string]: number;
+            };
+        };
+        EngineReportOfEngineQueues: {
+            address: string;
+            pending: number;
+            state: null | components["schemas"]["EngineQueues"];
+            error: null | string;
+        };
+        EngineReportOfEngineState: {
+            address: string;
+            pending: number;
+            state: null | components["schemas"]["EngineState"];
+            error: null | string;
+        };
+        EngineReportsOfEngineQueues: {
+            engines: components["schemas"]["EngineReportOfEngineQueues"][];
+        };
+        EngineReportsOfEngineState: {
+            engines: components["schemas"]["EngineReportOfEngineState"][];
+        };
+        EngineState: {
+            algorithms: number;
+            running: number;
+            running_tasks: null | number;
+            bytes_in_flight: number;
+            cache: components["schemas"]["CacheStatistics"];
+            shared_cache: components["schemas"]["SharedCacheCounts"];
+            python: components["schemas"]["PythonState"];
+            workers: components["schemas"]["WorkerCounts"];
+            refused_files: components["schemas"]["AlgorithmFault"][];
+        };
+        EventTrail: {
+            event_id: null | string;
+            state: string;
+            topic: null | string;
+            partition: null | number;
+            offset: null | number;
+            steps: components["schemas"]["TrailStep"][];
+            dead_letters: components["schemas"]["DeadLetterPosition"][];
+        };
+        FindingList: {
+            findings: components["schemas"]["FindingResponse"][];
+            is_complete: boolean;
+        };
+        FindingResponse: {
+            host: string;
+            processor: null | string;
+            finding: string;
+            fix: string;
+        };
+        Forecast: {
+            code: string;
+            finish_p10?: null | string;
+            finish_p50?: null | string;
+            finish_p90?: null | string;
+            on_time_chance?: null | number;
+        };
+        FutureDay: {
+            date: string;
+            done_p10: number;
+            done_p50: number;
+            done_p90: number;
+        };
         Identity: {
             name: null | string;
             scopes: string[];
@@ -35,6 +576,98 @@ export interface components {
             operations_api: boolean;
             version: string;
         };
+        ImportRejection: {
+            where: string;
+            reason: string;
+            detail: string;
+        };
+        ImportReport: {
+            status: string;
+            message: string;
+            source: string;
+            accepted: number;
+            already_known: null | number;
+            refused: number;
+            refusals: components["schemas"]["ImportRejection"][];
+            ignored: {
+                [key: string]: number;
+            };
+            names: number;
+            columns: null | components["schemas"]["ColumnReport"][];
+            format: null | string;
+            legacy_rows: number;
+            warnings: components["schemas"]["ImportWarning"][];
+            totals: components["schemas"]["PersonTotal"][];
+            header: null | string[];
+        };
+        ImportWarning: {
+            reason: string;
+            detail: string;
+        };
+        IncompleteReason: {
+            code: string;
+            detail: string;
+            count?: null | number;
+        };
+        JobAccepted: {
+            task_id: string;
+            request_id: string;
+            status: string;
+            location: string;
+        };
+        JobCounts: {
+            tasks: number;
+            unfinished: number;
+            completed: number;
+            abandoned: number;
+            cancelled: number;
+        };
+        JobDetails: {
+            task_id: string;
+            request_id: string;
+            status: string;
+            algorithm: string;
+            priority: string;
+            attempts: number;
+            submitted_at: string;
+            finished_at: null | string;
+            transitions: components["schemas"]["JobTransition"][];
+            result: null | components["schemas"]["JsonElement"];
+            error: null | components["schemas"]["JobError"];
+            metadata: null | components["schemas"]["JsonElement"];
+        };
+        JobError: {
+            code: string;
+            message: string;
+            path: string;
+        };
+        JobPage: {
+            tasks: components["schemas"]["JobSummary"][];
+            next_cursor: null | string;
+        };
+        JobStatistics: {
+            within_s: number;
+            algorithms: components["schemas"]["AlgorithmStatistics"][];
+            total: components["schemas"]["JobCounts"];
+        };
+        JobSummary: {
+            tenant: string;
+            task_id: string;
+            algorithm: string;
+            priority: string;
+            status: string;
+            attempts: number;
+            submitted_at: string;
+            finished_at: null | string;
+            age_s: number;
+            error_code: null | string;
+        };
+        JobTransition: {
+            sequence: number;
+            status: string;
+            at: string;
+        };
+        JsonElement: unknown;
         KnownProject: {
             project_id: string;
             project_name: null | string;
@@ -44,6 +677,24 @@ export interface components {
         KnownProjects: {
             projects: components["schemas"]["KnownProject"][];
             next_cursor: null | string;
+        };
+        KnownUser: {
+            user_id: string;
+            user_name: null | string;
+            projects: number;
+            last_activity: null | string;
+        };
+        KnownUsers: {
+            users: components["schemas"]["KnownUser"][];
+            next_cursor: null | string;
+        };
+        MetricChange: {
+            metric: string;
+            tenant: string;
+            user_id: null | string;
+            live: null | number;
+            replay: null | number;
+            user_name?: null | string;
         };
         MetricDefinition: {
             name: string;
@@ -59,6 +710,12 @@ export interface components {
             thresholds: {
                 [key: string]: number;
             };
+        };
+        MetricDiff: {
+            metric: string;
+            rows: number;
+            live: null | number;
+            replay: null | number;
         };
         MetricValues: {
             events: number;
@@ -118,22 +775,481 @@ export interface components {
             review_time_p90_s?: null | number;
             review_time_mean_s?: null | number;
         };
-        PeopleTable: {
-            project_id: null | string;
+        OpenTask: {
+            project_id: string;
             project_name: null | string;
+            task_id: string;
+            state: string;
+            since: string;
+            returned_at: null | string;
+            returned_by: null | string;
+            returned_by_name: null | string;
+            comment: null | string;
+        };
+        OpenTaskList: {
+            user_id: string;
+            returned: number;
+            in_work: number;
+            to_do: number;
+            tasks: components["schemas"]["OpenTask"][];
+        };
+        Pace: {
+            per_day: number;
+            needed_per_day: null | number;
+            working_days: number;
+            weekdays: string[];
+        };
+        PastDay: {
+            date: string;
+            done: number;
+        };
+        PeopleSummary: {
+            project_id: null | string;
             window: components["schemas"]["ReportWindow"];
-            sort: string;
-            order: string;
-            count: number;
-            total: components["schemas"]["MetricValues"];
-            people: components["schemas"]["Person"][];
+            previous_window: null | components["schemas"]["ReportWindow"];
+            dates: string[];
+            total: components["schemas"]["Workload"];
+            previous_total: null | components["schemas"]["Workload"];
+            people: components["schemas"]["PersonComparison"][];
             tasks_complete_from: null | string;
             tasks_complete_to: null | string;
             definitions: string;
         };
-        Person: {
+        PersonComparison: {
             user_id: string;
             user_name: null | string;
+            current: components["schemas"]["Workload"];
+            previous: null | components["schemas"]["Workload"];
+            active_time_by_date_s: number[];
+        };
+        PersonTotal: {
+            user_id: null | string;
+            name: null | string;
+            events: number;
+            hours: number;
+            objects: number;
+            tasks: number;
+            new: null | components["schemas"]["WorkTotal"];
+        };
+        PipelineStatus: {
+            at: string;
+            state: string;
+            cause: null | string;
+            events_behind: null | number;
+            behind_since: null | string;
+            open_dead_letters: null | number;
+            topics: components["schemas"]["TopicStatus"][];
+            consumers: components["schemas"]["ConsumerStatus"][];
+            stores: components["schemas"]["StoreStatus"][];
+            processors: components["schemas"]["ProcessorStatus"][];
+        };
+        Plan: {
+            total_tasks?: null | number;
+            due_date?: null | string;
+        };
+        ProcessorStatus: {
+            name: string;
+            is_live: boolean;
+            version: string;
+            roles: string[];
+            started_at: string;
+            seen_at: string;
+        };
+        ProjectCounts: {
+            late: number;
+            at_risk: number;
+            unknown: number;
+            on_track: number;
+            no_deadline: number;
+            finished: number;
+        };
+        ProjectForecast: {
+            today: string;
+            project: components["schemas"]["ProjectProgress"];
+            history: components["schemas"]["PastDay"][];
+            projection: components["schemas"]["FutureDay"][];
+            tasks_complete_from: null | string;
+            tasks_complete_to: null | string;
+        };
+        ProjectOfUser: {
+            project_id: string;
+            total_annotations: number;
+            total_time: number;
+            avg_annotation_time: number;
+            last_activity: string;
+            project_name?: null | string;
+        };
+        ProjectOverview: {
+            today: string;
+            counts: components["schemas"]["ProjectCounts"];
+            projects: components["schemas"]["ProjectProgress"][];
+            tasks_complete_from: null | string;
+            tasks_complete_to: null | string;
+        };
+        ProjectProgress: {
+            project_id: string;
+            project_name: null | string;
+            status: string;
+            plan: components["schemas"]["Plan"];
+            done_when: string;
+            known_tasks: number;
+            total: null | number;
+            done: number;
+            left: null | number;
+            waiting_for_review: null | number;
+            pace: null | components["schemas"]["Pace"];
+            forecast: components["schemas"]["Forecast"];
+        };
+        ProjectThroughput: {
+            project_id: string;
+            project_name: null | string;
+            window: components["schemas"]["ReportWindow"];
+            series: components["schemas"]["ThroughputBucket"][];
+            tasks_complete_from: null | string;
+            tasks_complete_to: null | string;
+        };
+        PythonState: {
+            status: components["schemas"]["PythonStatus"];
+            reason: string;
+            interpreter?: null | string;
+            process?: null | number;
+            version?: null | string;
+            libraries?: null | {
+                [key: string]: string;
+            };
+            isolation?: null | {
+                [key: string]: string;
+            };
+            restarts: number;
+        };
+        PythonStatus: "off" | "starting" | "ready" | "restarting" | "unavailable";
+        QualityBucket: {
+            start: string;
+            end: string;
+            received: number;
+            late_share?: null | number;
+            skewed: number;
+            delivery_p95_ms?: null | number;
+            outliers: number;
+            duplicates?: null | number;
+            dead_letters?: null | {
+                [key: string]: number;
+            };
+            sessions: number;
+            sessions_with_performance: number;
+            coverage?: null | number;
+            rejected?: null | {
+                [key: string]: number;
+            };
+            refused_batches?: null | {
+                [key: string]: number;
+            };
+            client_dropped?: null | number;
+            read_otherwise?: null | {
+                [key: string]: number;
+            };
+        };
+        QualityResponse: {
+            project_id: null | string;
+            window: components["schemas"]["ReportWindow"];
+            notes: string[];
+            definitions: string;
+            user_id?: null | string;
+            unknown_words: components["schemas"]["UnknownWord"][];
+            series?: null | components["schemas"]["QualityBucket"][];
+            received: number;
+            late_share?: null | number;
+            skewed: number;
+            delivery_p95_ms?: null | number;
+            outliers: number;
+            duplicates?: null | number;
+            dead_letters?: null | {
+                [key: string]: number;
+            };
+            sessions: number;
+            sessions_with_performance: number;
+            coverage?: null | number;
+            rejected?: null | {
+                [key: string]: number;
+            };
+            refused_batches?: null | {
+                [key: string]: number;
+            };
+            client_dropped?: null | number;
+            read_otherwise?: null | {
+                [key: string]: number;
+            };
+        };
+        ReplayList: {
+            replays: components["schemas"]["ReplayResponse"][];
+        };
+        ReplayResponse: {
+            name: string;
+            revision: string;
+            state: string;
+            error: null | string;
+            from: null | string;
+            to: null | string;
+            rate: null | number;
+            longest_duration_s: null | number;
+            passed: number;
+            left: number;
+            per_s: null | number;
+            left_s: null | number;
+            requested_at: string;
+            started_at: null | string;
+            replaced_at: null | string;
+            from_offsets: null | string;
+            to_offsets: null | string;
+            topics: null | string[];
+            points: null | string;
+            points_from: null | string;
+            restated_from: null | string;
+        };
+        ReportWindow: {
+            from: null | string;
+            to: null | string;
+        };
+        RevisionDiff: {
+            replay: string;
+            tolerance: number;
+            at_one_moment: boolean;
+            apart: number;
+            compared: number;
+            only_live: number;
+            only_replay: number;
+            differing: number;
+            metrics: components["schemas"]["MetricDiff"][];
+            largest: components["schemas"]["RowDiff"][];
+            restated_from?: null | string;
+            changes: components["schemas"]["MetricChange"][];
+            differing_tasks: number;
+            pending_tasks: number;
+        };
+        RowDiff: {
+            metric: string;
+            tenant: string;
+            user_id: string;
+            project_id: string;
+            bucket: string;
+            event_type: string;
+            tool: string;
+            annotation_type: string;
+            live: null | number;
+            replay: null | number;
+        };
+        SharedCacheCounts: {
+            hits: number;
+            misses: number;
+        };
+        StoreStatus: {
+            store: string;
+            is_available: boolean;
+            latency_ms: null | number;
+            breaker: null | string;
+            rate_per_s: null | number;
+            lag: null | number;
+            error: null | string;
+        };
+        StoredDeadLetter: {
+            consumer: string;
+            topic: string;
+            topic_id: string;
+            partition: number;
+            offset: number;
+            tenant: string;
+            stage: string;
+            kind: string;
+            reason: string;
+            message: string;
+            fingerprint: string;
+            attempts: number;
+            algorithm: null | string;
+            algorithm_version: null | string;
+            logged_at: string;
+            failed_first: string;
+            failed_last: string;
+            published_at: null | string;
+            closed_at: null | string;
+            key: null | string;
+            headers: components["schemas"]["DeadLetterHeader"][];
+            value: null | string;
+            value_bytes: null | number;
+            truncated: boolean;
+            discarded: boolean;
+            unreadable?: null | string;
+            event_text?: null | string;
+            value_text?: null | string;
+        };
+        StoredTrafficRule: {
+            id: number;
+            kind: string;
+            in_force: boolean;
+            consumer: null | string;
+            topic: null | string;
+            partition: null | number;
+            tenant: null | string;
+            user_id: null | string;
+            project_id: null | string;
+            type?: null | string;
+            tool: null | string;
+            keep: null | number;
+            events: null | number;
+            reason: null | string;
+            made_by: string;
+            made_at: string;
+            expires_at: string;
+            ended_at: null | string;
+            ended_by: null | string;
+        };
+        SyncProgress: {
+            phase: string;
+            done: number;
+            total: number;
+            unit: string;
+        };
+        TaskChange: {
+            at: string;
+            state: string;
+            user_id: null | string;
+            user_name: null | string;
+        };
+        TaskPersonTime: {
+            user_id: string;
+            user_name: null | string;
+            annotating_s: number;
+            reviewing_s: number;
+        };
+        TaskSubmission: {
+            at: string;
+            user_id: null | string;
+            user_name: null | string;
+            verdict: null | string;
+            judged_at: null | string;
+            judged_by: null | string;
+            judged_by_name: null | string;
+            submission_id: null | string;
+            comment: null | string;
+        };
+        TasksLeft: {
+            to_do: null | number;
+            in_work: number;
+            submitted: number;
+            accepted: number;
+            returned: number;
+            skipped: number;
+        };
+        ThroughputBucket: {
+            start: string;
+            end: string;
+            items: number;
+            submitted: number;
+            accepted: number;
+            returned: number;
+            skipped: number;
+            verdicts: number;
+            left: components["schemas"]["TasksLeft"];
+            wait_p50_s?: null | number;
+            wait_p90_s?: null | number;
+        };
+        TimelineInterval: {
+            kind: string;
+            start: string;
+            end: string;
+            duration_s: number;
+        };
+        TimesheetPerson: {
+            user_id: string;
+            user_name: null | string;
+            active_hours: number;
+            tasks_submitted: number;
+            tasks_accepted: number;
+            tasks_fixed: number;
+            tasks_returned: number;
+            tasks_reviewed: number;
+            annotations_completed: number;
+            amount?: null | number;
+        };
+        TimesheetRow: {
+            date: string;
+            user_id: string;
+            user_name: null | string;
+            active_hours: number;
+            tasks_submitted: number;
+            tasks_skipped: number;
+            tasks_accepted: number;
+            tasks_fixed: number;
+            tasks_returned: number;
+            annotations_completed: number;
+            tasks_reviewed: number;
+            reviews_accepted: number;
+            reviews_fixed: number;
+            reviews_returned: number;
+            review_hours: number;
+            project_id: null | string;
+            project_name: null | string;
+        };
+        TimesheetSummary: {
+            project_id: null | string;
+            window: components["schemas"]["ReportWindow"];
+            pay_by: string;
+            rate: null | number;
+            is_complete: boolean;
+            incomplete_reasons: components["schemas"]["IncompleteReason"][];
+            total: components["schemas"]["TimesheetTotals"];
+            people: components["schemas"]["TimesheetPerson"][];
+        };
+        TimesheetTotals: {
+            active_hours: number;
+            tasks_submitted: number;
+            tasks_accepted: number;
+            tasks_fixed: number;
+            tasks_returned: number;
+            tasks_reviewed: number;
+            annotations_completed: number;
+            amount: null | number;
+        };
+        ToolAccount: {
+            name: string;
+            version: null | string;
+            own_work_only: boolean;
+        };
+        ToolProject: {
+            id: string;
+            name: null | string;
+            tasks: null | number;
+            to_do: null | number;
+        };
+        TopicStatus: {
+            topic: string;
+            partitions: null | number;
+            rate_per_s: null | number;
+            lag: null | number;
+        };
+        TrafficRuleList: {
+            switches: components["schemas"]["StoredTrafficRule"][];
+        };
+        TrailStep: {
+            at: string;
+            step: string;
+            detail: string;
+        };
+        UnknownWord: {
+            project_id: string;
+            field: string;
+            word: string;
+            events: number;
+        };
+        UserStatistics: {
+            user_id: string;
+            known: boolean;
+            projects_count: number;
+            projects: components["schemas"]["ProjectOfUser"][];
+            user_name?: null | string;
+            window?: null | components["schemas"]["ReportWindow"];
+            tasks_complete_from?: null | string;
+            tasks_complete_to?: null | string;
+            series?: null | components["schemas"]["BucketStatistics"][];
             events: number;
             total_annotations: number;
             total_time: number;
@@ -191,9 +1307,75 @@ export interface components {
             review_time_p90_s?: null | number;
             review_time_mean_s?: null | number;
         };
-        ReportWindow: {
-            from: null | string;
-            to: null | string;
+        UserSummary: {
+            user_id: string;
+            user_name: null | string;
+            known: boolean;
+            last_event_at: null | string;
+            today: components["schemas"]["MetricValues"];
+            this_week: components["schemas"]["MetricValues"];
+            this_month: components["schemas"]["MetricValues"];
+            window: components["schemas"]["ReportWindow"];
+            current: components["schemas"]["MetricValues"];
+            previous_window: null | components["schemas"]["ReportWindow"];
+            previous: null | components["schemas"]["MetricValues"];
+            tasks_complete_from: null | string;
+            tasks_complete_to: null | string;
+        };
+        UserTimeline: {
+            user_id: string;
+            window: components["schemas"]["ReportWindow"];
+            gap_s: number;
+            active_time_s: number;
+            pause_time_s: number;
+            pauses: number;
+            intervals: components["schemas"]["TimelineInterval"][];
+        };
+        UserTrail: {
+            user_id: string;
+            tenant: string;
+            from: string;
+            entries: components["schemas"]["UserTrailEntry"][];
+            notes: string[];
+            totals: components["schemas"]["UserTrailTotals"];
+        };
+        UserTrailEntry: {
+            state: string;
+            count: null | number;
+            scope: string;
+            from?: null | string;
+            to?: null | string;
+            detail: string;
+            project_id?: null | string;
+            project_name?: null | string;
+        };
+        UserTrailTotals: {
+            stored: number;
+            waiting: null | number;
+            dropped: number;
+            dead_lettered: number;
+        };
+        WorkTotal: {
+            events: number;
+            hours: number;
+            objects: number;
+            tasks: number;
+        };
+        WorkerCounts: {
+            living: number;
+            idle: number;
+            waiting: number;
+            retired: {
+                [key: string]: number;
+            };
+        };
+        Workload: {
+            active_users: number;
+            active_time_s: number;
+            tasks_submitted: number;
+            tasks_judged: number;
+            tasks_returned: number;
+            tasks_reviewed: number;
         };
     };
     responses: never;
@@ -215,23 +1397,121 @@ export interface operations {
             };
         };
     };
-    GetPeople: {
+    GetQuality: {
         parameters: {
             query?: {
-                tool?: string;
-                annotation_type?: string;
+                bucket?: string;
+                project_id?: string;
+                user_id?: string;
+                from?: string;
+                to?: string;
+                days?: number;
+                period?: string;
+                tz?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["QualityResponse"];
+                };
+            };
+        };
+    };
+    GetAttention: {
+        parameters: {
+            query?: {
+                project_id?: string;
+                to?: string;
+                tz?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["AttentionList"];
+                };
+            };
+        };
+    };
+    GetUserSummary: {
+        parameters: {
+            query?: {
+                project_id?: string;
                 gap_s?: number;
                 from?: string;
                 to?: string;
                 days?: number;
                 period?: string;
                 tz?: string;
+            };
+            path: {
+                user_id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["UserSummary"];
+                };
+            };
+        };
+    };
+    GetUserTimeline: {
+        parameters: {
+            query?: {
                 project_id?: string;
-                sort?: string;
-                order?: string;
-                limit?: number;
-                offset?: number;
-                columns?: string;
+                gap_s?: number;
+                from?: string;
+                to?: string;
+                days?: number;
+                period?: string;
+                tz?: string;
+            };
+            path: {
+                user_id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["UserTimeline"];
+                };
+            };
+        };
+    };
+    GetPeopleSummary: {
+        parameters: {
+            query?: {
+                from?: string;
+                to?: string;
+                days?: number;
+                period?: string;
+                tz?: string;
+                project_id?: string;
+                compare?: string;
+                bucket?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["PeopleSummary"];
+                };
+            };
+        };
+    };
+    GetTimesheet: {
+        parameters: {
+            query?: {
+                from?: string;
+                to?: string;
+                days?: number;
+                period?: string;
+                tz?: string;
+                bucket?: string;
+                project_id?: string;
+                user_id?: string;
                 format?: string;
                 bom?: boolean;
                 escape_formulas?: boolean;
@@ -242,8 +1522,91 @@ export interface operations {
         responses: {
             200: {
                 content: {
-                    "application/json": components["schemas"]["PeopleTable"];
-                    "text/csv": components["schemas"]["PeopleTable"];
+                    "application/json": components["schemas"]["TimesheetRow"][];
+                    "text/csv": components["schemas"]["TimesheetRow"][];
+                };
+            };
+        };
+    };
+    GetTimesheetSummary: {
+        parameters: {
+            query?: {
+                from?: string;
+                to?: string;
+                days?: number;
+                period?: string;
+                tz?: string;
+                project_id?: string;
+                user_id?: string;
+                rate?: number;
+                pay_by?: string;
+                format?: string;
+                bom?: boolean;
+                escape_formulas?: boolean;
+                separator?: string;
+                decimal?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["TimesheetSummary"];
+                    "text/csv": components["schemas"]["TimesheetSummary"];
+                };
+            };
+        };
+    };
+    GetProjectOverview: {
+        parameters: {
+            query?: {
+                project_id?: string;
+                to?: string;
+                tz?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ProjectOverview"];
+                };
+            };
+        };
+    };
+    GetThroughput: {
+        parameters: {
+            query?: {
+                from?: string;
+                to?: string;
+                days?: number;
+                period?: string;
+                tz?: string;
+                bucket?: string;
+            };
+            path: {
+                project_id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ProjectThroughput"];
+                };
+            };
+        };
+    };
+    GetUsers: {
+        parameters: {
+            query?: {
+                search?: string;
+                limit?: number;
+                cursor?: string;
+                project_id?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["KnownUsers"];
                 };
             };
         };
@@ -265,6 +1628,565 @@ export interface operations {
             };
         };
     };
+    GetPlan: {
+        parameters: {
+            path: {
+                project_id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["Plan"];
+                };
+            };
+        };
+    };
+    SetPlan: {
+        parameters: {
+            path: {
+                project_id: string;
+            };
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["Plan"];
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["Plan"];
+                };
+            };
+        };
+    };
+    RemovePlan: {
+        parameters: {
+            path: {
+                project_id: string;
+            };
+        };
+        responses: {
+            204: {
+            };
+        };
+    };
+    GetForecast: {
+        parameters: {
+            query?: {
+                to?: string;
+                tz?: string;
+            };
+            path: {
+                project_id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ProjectForecast"];
+                };
+            };
+        };
+    };
+    GetOpenTasks: {
+        parameters: {
+            query?: {
+                project_id?: string;
+                limit?: number;
+                format?: string;
+                bom?: boolean;
+                escape_formulas?: boolean;
+                separator?: string;
+                decimal?: string;
+            };
+            path: {
+                user_id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["OpenTaskList"];
+                    "text/csv": components["schemas"]["OpenTaskList"];
+                };
+            };
+        };
+    };
+    GetAnnotationTasks: {
+        parameters: {
+            query?: {
+                state?: string;
+                user_id?: string;
+                search?: string;
+                limit?: number;
+                cursor?: string;
+                format?: string;
+                bom?: boolean;
+                escape_formulas?: boolean;
+                separator?: string;
+                decimal?: string;
+            };
+            path: {
+                project_id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["AnnotationTaskList"];
+                    "text/csv": components["schemas"]["AnnotationTaskList"];
+                };
+            };
+        };
+    };
+    GetAnnotationTask: {
+        parameters: {
+            path: {
+                project_id: string;
+                task_id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["AnnotationTaskDetails"];
+                };
+            };
+        };
+    };
+    GetUserStatistics: {
+        parameters: {
+            query?: {
+                project_id?: string;
+                bucket?: string;
+                tool?: string;
+                annotation_type?: string;
+                gap_s?: number;
+                from?: string;
+                to?: string;
+                days?: number;
+                period?: string;
+                tz?: string;
+            };
+            path: {
+                user_id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["UserStatistics"];
+                };
+            };
+        };
+    };
+    PostSource: {
+        parameters: {
+            query?: {
+                source?: string;
+                dry_run?: string;
+                api_key?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ImportReport"];
+                };
+            };
+        };
+    };
+    ListConnectors: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ConnectorList"];
+                };
+            };
+        };
+    };
+    GetConnector: {
+        parameters: {
+            path: {
+                name: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ConnectorStatus"];
+                };
+            };
+        };
+    };
+    SaveConnector: {
+        parameters: {
+            query?: {
+                dry_run?: boolean;
+            };
+            path: {
+                name: string;
+            };
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["ConnectorRequest"];
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ConnectorCheck"];
+                };
+            };
+            201: {
+                content: {
+                    "application/json": components["schemas"]["ConnectorCheck"];
+                };
+            };
+        };
+    };
+    RemoveConnector: {
+        parameters: {
+            path: {
+                name: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ConnectorStatus"];
+                };
+            };
+        };
+    };
+    SyncConnector: {
+        parameters: {
+            query?: {
+                full?: boolean;
+            };
+            path: {
+                name: string;
+            };
+        };
+        responses: {
+            202: {
+                content: {
+                    "application/json": components["schemas"]["ConnectorStatus"];
+                };
+            };
+        };
+    };
+    GetTask: {
+        parameters: {
+            query?: {
+                wait?: number;
+            };
+            path: {
+                id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["JobDetails"];
+                };
+            };
+        };
+    };
+    CancelTask: {
+        parameters: {
+            path: {
+                id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["JobDetails"];
+                };
+            };
+        };
+    };
+    GetTaskRequest: {
+        parameters: {
+            path: {
+                id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["JsonElement"];
+                };
+            };
+        };
+    };
+    ResubmitTask: {
+        parameters: {
+            query?: {
+                request_id?: string;
+            };
+            path: {
+                id: string;
+            };
+        };
+        responses: {
+            202: {
+                content: {
+                    "application/json": components["schemas"]["JobAccepted"];
+                };
+            };
+        };
+    };
+    ListDeadLetters: {
+        parameters: {
+            query?: {
+                consumer?: string;
+                topic?: string;
+                topic_id?: string;
+                partition?: number;
+                offset?: number;
+                tenant?: string;
+                user_id?: string;
+                stage?: string;
+                kind?: string;
+                reason?: string;
+                fingerprint?: string;
+                from?: string;
+                to?: string;
+                days?: number;
+                state?: string;
+                limit?: number;
+                cursor?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["DeadLetterPage"];
+                };
+            };
+        };
+    };
+    GroupDeadLetters: {
+        parameters: {
+            query?: {
+                consumer?: string;
+                topic?: string;
+                topic_id?: string;
+                partition?: number;
+                offset?: number;
+                tenant?: string;
+                user_id?: string;
+                stage?: string;
+                kind?: string;
+                reason?: string;
+                fingerprint?: string;
+                from?: string;
+                to?: string;
+                days?: number;
+                state?: string;
+                limit?: number;
+                by_tenant?: boolean;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["DeadLetterGroups"];
+                };
+            };
+        };
+    };
+    RedriveDeadLetters: {
+        parameters: {
+            query?: {
+                consumer?: string;
+                topic?: string;
+                topic_id?: string;
+                partition?: number;
+                offset?: number;
+                tenant?: string;
+                user_id?: string;
+                stage?: string;
+                kind?: string;
+                reason?: string;
+                fingerprint?: string;
+                from?: string;
+                to?: string;
+                days?: number;
+                state?: string;
+                limit?: number;
+                cursor?: string;
+            };
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    patch?: unknown;
+                    dry_run?: boolean;
+                };
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["DeadLetterOutcomes"];
+                };
+            };
+        };
+    };
+    DiscardDeadLetters: {
+        parameters: {
+            query?: {
+                consumer?: string;
+                topic?: string;
+                topic_id?: string;
+                partition?: number;
+                offset?: number;
+                tenant?: string;
+                user_id?: string;
+                stage?: string;
+                kind?: string;
+                reason?: string;
+                fingerprint?: string;
+                from?: string;
+                to?: string;
+                days?: number;
+                state?: string;
+                limit?: number;
+                cursor?: string;
+            };
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    dry_run?: boolean;
+                };
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["DeadLetterOutcomes"];
+                };
+            };
+        };
+    };
+    GetDeadLetter: {
+        parameters: {
+            path: {
+                consumer: string;
+                topic_id: string;
+                partition: string;
+                offset: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["StoredDeadLetter"];
+                };
+            };
+        };
+    };
+    ListReplays: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ReplayList"];
+                };
+            };
+        };
+    };
+    StartReplay: {
+        parameters: {
+            query?: {
+                name?: string;
+                from?: string;
+                to?: string;
+                rate?: number;
+                longest_duration_s?: number;
+                topic?: string;
+            };
+        };
+        responses: {
+            202: {
+                content: {
+                    "application/json": components["schemas"]["ReplayResponse"];
+                };
+            };
+        };
+    };
+    GetReplay: {
+        parameters: {
+            path: {
+                name: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ReplayResponse"];
+                };
+            };
+        };
+    };
+    DiscardReplay: {
+        parameters: {
+            path: {
+                name: string;
+            };
+        };
+        responses: {
+            202: {
+                content: {
+                    "application/json": components["schemas"]["ReplayResponse"];
+                };
+            };
+        };
+    };
+    DiffReplay: {
+        parameters: {
+            query?: {
+                tolerance?: number;
+            };
+            path: {
+                name: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["RevisionDiff"];
+                };
+            };
+        };
+    };
+    PromoteReplay: {
+        parameters: {
+            query?: {
+                force?: boolean;
+            };
+            path: {
+                name: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ReplayResponse"];
+                };
+            };
+        };
+    };
     GetIdentity: {
         parameters: {
         };
@@ -272,6 +2194,186 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["Identity"];
+                };
+            };
+        };
+    };
+    GetTrail: {
+        parameters: {
+            query?: {
+                tenant?: string;
+            };
+            path: {
+                event_id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["EventTrail"];
+                };
+            };
+        };
+    };
+    GetTrailOfOffset: {
+        parameters: {
+            path: {
+                topic: string;
+                partition: string;
+                offset: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["EventTrail"];
+                };
+            };
+        };
+    };
+    GetTrailOfUser: {
+        parameters: {
+            query?: {
+                user_id?: string;
+                days?: number;
+                tenant?: string;
+                tz?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["UserTrail"];
+                };
+            };
+        };
+    };
+    ListTasks: {
+        parameters: {
+            query?: {
+                state?: string;
+                algorithm?: string;
+                priority?: string;
+                older_than_s?: number;
+                limit?: number;
+                cursor?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["JobPage"];
+                };
+            };
+        };
+    };
+    TaskFigures: {
+        parameters: {
+            query?: {
+                within_s?: number;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["JobStatistics"];
+                };
+            };
+        };
+    };
+    ListWorkers: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["EngineReportsOfEngineState"];
+                };
+            };
+        };
+    };
+    ListQueues: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["EngineReportsOfEngineQueues"];
+                };
+            };
+        };
+    };
+    ListSwitches: {
+        parameters: {
+            query?: {
+                all?: boolean;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["TrafficRuleList"];
+                };
+            };
+        };
+    };
+    AddSwitch: {
+        parameters: {
+            query?: {
+                kind?: string;
+                consumer?: string;
+                topic?: string;
+                partition?: number;
+                tenant?: string;
+                user_id?: string;
+                project_id?: string;
+                type?: string;
+                tool?: string;
+                keep?: number;
+                minutes?: number;
+                reason?: string;
+            };
+        };
+        responses: {
+            201: {
+                content: {
+                    "application/json": components["schemas"]["StoredTrafficRule"];
+                };
+            };
+        };
+    };
+    EndSwitch: {
+        parameters: {
+            path: {
+                id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["StoredTrafficRule"];
+                };
+            };
+        };
+    };
+    GetStatus: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["PipelineStatus"];
+                };
+            };
+        };
+    };
+    ListFindings: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["FindingList"];
                 };
             };
         };

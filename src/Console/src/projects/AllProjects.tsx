@@ -47,8 +47,8 @@ export function AllProjects(): VNode {
             <>
               <Summary {...data} />
               <MissingTasks {...data} />
-              <Attention />
               <Table title="Progress" columns={columns(overview.reload)} rows={data.projects} pageSize={10} empty="" />
+              <Attention />
               <MostUrgent projects={data.projects} />
             </>
           )

@@ -69,6 +69,7 @@ function options({ series, band, marker, format = formatNumber }: ChartProps, el
     width: element.clientWidth,
     height: HEIGHT_PX,
     padding: [20, 20, 0, 0],
+    legend: { markers: { width: 0, fill: (_, index) => color(series[index - 1]?.color) } },
     cursor: { y: false, drag: { x: false } },
     scales: {
       x: { time: false, range: (_, min, max) => [min - padding, max + padding] },

@@ -36,8 +36,10 @@ interface ChangeProps {
 /** "↑ 12% from 310". It has no color, because more hours or fewer tasks are neither good nor bad. */
 export function Change({ current, previous, format = formatNumber }: ChangeProps): VNode {
   if (format(current) === format(previous)) return <>Same as before</>;
-  const change = previous ? formatPercent(Math.abs(current / previous - 1)) : '';
-  return <>{`${current > previous ? '↑' : '↓'} ${change} from ${format(previous)}`}</>;
+  const change = Math.abs(current / previous - 1);
+  // "1,400% from 3" and "100% from 2" say less than the two numbers alone.
+  const percent = change >= 0.005 && change < 1 ? ` ${formatPercent(change)}` : '';
+  return <>{`${current > previous ? '↑' : '↓'}${percent} from ${format(previous)}`}</>;
 }
 
 /** A bar for a share between 0 and 1. */

@@ -45,7 +45,7 @@ export function formatDuration(seconds: Maybe<number>): string {
 export function formatAgo(time: Maybe<Time>): string {
   if (time == null) return NONE;
   const seconds = Math.round((Date.now() - new Date(time).getTime()) / 1000);
-  return seconds < 5 ? 'just now' : `${formatDuration(seconds)} ago`;
+  return seconds < 5 ? 'just now' : `${formatDuration(seconds).replace(/\.\d/, '')} ago`;
 }
 
 /** "7 Dec", with the year unless it is the current one. */
