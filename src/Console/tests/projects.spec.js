@@ -97,7 +97,7 @@ test('a team lead sets a plan and learns whether the project is late', async ({ 
 
   await expect(answer).toHaveText('1 of 2 projects is late');
   expect(await readTable(page, 'Progress')).toMatchObject([
-    { Project: MARKUP, Status: 'Late', Deadline: `${shown(day(5))}\n0% chance`, Left: '50', 'Per day': '5.0' },
+    { Project: MARKUP, Status: 'Late', Deadline: `${shown(day(5))}\nunder 1% chance`, Left: '50', 'Per day': '5.0' },
     { Project: 'new', Status: 'No deadline', 'Expected finish': 'Needs a plan', Done: '10' },
   ]);
   const csv = await downloadedText(page, page.getByRole('button', { name: 'Download Progress as CSV' }));
@@ -111,7 +111,17 @@ test('a team lead sets a plan and learns whether the project is late', async ({ 
   await page.getByRole('button', { name: 'Save' }).click();
   await expect(answer).toHaveText(`On track: expected to finish on ${shown(day(9))}`);
 
+  await expect(page.getByText(/ is over 99%\.$/)).toBeVisible();
+
+  const rule = page.getByLabel('A task is done when it is');
   await page.getByRole('button', { name: 'Edit plan' }).click();
+  await rule.selectOption('submitted');
+  await page.getByRole('button', { name: 'Save' }).click();
+  await expect(page.getByText('Submitted or skipped', { exact: true })).toBeVisible();
+
+  await page.getByRole('button', { name: 'Edit plan' }).click();
+  await expect(rule).toHaveValue('submitted');
+  await rule.selectOption('');
   for (const input of await page.getByRole('dialog').locator('input').all()) await input.clear();
   await page.getByRole('button', { name: 'Save' }).click();
   await expect(answer).toHaveText('A forecast needs a plan');

@@ -1,3 +1,5 @@
+using Pipeline.Contracts.Ids;
+
 namespace Pipeline.Reporting.Attention;
 
 /// <summary>Finds tasks that wait too long for a review or for their annotator.</summary>
@@ -11,26 +13,24 @@ static class TaskChecks
     const int AbandonedDays = 60;
 
     const string BacklogDefinition =
-        "At least 15 tasks have waited more than 3 days for a review, and the queue would take over 10 days at the "
-        + "pace of the last 14 days. Or at least 6 tasks, and half a day's reviews, have waited more than a week.";
+        "At least 10 tasks have waited more than 3 days for a review, and that is unusual for the project or the queue "
+        + "would take over 10 days. Or tasks have waited more than a week, and they are more than a few overlooked "
+        + "ones or all that is left to do.";
 
     const string StuckDefinition =
-        "Tasks that are in work or returned, and that no event has named for 7 days. It takes 3 tasks in work, or 5 "
-        + "tasks in all and half a day's reviews.";
+        "Tasks that are in work or returned, and that no event has named for 7 days. One is enough if its annotator "
+        + "has worked on other things since. Otherwise it takes 3 tasks in work, or 5 in all and half a day's reviews.";
 
     public static IEnumerable<AttentionItem> ReviewBacklogs(TeamHistory history) =>
         from pair in Idle(history, isSubmitted: true)
         let project = pair.Project
         let idle = pair.Idle
-        // In a project without reviews, a submitted task is done.
-        where project.FirstReviewAt is not null
-        let pace = ReviewsPerDay(history, project)
-        where (idle.Count >= 15 && project.Waiting > 10 * pace) || idle.OverAWeek >= Math.Max(6, pace / 2)
+        where project.NeedsReview && IsBacklog(history, project, idle)
         orderby idle.Count descending, project.ProjectId
         select new AttentionItem(
             "review_backlog",
-            $"{project.Waiting:N0} tasks are waiting for review{history.InProject(project.ProjectId)}, "
-                + $"{idle.Count:N0} of them for more than {WaitDays} days.",
+            $"{idle.Count:N0} {(idle.Count == 1 ? "task has" : "tasks have")} waited more than {WaitDays} days "
+                + $"for review{history.InProject(project.ProjectId)}.",
             BacklogDefinition,
             new()
             {
@@ -46,30 +46,55 @@ static class TaskChecks
             TaskIds = idle.OldestIds,
         };
 
-    public static IEnumerable<AttentionItem> StuckTasks(TeamHistory history) =>
-        from pair in Idle(history, isSubmitted: false)
-        let idle = pair.Idle
-        let inWork = idle.Count - idle.Returned
-        // One person's vacation leaves an open task and a few returned ones behind.
-        where inWork >= 3 || idle.Count >= Math.Max(5, ReviewsPerDay(history, pair.Project) / 2)
-        orderby idle.Count descending, idle.ProjectId
-        select new AttentionItem(
-            "stuck_tasks",
-            $"Nobody has touched {idle.Count:N0} started tasks{history.InProject(idle.ProjectId)} "
-                + $"for more than {StuckDays} days.",
-            StuckDefinition,
-            new()
+    public static IEnumerable<AttentionItem> StuckTasks(TeamHistory history)
+    {
+        var present = history
+            .Work.Where(row => row.Day > history.Today - StuckDays && !SourceIds.IsNobody(row.UserId))
+            .GroupBy(row => row.UserId, row => row.Day)
+            .Where(days => days.Distinct().Count() >= 3)
+            .Select(days => days.Key)
+            .ToHashSet();
+        return from pair in Idle(history, isSubmitted: false)
+            let idle = pair.Idle
+            let inWork = idle.Count - idle.Returned
+            // One person's vacation leaves an open task and a few returned ones behind.
+            where
+                inWork >= 3
+                || idle.Count >= Math.Max(5, ReviewsPerDay(history, pair.Project) / 2)
+                || idle.Annotators.Any(present.Contains)
+            orderby idle.Count descending, idle.ProjectId
+            select new AttentionItem(
+                "stuck_tasks",
+                $"Nobody has touched {idle.Count:N0} started {(idle.Count == 1 ? "task" : "tasks")}{history.InProject(idle.ProjectId)} "
+                    + $"for more than {StuckDays} days.",
+                StuckDefinition,
+                new()
+                {
+                    ["in_work"] = inWork,
+                    ["returned"] = idle.Returned,
+                    ["longest_wait_s"] = Math.Floor((history.Now - idle.OldestAt).TotalSeconds),
+                }
+            )
             {
-                ["in_work"] = inWork,
-                ["returned"] = idle.Returned,
-                ["longest_wait_s"] = Math.Floor((history.Now - idle.OldestAt).TotalSeconds),
-            }
-        )
-        {
-            ProjectId = idle.ProjectId,
-            Since = idle.OldestAt,
-            TaskIds = idle.OldestIds,
-        };
+                ProjectId = idle.ProjectId,
+                Since = idle.OldestAt,
+                TaskIds = idle.OldestIds,
+            };
+    }
+
+    static bool IsBacklog(TeamHistory history, ProjectTaskCounts project, IdleTasks idle)
+    {
+        var pace = ReviewsPerDay(history, project);
+        var isLong = idle.Count >= 15 && project.Waiting > 10 * pace;
+        // It takes a week to see how long tasks wait over a weekend.
+        var isUnusual =
+            project.FirstReviewAt < history.Now.AddDays(-8)
+            && idle.Count >= Math.Max(10, pace / 2)
+            && idle.Count > 2 * project.ReviewedLate;
+        // Every large project has a few overlooked tasks. They matter once nothing else is left.
+        var isOld = idle.OverAWeek >= Math.Min(Math.Max(6, pace / 2), Math.Max(3, project.HandedIn / 50.0));
+        return isLong || isUnusual || isOld || (project.IsFinished && idle.OverAWeek > 0);
+    }
 
     static IEnumerable<(ProjectTaskCounts Project, IdleTasks Idle)> Idle(TeamHistory history, bool isSubmitted) =>
         from project in history.Projects

@@ -1,3 +1,5 @@
+using Pipeline.Reporting.Plans;
+
 namespace Pipeline.Reporting.Attention;
 
 /// <summary>What one user did in one project and tool on one day.</summary>
@@ -24,6 +26,7 @@ sealed record WorkDay(
 /// <param name="HandedIn">Tasks that are submitted, accepted or skipped.</param>
 /// <param name="Planned">The total of the project's plan, if it has one.</param>
 /// <param name="Reviewed">Verdicts in the last <see cref="TaskChecks.PaceDays"/> days.</param>
+/// <param name="ReviewedLate">Those that took more than <see cref="TaskChecks.WaitDays"/> days.</param>
 sealed record ProjectTaskCounts(
     string ProjectId,
     long Unfinished,
@@ -33,15 +36,20 @@ sealed record ProjectTaskCounts(
     DateTime LastChangeAt,
     bool ReportsCreation,
     DateTime? FirstReviewAt,
-    long Reviewed
+    long Reviewed,
+    long ReviewedLate,
+    string? DoneWhen
 )
 {
+    public bool NeedsReview => Plan.NeedsReview(DoneWhen, hasVerdicts: FirstReviewAt is not null);
+
     /// <summary>Whether annotators have nothing left to do. Only a plan or created tasks can show that.</summary>
     public bool IsFinished => Planned is { } total ? HandedIn >= total : ReportsCreation && Unfinished == 0;
 }
 
 /// <summary>A project's submitted tasks, or its started ones, that haven't changed for some days.</summary>
 /// <param name="OverAWeek">Those that have been in their state for more than a week.</param>
+/// <param name="Annotators">The people who started the tasks, or whose submissions were returned.</param>
 sealed record IdleTasks(
     string ProjectId,
     bool IsSubmitted,
@@ -49,7 +57,8 @@ sealed record IdleTasks(
     long Returned,
     long OverAWeek,
     DateTime OldestAt,
-    string[] OldestIds
+    string[] OldestIds,
+    string[] Annotators
 );
 
 /// <summary>The verdicts on a person's submissions of one week. Week 0 is the last seven days.</summary>

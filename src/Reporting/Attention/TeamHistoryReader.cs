@@ -59,8 +59,7 @@ sealed class TeamHistoryReader(NpgsqlDataSource database, NameStore names)
                     sum(events::int) AS events,
                     coalesce(sum(events::int) FILTER (WHERE event_type = {(int)EventType.Error}), 0) AS errors,
                     coalesce(sum((events - succeeded)::int) FILTER (
-                        WHERE event_type IN ({(int)EventType.Annotation}, {(int)
-                EventType.ToolEfficiency})), 0) AS failures,
+                        WHERE event_type IN ({EventType.Annotation:D}, {EventType.ToolEfficiency:D})), 0) AS failures,
                     coalesce(sum(completed), 0) AS completed, coalesce(sum(items), 0) AS items,
                     string_agg(load_times, '') AS load_times, string_agg(save_times, '') AS save_times,
                     string_agg(frame_switch_times, '') AS frame_switch_times
@@ -75,16 +74,13 @@ sealed class TeamHistoryReader(NpgsqlDataSource database, NameStore names)
     {
         var ofProject = $"tenant = {sql.Bind(sql.Query.Tenant)} AND project_id = p.project_id";
         var verdicts = $"pipeline.task_outcomes WHERE {ofProject} AND judged_at < {sql.Bind(now)}";
+        var paceFrom = sql.Bind(now.AddDays(-TaskChecks.PaceDays));
         return $"""
-            SELECT p.*, (SELECT min(judged_at) FROM {verdicts}) AS first_review_at,
-                (SELECT count(*) FROM {verdicts} AND judged_at >= {sql.Bind(
-                now.AddDays(-TaskChecks.PaceDays)
-            )})
-                    AS reviewed,
-                EXISTS (SELECT FROM pipeline.task_steps WHERE {ofProject} AND action = {(int)
-                TaskAction.Create} OFFSET 0)
+            SELECT p.*, r.*, (SELECT min(judged_at) FROM {verdicts}) AS first_review_at,
+                EXISTS (SELECT FROM pipeline.task_steps WHERE {ofProject} AND action = {TaskAction.Create:D} OFFSET 0)
                     AS reports_creation,
-                (SELECT total_tasks::bigint FROM control.plans WHERE {ofProject}) AS planned
+                (SELECT total_tasks::bigint FROM control.plans WHERE {ofProject}) AS planned,
+                (SELECT done_when FROM control.plans WHERE {ofProject})
             FROM (
                 SELECT project_id, max(since) AS last_change_at,
                     count(*) FILTER (WHERE state IN ({TaskPhase.ToDo:D}, {TaskPhase.InWork:D}, {TaskPhase.Returned:D}))
@@ -93,6 +89,10 @@ sealed class TeamHistoryReader(NpgsqlDataSource database, NameStore names)
                         AS handed_in,
                     count(*) FILTER (WHERE state = {TaskPhase.Submitted:D}) AS waiting
                 FROM {TasksAt(sql, now)} GROUP BY 1) AS p
+            CROSS JOIN LATERAL (
+                SELECT count(*) AS reviewed,
+                    count(*) FILTER (WHERE judged_at - at > interval '{TaskChecks.WaitDays} days') AS reviewed_late
+                FROM {verdicts} AND judged_at >= {paceFrom}) AS r
             """;
     }
 
@@ -104,7 +104,9 @@ sealed class TeamHistoryReader(NpgsqlDataSource database, NameStore names)
             SELECT project_id, state = {TaskPhase.Submitted:D} AS is_submitted, count(*),
                 count(*) FILTER (WHERE state = {TaskPhase.Returned:D}) AS returned,
                 count(*) FILTER (WHERE since < {sql.Bind(now.AddDays(-7))}) AS over_a_week,
-                min(since) AS oldest_at, (array_agg(task_id ORDER BY since, task_id))[1:3] AS oldest_ids
+                min(since) AS oldest_at, (array_agg(task_id ORDER BY since, task_id))[1:3] AS oldest_ids,
+                array_remove(array_agg(DISTINCT
+                    CASE state WHEN {TaskPhase.Returned:D} THEN submitted_by ELSE user_id END), NULL) AS annotators
             FROM {TasksAt(sql, now)}
             WHERE state = {TaskPhase.Submitted:D} AND since < {sql.Bind(now.AddDays(-TaskChecks.WaitDays))}
                 OR state IN ({TaskPhase.InWork:D}, {TaskPhase.Returned:D}) AND since < {stuckBefore} AND NOT EXISTS (
@@ -123,11 +125,12 @@ sealed class TeamHistoryReader(NpgsqlDataSource database, NameStore names)
             $"s.tenant = {sql.Bind(sql.Query.Tenant)}{sql.AndProject("s.project_id")}"
         );
         return $"""
-            (SELECT tenant, project_id, task_id, state, since FROM pipeline.task_states s
+            (SELECT tenant, project_id, task_id, state, since, user_id, submitted_by FROM pipeline.task_states s
             WHERE {selected} AND since < {at}
             UNION ALL
-            SELECT tenant, project_id, task_id, m.state, m.at FROM pipeline.all_task_states s CROSS JOIN LATERAL (
-                SELECT state, at FROM pipeline.task_moves
+            SELECT tenant, project_id, task_id, m.state, m.at, m.user_id, submitted_by
+            FROM pipeline.all_task_states s CROSS JOIN LATERAL (
+                SELECT state, at, user_id FROM pipeline.task_moves
                 WHERE (task_id, project_id, tenant, generation) = (s.task_id, s.project_id, s.tenant, s.generation)
                     AND at < {at}
                 ORDER BY n DESC LIMIT 1) AS m

@@ -17,9 +17,12 @@ static class ToolCheck
 
     const double FalseAlarmRisk = 0.001;
 
+    /// <summary>The faults per event that count as usual in a project's first days.</summary>
+    const double RateWithoutHistory = 0.1;
+
     const string FailingDefinition =
         "Today or on its latest working day, a tool reported at least 10 errors or failed actions, and at least three "
-        + "times as many as usual for that amount of work.";
+        + "times as many as usual for that amount of work. In a new project, one per 10 events counts as usual.";
 
     const string SlowDefinition =
         "Today or on its latest working day, loading, saving or switching frames took at least twice as long as in the "
@@ -58,7 +61,9 @@ static class ToolCheck
         }
         // Errors of a new tool, or without a tool, have only their project's history to be compared with.
         var others = history.Work.FindAll(row => !explained.Contains(row.ProjectId)).Split(row => row.ProjectId);
-        items.AddRange(others.Select(rows => Failures(history, rows, risk)).OfType<AttentionItem>());
+        items.AddRange(
+            others.Select(rows => Failures(history, rows, risk, needsHistory: false)).OfType<AttentionItem>()
+        );
         return items.OrderByDescending(item => item.Evidence["people"]);
     }
 
@@ -74,7 +79,7 @@ static class ToolCheck
         }
     }
 
-    static AttentionItem? Failures(TeamHistory history, List<WorkDay> rows, double risk)
+    static AttentionItem? Failures(TeamHistory history, List<WorkDay> rows, double risk, bool needsHistory = true)
     {
         var events = rows.ByDay(row => row.Events - row.Errors);
         foreach (var (name, countOf) in Faults)
@@ -83,26 +88,32 @@ static class ToolCheck
             foreach (var start in RecentStarts(history, events))
             {
                 var count = faults[start..].Sum();
-                if (count < FailuresMin || WorkDays.WorkingDays(events, start) is not { Count: >= 3 } days)
+                var days = WorkDays.WorkingDays(events, start);
+                var hasHistory = days.Count >= 3;
+                if (count < FailuresMin || (needsHistory && !hasHistory))
                     continue;
                 // The median ignores earlier incidents.
-                var usual = days.Select(day => faults[day] / events[day]).Median() * events[start..].Sum();
+                var rate = hasHistory ? days.Select(day => faults[day] / events[day]).Median() : RateWithoutHistory;
+                var usual = rate * events[start..].Sum();
                 // The usual rate is itself an estimate, so the count must be unlikely even at a higher one.
                 if (count < 3 * usual || 1 - Poisson.CDF(Math.Max(1, 1.5 * usual), count - 1) >= risk)
                     continue;
                 var affected = rows.FindAll(row => row.Day >= start && countOf(row) > 0);
                 var (projectId, tool) = (affected.Shared(row => row.ProjectId), affected.Shared(row => row.Tool));
+                var evidence = new Dictionary<string, double>
+                {
+                    ["count"] = count,
+                    ["people"] = affected.CountPeople(),
+                };
+                if (hasHistory)
+                    evidence["usual_count"] = Math.Round(usual, MidpointRounding.AwayFromZero);
+                var comparison = hasHistory ? $", against {(usual < 0.5 ? "none" : $"about {usual:N0}")} normally" : "";
                 return new AttentionItem(
                     Failing,
                     $"{tool ?? "The annotation tool"} reported {count:N0} {name}{history.InProject(projectId)} "
-                        + $"{Since(history, start)}, against {(usual < 0.5 ? "none" : $"about {usual:N0}")} normally.",
+                        + $"{Since(history, start)}{comparison}.",
                     FailingDefinition,
-                    new()
-                    {
-                        ["count"] = count,
-                        ["usual_count"] = Math.Round(usual, MidpointRounding.AwayFromZero),
-                        ["people"] = affected.CountPeople(),
-                    }
+                    evidence
                 )
                 {
                     ProjectId = projectId,

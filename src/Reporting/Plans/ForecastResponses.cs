@@ -1,10 +1,10 @@
 namespace Pipeline.Reporting.Plans;
 
 /// <param name="Status">late, at_risk, unknown, on_track, no_deadline or finished.</param>
-/// <param name="DoneWhen">accepted, or submitted if the project has no reviews. Skipped tasks are always done.</param>
+/// <param name="DoneWhen">accepted or submitted, from the plan or else the verdicts. Skipped tasks are always done.</param>
 /// <param name="KnownTasks">The tasks that events have named and that aren't deleted.</param>
 /// <param name="Total">The plan's total, or else the known tasks if the tool reports created tasks, or else null.</param>
-/// <param name="WaitingForReview">Null if the project has no reviews.</param>
+/// <param name="WaitingForReview">Null if submitted tasks are done.</param>
 /// <param name="Pace">Null if there is too little history or no progress.</param>
 sealed record ProjectProgress(
     string ProjectId,

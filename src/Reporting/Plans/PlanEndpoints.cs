@@ -121,6 +121,7 @@ static class PlanEndpoints
             "due_date",
             "must be a date in the years 2000 to 2999, such as 2027-01-31."
         );
+        var invalidRule = Problem.InvalidParameter("done_when", "must be accepted, submitted or null.");
         plan = new Plan();
         try
         {
@@ -132,6 +133,7 @@ static class PlanEndpoints
             {
                 "$.total_tasks" => invalidTotal,
                 "$.due_date" => invalidDate,
+                "$.done_when" => invalidRule,
                 var path => new Problem(
                     400,
                     "malformed_json",
@@ -143,10 +145,11 @@ static class PlanEndpoints
         {
             { TotalTasks: < 1 or > TotalTasksMax } => invalidTotal,
             { DueDate.Year: < 2000 or > 2999 } => invalidDate,
-            { TotalTasks: null, DueDate: null } => new Problem(
+            { DoneWhen: not (null or Plan.Accepted or Plan.Submitted) } => invalidRule,
+            { TotalTasks: null, DueDate: null, DoneWhen: null } => new Problem(
                 400,
                 "empty_plan",
-                $"The plan has neither total_tasks nor due_date. {Example} To remove a plan, use DELETE."
+                $"The plan has no total_tasks, due_date or done_when. {Example} To remove a plan, use DELETE."
             ),
             _ => null,
         };

@@ -2,10 +2,19 @@ using NpgsqlTypes;
 
 namespace Pipeline.Reporting.Plans;
 
-/// <summary>A project's goal. Both values are null if the project has no plan.</summary>
+/// <summary>A project's goal. All values are null if the project has no plan.</summary>
 /// <param name="TotalTasks">All tasks of the project, including those that are done.</param>
 /// <param name="DueDate">The last day on which finishing is on time.</param>
-sealed record Plan(int? TotalTasks = null, DateOnly? DueDate = null);
+/// <param name="DoneWhen">accepted or submitted. If null, it is submitted until the project's first verdict.</param>
+sealed record Plan(int? TotalTasks = null, DateOnly? DueDate = null, string? DoneWhen = null)
+{
+    public const string Accepted = "accepted",
+        Submitted = "submitted";
+
+    /// <summary>Whether a submitted task is done only after its review.</summary>
+    public static bool NeedsReview(string? doneWhen, bool hasVerdicts) =>
+        doneWhen is null ? hasVerdicts : doneWhen == Accepted;
+}
 
 /// <summary>Table <c>control.plans</c>.</summary>
 sealed class PlanStore(NpgsqlDataSource database)
@@ -13,13 +22,13 @@ sealed class PlanStore(NpgsqlDataSource database)
     const string OfProject = "FROM control.plans WHERE tenant = $1 AND project_id = $2";
 
     const string SetSql = """
-        INSERT INTO control.plans (tenant, project_id, total_tasks, due_date) VALUES ($1, $2, $3, $4)
-        ON CONFLICT (tenant, project_id) DO UPDATE SET total_tasks = $3, due_date = $4
+        INSERT INTO control.plans (tenant, project_id, total_tasks, due_date, done_when) VALUES ($1, $2, $3, $4, $5)
+        ON CONFLICT (tenant, project_id) DO UPDATE SET total_tasks = $3, due_date = $4, done_when = $5
         """;
 
     public async Task<Plan> ReadAsync(string tenant, string projectId, CancellationToken cancellationToken) =>
         await database
-            .Command($"SELECT total_tasks, due_date {OfProject}", tenant, projectId)
+            .Command($"SELECT total_tasks, due_date, done_when {OfProject}", tenant, projectId)
             .FirstOrDefaultAsync<Plan>(cancellationToken)
         ?? new Plan();
 
@@ -30,7 +39,8 @@ sealed class PlanStore(NpgsqlDataSource database)
                 (tenant, NpgsqlDbType.Text),
                 (projectId, NpgsqlDbType.Text),
                 (plan.TotalTasks, NpgsqlDbType.Integer),
-                (plan.DueDate, NpgsqlDbType.Date)
+                (plan.DueDate, NpgsqlDbType.Date),
+                (plan.DoneWhen, NpgsqlDbType.Text)
             )
             .RunAsync(cancellationToken);
 

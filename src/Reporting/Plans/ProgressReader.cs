@@ -31,7 +31,7 @@ sealed record ProjectHistory(
     string? Name,
     Plan Plan,
     bool ReportsCreation,
-    bool HasReviews,
+    bool NeedsReview,
     long KnownTasks,
     long Submitted,
     long[] Done,
@@ -49,7 +49,7 @@ sealed class ProgressReader(NpgsqlDataSource database)
 
     /// <summary>A project that is requested by id is returned even if it is unknown.</summary>
     static readonly string ProjectsSql = $"""
-        SELECT p.id, n.name, l.total_tasks, l.due_date, EXISTS (
+        SELECT p.id, n.name, l.total_tasks, l.due_date, l.done_when, EXISTS (
             SELECT FROM pipeline.task_steps
             WHERE tenant = $1 AND project_id = p.id AND action = {(int)TaskAction.Create} OFFSET 0) AS reports_creation
         FROM (
@@ -75,7 +75,7 @@ sealed class ProgressReader(NpgsqlDataSource database)
             GROUP BY day) AS d
         """;
 
-    /// <summary>Tasks that got imported labels. Without reviews they are done, but they aren't the team's pace.</summary>
+    /// <summary>Tasks that got imported labels. They may count as done, but they aren't the team's pace.</summary>
     static readonly string PrefilledSql = $"""
         SELECT project_id, width_bucket(at, $3) - 1 AS day, count(*) FROM pipeline.task_moves
         WHERE tenant = $1 AND project_id = ANY ($2) AND at >= $3[1] AND at < $4 AND state = {Submitted}
@@ -99,32 +99,32 @@ sealed class ProgressReader(NpgsqlDataSource database)
 
         var projects = await database.Command(ProjectsSql, tenant, projectId).ToListAsync<Project>(cancellationToken);
         var changes = (await QueryAsync<DayChange>(ChangesSql, projects.Select(p => p.Id))).ToLookup(c => c.ProjectId);
-        var withoutReviews = changes.Where(project => !project.Any(c => c.HasVerdicts)).Select(project => project.Key);
+        var withoutReviews = projects.Where(p => !p.NeedsReview(changes[p.Id])).Select(p => p.Id);
         var prefilled = (await QueryAsync<Prefilled>(PrefilledSql, withoutReviews)).ToLookup(p => p.ProjectId);
         return projects.ConvertAll(p => Combine(p, [.. changes[p.Id]], prefilled[p.Id], days.Length));
     }
 
     static ProjectHistory Combine(Project project, DayChange[] changes, IEnumerable<Prefilled> prefilled, int days)
     {
-        var hasReviews = changes.Any(c => c.HasVerdicts);
+        var needsReview = project.NeedsReview(changes);
         var (done, finished) = (new long[days], new long[days]);
         foreach (var change in changes)
         {
-            var net = change.Closed + (hasReviews ? 0 : change.Submitted);
+            var net = change.Closed + (needsReview ? 0 : change.Submitted);
             for (var day = Math.Max(0, change.Day); day < days; day++)
                 done[day] += net;
             // Deleting a finished task doesn't slow the team down.
             if (change.Day >= 0)
-                finished[change.Day] = net + change.ClosedDeleted + (hasReviews ? 0 : change.SubmittedDeleted);
+                finished[change.Day] = net + change.ClosedDeleted + (needsReview ? 0 : change.SubmittedDeleted);
         }
         foreach (var (_, day, count) in prefilled)
             finished[day] -= count;
         return new ProjectHistory(
             project.Id,
             project.Name,
-            new Plan(project.TotalTasks, project.DueDate),
+            new Plan(project.TotalTasks, project.DueDate, project.DoneWhen),
             project.ReportsCreation,
-            hasReviews,
+            needsReview,
             changes.Sum(c => c.Tasks),
             changes.Sum(c => c.Submitted),
             done,
@@ -135,7 +135,18 @@ sealed class ProgressReader(NpgsqlDataSource database)
 
     static string Sum(string perMove) => $"sum(moves * ({perMove}))::bigint";
 
-    sealed record Project(string Id, string? Name, int? TotalTasks, DateOnly? DueDate, bool ReportsCreation);
+    sealed record Project(
+        string Id,
+        string? Name,
+        int? TotalTasks,
+        DateOnly? DueDate,
+        string? DoneWhen,
+        bool ReportsCreation
+    )
+    {
+        public bool NeedsReview(IEnumerable<DayChange> changes) =>
+            Plan.NeedsReview(DoneWhen, changes.Any(c => c.HasVerdicts));
+    }
 
     sealed record Prefilled(string ProjectId, int Day, long Count);
 }

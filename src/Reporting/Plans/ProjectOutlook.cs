@@ -78,12 +78,12 @@ sealed class ProjectOutlook
             _project.Name,
             Status,
             _project.Plan,
-            _project.HasReviews ? "accepted" : "submitted",
+            _project.NeedsReview ? Plan.Accepted : Plan.Submitted,
             _project.KnownTasks,
             _total,
             Done,
             Left,
-            _project.HasReviews ? _project.Submitted : null,
+            _project.NeedsReview ? _project.Submitted : null,
             _pace is null ? null : new Pace(_pace.PerWorkingDay, NeededPace(_pace), _pace.WorkingDays, Weekdays(_pace)),
             new Forecast(
                 ForecastCode,
@@ -132,7 +132,9 @@ sealed class ProjectOutlook
         var working = Enumerable
             .Range(0, 7)
             .Sum(day => pace.IsWorking(_today.AddDays(day).DayOfWeek) ? (days - day + 6) / 7 : 0);
-        return working == 0 ? null : Math.Max(0, left + DoneToday - ((days - working) * pace.PerOtherDay)) / working;
+        // An import today says nothing about the days to come.
+        var today = Math.Min(DoneToday, pace.DaysLike(_today.DayOfWeek).Max());
+        return working == 0 ? null : Math.Max(0, left + today - ((days - working) * pace.PerOtherDay)) / working;
     }
 
     static List<string> Weekdays(RecentPace pace) =>

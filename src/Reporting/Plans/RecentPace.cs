@@ -20,8 +20,11 @@ sealed class RecentPace
     /// <summary>An unsteady pace also drifts more in the future. This factor was fitted to the public trace.</summary>
     const double DriftFactor = 7;
 
-    /// <summary>One day of bulk changes would otherwise stretch the range over centuries.</summary>
+    /// <summary>A few days of bulk changes would otherwise stretch the range over centuries.</summary>
     const double UncertaintyMax = 1.2;
+
+    /// <summary>A day with this many times the tasks of every other day is an import or a bulk change.</summary>
+    const int BulkFactor = 5;
 
     readonly bool[] _isWorking;
     readonly double[] _workingDays;
@@ -29,6 +32,10 @@ sealed class RecentPace
 
     RecentPace(double[] days, DateOnly first)
     {
+        var sorted = days.Order().ToArray();
+        if (sorted[^1] > BulkFactor * sorted[^2])
+            days[Array.IndexOf(days, sorted[^1])] = sorted[^2];
+
         int Weekday(int index) => (int)first.AddDays(index).DayOfWeek;
         var means = Enumerable.Range(0, 7).Select(w => days.Where((_, i) => Weekday(i) == w).Average()).ToArray();
         _isWorking = [.. means.Select(mean => mean >= means.Average() / 2)];
@@ -38,7 +45,10 @@ sealed class RecentPace
         PerOtherDay = _otherDays.DefaultIfEmpty().Average();
 
         double[] deviations = [.. days.Select((n, i) => n - (_isWorking[Weekday(i)] ? PerWorkingDay : PerOtherDay))];
-        var error = Math.Sqrt(VarianceOfSum(deviations)) / days.Sum();
+        var daily = deviations.Sum(d => d * d) * WorkingDays / Math.Max(1, WorkingDays - 1);
+        var variance = VarianceOfSum(deviations, daily);
+        var error = Math.Sqrt(variance) / days.Sum();
+        DailySpread = variance < daily ? Math.Sqrt(variance / daily) : 1;
         Uncertainty = Math.Min(UncertaintyMax, double.Hypot(error, DriftFactor * error * error));
     }
 
@@ -51,6 +61,12 @@ sealed class RecentPace
 
     /// <summary>The standard deviation of the logarithm of the future pace.</summary>
     public double Uncertainty { get; }
+
+    /// <summary>
+    /// The share of a day's deviation from the pace that later days don't make up for. It is below 1 if weeks are steadier
+    /// than their days, such as when a reviewer catches up after a day off.
+    /// </summary>
+    double DailySpread { get; }
 
     /// <param name="days">The tasks finished on each day. The last is yesterday.</param>
     /// <returns>Null if there is too little history.</returns>
@@ -66,15 +82,18 @@ sealed class RecentPace
     public bool IsWorking(DayOfWeek weekday) => _isWorking[(int)weekday];
 
     /// <summary>The past days that stand in for a future day.</summary>
-    public double[] DaysLike(DayOfWeek weekday) => IsWorking(weekday) ? _workingDays : _otherDays;
+    public double[] DaysLike(DayOfWeek weekday)
+    {
+        var (days, mean) = IsWorking(weekday) ? (_workingDays, PerWorkingDay) : (_otherDays, PerOtherDay);
+        return [.. days.Select(tasks => mean + (DailySpread * (tasks - mean)))];
+    }
 
     /// <summary>
     /// Days aren't independent: a holiday lasts a week, and a backlog of reviews is cleared later. So the variance comes
     /// from all runs of seven days (overlapping batch means), and from single days while there are few such runs.
     /// </summary>
-    double VarianceOfSum(double[] deviations)
+    static double VarianceOfSum(double[] deviations, double daily)
     {
-        var daily = deviations.Sum(d => d * d) * WorkingDays / Math.Max(1, WorkingDays - 1);
         var weeks = deviations.Length / 7.0;
         var weekly = Enumerable
             .Range(0, deviations.Length - 6)

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Contracts.Events;
 using Pipeline.Reporting.Attention;
+using Pipeline.Reporting.Plans;
 using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.Names;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
@@ -81,13 +82,8 @@ public sealed class AttentionStore : IAsyncDisposable
             Stop
         );
 
-    internal Task PlanAsync(string tenant, string projectId, int totalTasks) =>
-        _store!.ExecuteAsync(
-            "INSERT INTO control.plans (tenant, project_id, total_tasks) VALUES ($1, $2, $3)",
-            tenant,
-            projectId,
-            totalTasks
-        );
+    internal Task PlanAsync(string tenant, string projectId, Plan plan) =>
+        new PlanStore(_store!.Pool).SetAsync(tenant, projectId, plan, Stop);
 
     public ValueTask DisposeAsync() => _store?.DisposeAsync() ?? default;
 

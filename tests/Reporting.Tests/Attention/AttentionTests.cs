@@ -39,11 +39,72 @@ public sealed class AttentionTests(AttentionStore store) : IClassFixture<Attenti
     }
 
     [Fact]
-    public async Task A_project_without_reviews_has_no_backlog()
+    public async Task A_project_has_a_backlog_only_if_its_tasks_need_a_review()
     {
-        var team = await store.AddTeamAsync(Work().Where(e => e.UserId != "rev"));
+        var team = await store.AddTeamAsync(Work().Where(e => e.UserId != "rev" || e.Timestamp > March(26)));
+
+        Assert.Empty((await store.FindAsync(team, March(26))).Items);
+        await SingleAsync(team, "review_backlog");
+        await store.PlanAsync(team, "streets", new(DoneWhen: "submitted"));
+        Assert.Empty((await store.FindAsync(team, Now)).Items);
+        await store.PlanAsync(team, "streets", new(DoneWhen: "accepted"));
+        await SingleAsync(team, "review_backlog", March(26));
+    }
+
+    [Fact]
+    public async Task One_day_of_unreviewed_tasks_is_a_backlog_if_reviews_are_usually_fast()
+    {
+        var team = await store.AddTeamAsync([
+            .. Work(),
+            .. Repeat(40, n => Status(March(21, 9), "ann", "submit", $"x{n}")),
+        ]);
+
+        AssertEvidence(await SingleAsync(team, "review_backlog"), ("waiting_over_3_days", 40));
+    }
+
+    [Fact]
+    public async Task An_overlooked_review_is_listed_once_nothing_else_is_left()
+    {
+        var team = await store.AddTeamAsync([.. Work(), Status(March(4), "ann", "submit", "overlooked")]);
 
         Assert.Empty((await store.FindAsync(team, Now)).Items);
+        await store.PlanAsync(team, "streets", new(721));
+        Assert.Equal(["overlooked"], (await SingleAsync(team, "review_backlog")).TaskIds);
+    }
+
+    [Theory]
+    [InlineData("ann", "start", 1)]
+    [InlineData("ann", "mark_invalid", 1)]
+    [InlineData("on-leave", "start", 0)]
+    [InlineData("on-leave", "mark_invalid", 0)]
+    public async Task One_task_is_stuck_if_its_annotator_works_on_others(string user, string action, int items)
+    {
+        PlainEvent[] task =
+            action == "start"
+                ? [Status(March(17), user, action, "x")]
+                : [Status(March(17), user, "submit", "x"), Status(March(18), "rev", action, "x")];
+        var team = await store.AddTeamAsync([.. Work(), .. task]);
+
+        Assert.Equal(
+            Enumerable.Repeat("stuck_tasks", items),
+            (await store.FindAsync(team, Now)).Items.Select(i => i.Kind)
+        );
+    }
+
+    [Theory]
+    [InlineData(12, 0)]
+    [InlineData(60, 1)]
+    public async Task Many_errors_are_found_on_the_first_day(int errors, int items)
+    {
+        var team = await store.AddTeamAsync([
+            .. Work(3),
+            .. Repeat(errors, _ => Error(March(3, 10), "ann", "timeout")),
+        ]);
+
+        Assert.Equal(
+            Enumerable.Repeat("failing_tool", items),
+            (await store.FindAsync(team, March(3, 18))).Items.Select(i => i.Kind)
+        );
     }
 
     [Fact]
@@ -212,7 +273,7 @@ public sealed class AttentionTests(AttentionStore store) : IClassFixture<Attenti
     public async Task A_project_that_has_reached_its_plan_is_not_silent(int totalTasks, int items)
     {
         var team = await store.AddTeamAsync(Work(21));
-        await store.PlanAsync(team, "streets", totalTasks);
+        await store.PlanAsync(team, "streets", new(totalTasks));
 
         Assert.Equal(items, (await store.FindAsync(team, Now)).Items.Count);
     }

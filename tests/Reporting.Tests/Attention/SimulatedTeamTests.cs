@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Pipeline.DevTool.Simulation;
+using Pipeline.Reporting.Attention;
 using Pipeline.Support;
 
 namespace Pipeline.Reporting.Tests.Attention;
@@ -16,7 +17,7 @@ public sealed class SimulatedTeamTests(AttentionStore store) : IClassFixture<Att
     [Fact]
     public async Task Healthy_teams_rarely_need_attention_and_planted_problems_are_found()
     {
-        var (checks, alarms, toolAlarms, missed) = (0, 0, 0, new List<string>());
+        var (checks, alarms, incidents, missed) = (0, 0, 0, new List<string>());
         foreach (var (seed, users, rate) in ((int, int, int)[])[(1, 9, 40), (2, 12, 30), (3, 18, 25)])
         {
             // Wednesday, Thursday and Friday, in the night after the last shift.
@@ -40,10 +41,10 @@ public sealed class SimulatedTeamTests(AttentionStore store) : IClassFixture<Att
             for (var now = until.AddDays(2 - Days); now <= until.AddDays(-PlantedDays); now = now.AddHours(7), checks++)
             {
                 var items = (await store.FindAsync(team, now)).Items;
-                // The simulator has days with slow servers, which are real problems.
-                alarms += items.Any(item => item.Kind is not ("slow_tool" or "failing_tool")) ? 1 : 0;
-                toolAlarms += items.Any(item => item.Kind is "slow_tool" or "failing_tool") ? 1 : 0;
-                foreach (var item in items)
+                var falseAlarms = items.Where(item => !IsIncident(item, options, now)).ToList();
+                alarms += falseAlarms.Count > 0 ? 1 : 0;
+                incidents += falseAlarms.Count < items.Count ? 1 : 0;
+                foreach (var item in falseAlarms)
                     Seeds.Say($"seed {seed}, {now:ddd d MMM HH:mm}: {item.Text}");
             }
             foreach (var (kind, projectId) in planted)
@@ -51,12 +52,22 @@ public sealed class SimulatedTeamTests(AttentionStore store) : IClassFixture<Att
                     missed.Add($"seed {seed}: {kind}");
         }
 
-        Seeds.Say($"Of {checks} checks, {toolAlarms} named a tool and {alarms} something else.");
+        Seeds.Say($"Of {checks} checks, {incidents} found an incident and {alarms} raised a false alarm.");
         Seeds.Say($"Missed: {string.Join(", ", missed)}");
-        Assert.InRange(toolAlarms, 0, checks / 8);
+        Assert.InRange(incidents, 1, checks / 8);
         Assert.InRange(alarms, 0, checks / 50);
         // A day of a small project can have too few events to tell a problem from chance.
         Assert.InRange(missed.Count, 0, 2);
+    }
+
+    /// <summary>Whether the item is about a tool, and its evidence covers one of the simulator's days with slow servers.</summary>
+    static bool IsIncident(AttentionItem item, SimulationOptions options, DateTime now)
+    {
+        int DayOf(DateTime time) => (time - options.Until.UtcDateTime.AddDays(-Days)).Days;
+        // In UTC, a working day in the westernmost office ends three hours into the next day.
+        var first = DayOf(item.Since.AddHours(-3));
+        return item.Kind is "slow_tool" or "failing_tool"
+            && Enumerable.Range(first, DayOf(now) - first + 1).Any(day => Desk.HasSlowServers(options.Seed, day));
     }
 
     static (string Kind, string ProjectId)[] Plant(List<PlainEvent> events, DateTime until, Random random)

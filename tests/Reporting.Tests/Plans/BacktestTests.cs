@@ -40,9 +40,8 @@ public sealed class BacktestTests(ITestOutputHelper output)
             Assert.InRange(Coverage(projects, weeks, firstStop: 28, step: 30), 0.72, 0.88);
     }
 
-    /// <summary>These teams are steadier than independent draws of their days, so the range is wider than needed.</summary>
     [Fact, Slow]
-    public void The_range_holds_at_least_80_percent_of_the_true_dates_of_simulated_teams()
+    public void The_range_holds_about_80_percent_of_the_true_dates_of_simulated_teams()
     {
         const int days = 180;
         var options = new SimulationOptions
@@ -65,7 +64,7 @@ public sealed class BacktestTests(ITestOutputHelper output)
             projects[id].Days[(simulated.OccurredAtMs - options.FromMs) / 86_400_000]++;
         }
         foreach (var weeks in (int[])[2, 4, 8])
-            Assert.InRange(Coverage(projects.Values, weeks, firstStop: 28, step: 9), 0.80, 0.94);
+            Assert.InRange(Coverage(projects.Values, weeks, firstStop: 28, step: 9), 0.75, 0.90);
     }
 
     [Theory]

@@ -66,6 +66,48 @@ public sealed class ForecastTests
         Assert.Equal((null, null, new Forecast("no_total")), (project.Total, project.Left, project.Forecast));
     }
 
+    [Theory]
+    [InlineData(null, 1, 99)]
+    [InlineData("submitted", 100, null)]
+    public async Task A_plan_can_count_submitted_tasks_although_some_are_reviewed(string? rule, int done, int? waiting)
+    {
+        var id = $"sampled {rule}".Trim();
+        await WorkAsync(id, null, Submitted);
+        await MoveAsync(id, "2025-03-14T15:00Z", 1, Submitted, Accepted);
+        await PlanTests.SendAsync(HttpMethod.Put, id, JsonSerializer.Serialize(new Plan(100, null, rule), Json));
+        var project = (await GetAsync(id, AsOfSunday)).Project;
+        Assert.Equal((rule ?? "accepted", done, waiting), (project.DoneWhen, project.Done, project.WaitingForReview));
+    }
+
+    [Theory]
+    [InlineData("2025-03-05", "2025-03-25")]
+    [InlineData("2025-03-17", "2025-03-26")]
+    public async Task An_import_is_done_but_does_not_change_the_pace(string day, string finish)
+    {
+        var id = $"import {day}";
+        await WorkAsync(id, null, Accepted);
+        await MoveAsync(id, $"{day}T08:00Z", 2000, null, Accepted);
+        await PlanAsync(id, 2170, finish);
+        var project = (await GetAsync(id, "to=2025-03-17T09:00:00Z")).Project;
+        Assert.Equal((2100, 10, 10), (project.Done, project.Pace!.PerDay, project.Pace.NeededPerDay));
+        Assert.Equal(project.Plan.DueDate, project.Forecast.FinishP50);
+    }
+
+    [Theory]
+    [InlineData(new[] { 1, 2, 8, 9, 15, 16 }, 29, "saturday sunday")]
+    [InlineData(new[] { 3, 10, 17, 24 }, 45, "monday")]
+    public async Task A_team_can_work_on_weekends_or_once_a_week(int[] days, int finish, string weekdays)
+    {
+        foreach (var day in days)
+            await MoveAsync(weekdays, $"2025-03-{day:00}T12:00Z", 10, null, Accepted);
+        await PlanAsync(weekdays, (10 * days.Length) + 30, null);
+        var project = (await GetAsync(weekdays, $"to=2025-03-{days[^1] + 1}")).Project;
+        Assert.Equal(
+            (weekdays, March(1).AddDays(finish - 1)),
+            (string.Join(' ', project.Pace!.Weekdays), project.Forecast.FinishP50)
+        );
+    }
+
     [Fact]
     public async Task Without_a_plan_the_total_is_the_created_tasks_and_a_reopened_task_is_left_again()
     {

@@ -63,6 +63,8 @@ sealed class Desk(SimulationOptions options, DayLog log)
     /// <summary>Every minute as in the tracker, or less often so that about one event in ten is a heartbeat.</summary>
     double HeartbeatIntervalMs => Math.Clamp(10 * _gapMs, 60_000, 15 * 60_000);
 
+    public static bool HasSlowServers(int seed, int day) => Chance.Of(seed, Purpose.Incident, day).Is(0.06);
+
     /// <returns>False on a free day.</returns>
     public bool Open(Annotator user, int day)
     {
@@ -73,7 +75,7 @@ sealed class Desk(SimulationOptions options, DayLog log)
         log.Begin(user, day);
         (User, IsOver, _stretch, _written, _workedMs) = (user, false, 0, 0, 0);
         Progress = Math.Clamp(day / (double)options.Days, 0, 1);
-        IsBadDay = Chance.Of(options.Seed, Purpose.Incident, day).Is(0.06);
+        IsBadDay = HasSlowServers(options.Seed, day);
         // The practised do a little more in an hour; on average it is the rate.
         _gapMs = 3_600_000 / (options.Rate * (1 + (0.3 * (user.Proficiency - 0.62))));
         _hurry = Math.Min(1, 0.5 * _gapMs / UsualDurationMs);

@@ -49,7 +49,7 @@ export const KINDS: Record<string, Kind> = {
     label: 'Review backlog',
     tone: 'warn',
     detail: e =>
-      `Longest wait: ${formatDuration(e.longest_wait_s)}. Reviewed in the last 14 days: ${formatNumber(e.reviewed_in_14_days)}.`,
+      `Waiting in all: ${formatNumber(e.waiting)}. Longest wait: ${formatDuration(e.longest_wait_s)}. Reviewed in the last 14 days: ${formatNumber(e.reviewed_in_14_days)}.`,
   },
   acceptance_drop: acceptance('Before'),
   low_acceptance: acceptance('The others'),

@@ -9,13 +9,14 @@ import { ProjectLink } from '../shell/links';
 import { pageUrl } from '../shell/location';
 import { Page } from '../shell/Page';
 import { timeZone } from '../shell/selection';
-import { formatCount, formatDate, formatNumber, formatPercent, NONE, projectName } from '../ui/format';
+import { formatCount, formatDate, formatNumber, NONE, projectName } from '../ui/format';
 import { Badge, Banner, Empty, Load } from '../ui/Messages';
 import { Progress } from '../ui/Stat';
 import { type Column, Table } from '../ui/Table';
 import { BurnUp } from './BurnUp';
 import { PlanButton } from './PlanButton';
 import {
+  formatChance,
   formatPace,
   formatRange,
   MEANINGS,
@@ -47,7 +48,13 @@ export function AllProjects(): VNode {
             <>
               <Summary {...data} />
               <MissingTasks {...data} />
-              <Table title="Progress" columns={columns(overview.reload)} rows={data.projects} pageSize={10} empty="" />
+              <Table
+                title="Progress"
+                columns={columns(data.today, overview.reload)}
+                rows={data.projects}
+                pageSize={10}
+                empty=""
+              />
               <Attention />
               <MostUrgent projects={data.projects} />
             </>
@@ -108,7 +115,7 @@ function withNote(value: ComponentChildren, note: ComponentChildren): VNode {
   );
 }
 
-function columns(onPlanChange: () => void): Column<Project>[] {
+function columns(today: string, onPlanChange: () => void): Column<Project>[] {
   return [
     { label: 'Project', value: projectName, cell: p => <ProjectLink id={p.project_id} name={p.project_name} /> },
     { label: 'Project id', value: p => p.project_id, isDownloadOnly: true },
@@ -136,8 +143,12 @@ function columns(onPlanChange: () => void): Column<Project>[] {
       value: p => p.plan.due_date,
       cell: p => {
         const chance = p.forecast.on_time_chance;
-        if (p.plan.due_date)
-          return withNote(formatDate(p.plan.due_date), chance != null && `${formatPercent(chance)} chance`);
+        const due = p.plan.due_date;
+        if (due)
+          return withNote(
+            formatDate(due),
+            chance != null && (due < today ? 'passed' : `${formatChance(chance)} chance`),
+          );
         return can('analyses') && p.left !== 0 ? <PlanButton project={p} onChange={onPlanChange} /> : NONE;
       },
     },

@@ -7,12 +7,21 @@ import { pageUrl } from '../shell/location';
 import { Page } from '../shell/Page';
 import { timeZone } from '../shell/selection';
 import { ProjectTasks } from '../tasks/ProjectTasks';
-import { formatCount, formatDate, formatNumber, formatPercent, projectName } from '../ui/format';
+import { formatCount, formatDate, formatNumber, projectName } from '../ui/format';
 import { Banner, Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
 import { BurnUp } from './BurnUp';
 import { PlanButton } from './PlanButton';
-import { formatPace, formatRange, MEANINGS, MissingTasks, type Project, REFRESH_MS, STATUSES } from './progress';
+import {
+  formatChance,
+  formatPace,
+  formatRange,
+  MEANINGS,
+  MissingTasks,
+  type Project,
+  REFRESH_MS,
+  STATUSES,
+} from './progress';
 
 export function OneProject({ id }: { id: string }): VNode {
   const input = { path: { project_id: id }, query: { tz: timeZone() } };
@@ -59,8 +68,14 @@ export function OneProject({ id }: { id: string }): VNode {
 function answer({ status, plan, forecast, left, done, known_tasks }: Project, today: string): [string, string] {
   const due = formatDate(plan.due_date);
   const next = can('analyses') ? 'Set' : 'Ask someone with the role analyst to set';
-  if (status === 'finished')
-    return ['Finished', `${formatCount(done, 'task is', 'tasks are')} done, and none are left.`];
+  if (status === 'finished') {
+    const total = plan.total_tasks ?? known_tasks;
+    const rest =
+      known_tasks > total
+        ? `. The plan has only ${formatNumber(total)} of the ${formatNumber(known_tasks)} tasks that your tool has reported`
+        : ', and none are left';
+    return ['Finished', `${formatCount(done, 'task is', 'tasks are')} done${rest}.`];
+  }
 
   const isOverdue = status === 'late' && (plan.due_date ?? today) < today;
   const overdue = isOverdue && `Late: ${formatCount(left ?? 0, 'task')} left after the deadline of ${due}`;
@@ -70,7 +85,7 @@ function answer({ status, plan, forecast, left, done, known_tasks }: Project, to
     if (overdue) return [overdue, `The project is expected ${expected}.`];
     return [
       `${STATUSES[status]?.[0]}: expected ${expected}`,
-      `The chance of meeting the deadline of ${due} is ${formatPercent(forecast.on_time_chance)}.`,
+      `The chance of meeting the deadline of ${due} is ${formatChance(forecast.on_time_chance ?? 0)}.`,
     ];
   }
 
@@ -80,7 +95,10 @@ function answer({ status, plan, forecast, left, done, known_tasks }: Project, to
       : forecast.code === 'no_total'
         ? ['A forecast needs a plan', `Your tool doesn't report how many tasks there are. ${next} the total.`]
         : forecast.code === 'no_progress'
-          ? ['No task was finished in the last 14 days', 'Check whether tasks wait for review, or work has stopped.']
+          ? [
+              'No task was finished in the last 14 days',
+              'Check whether work has stopped, or tasks wait for review. If you review only a sample, say so in the plan.',
+            ]
           : [
               'Too little history for a forecast',
               'It needs a week of work, with tasks finished on at least four days.',
@@ -110,7 +128,7 @@ function Numbers({ done, total, left, plan, pace, forecast, waiting_for_review, 
         label="Waiting for review"
         definition={MEANINGS.waiting}
         value={formatNumber(waiting_for_review)}
-        note={!hasReviews && 'No reviews so far'}
+        note={!hasReviews && (plan.done_when ? 'Not needed for the plan' : 'No reviews so far')}
       />
       <Stat
         label="Tasks per day"

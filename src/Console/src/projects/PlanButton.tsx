@@ -8,15 +8,22 @@ import type { Project } from './progress';
 
 const ROUTE = '/api/v1/projects/{project_id}/plan';
 
+const DONE_RULES = [
+  ['', 'Accepted, if the project has reviews'],
+  ['accepted', 'Accepted'],
+  ['submitted', 'Submitted'],
+];
+
 /** Opens the form that sets, changes or removes a project's plan. */
 export function PlanButton({ project, onChange }: { project: Project; onChange: () => void }): VNode {
   // A refresh can put another project in this row, so the open form keeps the one that it was opened for.
   const [edited, setEdited] = useState<Project>();
   const close = (): void => setEdited(undefined);
 
-  async function save({ project_id }: Project, { total, due }: Record<string, string>): Promise<void> {
-    const [path, body] = [{ project_id }, { total_tasks: total ? Number(total) : null, due_date: due || null }];
-    await (total || due ? request('put', ROUTE, { path, body }) : request('delete', ROUTE, { path }));
+  async function save({ project_id }: Project, { total, due, done }: Record<string, string>): Promise<void> {
+    const path = { project_id };
+    const body = { total_tasks: total ? Number(total) : null, due_date: due || null, done_when: done || null };
+    await (total || due || done ? request('put', ROUTE, { path, body }) : request('delete', ROUTE, { path }));
     close();
     onChange();
   }
@@ -24,7 +31,7 @@ export function PlanButton({ project, onChange }: { project: Project; onChange: 
   return (
     <>
       <button type="button" onClick={() => setEdited(project)}>
-        {project.plan.total_tasks || project.plan.due_date ? 'Edit plan' : 'Set plan'}
+        {Object.values(project.plan).some(Boolean) ? 'Edit plan' : 'Set plan'}
       </button>
       {edited && (
         <Dialog title={`Plan for ${projectName(edited)}`} onClose={close}>
@@ -35,7 +42,7 @@ export function PlanButton({ project, onChange }: { project: Project; onChange: 
             >
               <input name="total" type="number" min={1} max={1e9} defaultValue={edited.plan.total_tasks ?? ''} />
             </Field>
-            <Field label="Deadline" hint="Clear both fields to remove the plan.">
+            <Field label="Deadline">
               <input
                 name="due"
                 type="date"
@@ -43,6 +50,15 @@ export function PlanButton({ project, onChange }: { project: Project; onChange: 
                 max="2999-12-31"
                 defaultValue={edited.plan.due_date ?? ''}
               />
+            </Field>
+            <Field label="A task is done when it is" hint="Choose Submitted if you review only a sample.">
+              <select name="done">
+                {DONE_RULES.map(([value, label]) => (
+                  <option key={value} value={value} selected={value === (edited.plan.done_when ?? '')}>
+                    {label}
+                  </option>
+                ))}
+              </select>
             </Field>
           </Form>
         </Dialog>

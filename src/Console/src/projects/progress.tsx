@@ -1,7 +1,7 @@
 // What the list of projects and the page of one project have in common.
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
-import { formatDate, formatDateTime, formatNumber } from '../ui/format';
+import { formatDate, formatDateTime, formatNumber, formatPercent } from '../ui/format';
 import { Banner, type Tone } from '../ui/Messages';
 
 export type Project = Schema<'ProjectProgress'>;
@@ -28,7 +28,7 @@ export const MEANINGS = {
   status:
     'The chance of meeting the deadline is below 50% if a project is late, and below 80% if it is at risk. ' +
     'A project without progress for 14 days is also at risk.',
-  done: 'Tasks that are accepted or skipped. In a project without reviews, submitted tasks are done too.',
+  done: 'Tasks that are accepted or skipped. Submitted tasks are done too if the project has no reviews, or if its plan says so.',
   left: "The total minus the tasks that are done. The total is the plan's, or else all tasks that the tool has created.",
   waiting: 'Tasks that are submitted and have no verdict yet.',
   pace: 'The mean number of tasks finished on a working day, over the last four weeks. Today is left out.',
@@ -39,6 +39,11 @@ export const MEANINGS = {
 
 export function formatPace(perDay: number | null | undefined): string {
   return formatNumber(perDay, 1);
+}
+
+/** A forecast is never certain. */
+export function formatChance(chance: number): string {
+  return chance < 0.01 ? 'under 1%' : chance > 0.99 ? 'over 99%' : formatPercent(chance);
 }
 
 export function formatRange({ finish_p10: first, finish_p90: last }: Project['forecast']): string {

@@ -4,5 +4,6 @@ CREATE TABLE plans (
     total_tasks int,
     tenant      text COLLATE "C" NOT NULL,
     project_id  text COLLATE "C" NOT NULL,
+    done_when   text,
     PRIMARY KEY (tenant, project_id)
 );
