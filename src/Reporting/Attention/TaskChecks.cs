@@ -65,8 +65,8 @@ static class TaskChecks
             orderby idle.Count descending, idle.ProjectId
             select new AttentionItem(
                 "stuck_tasks",
-                $"Nobody has touched {idle.Count:N0} started {(idle.Count == 1 ? "task" : "tasks")}{history.InProject(idle.ProjectId)} "
-                    + $"for more than {StuckDays} days.",
+                $"Nobody has touched {idle.Count:N0} started {(idle.Count == 1 ? "task" : "tasks")}"
+                    + $"{history.InProject(idle.ProjectId)} for more than {StuckDays} days.",
                 StuckDefinition,
                 new()
                 {

@@ -1,7 +1,7 @@
 namespace Pipeline.Reporting.Plans;
 
 /// <param name="Status">late, at_risk, unknown, on_track, no_deadline or finished.</param>
-/// <param name="DoneWhen">accepted or submitted, from the plan or else the verdicts. Skipped tasks are always done.</param>
+/// <param name="DoneWhen">accepted or submitted, as in a plan. Skipped tasks are always done.</param>
 /// <param name="KnownTasks">The tasks that events have named and that aren't deleted.</param>
 /// <param name="Total">The plan's total, or else the known tasks if the tool reports created tasks, or else null.</param>
 /// <param name="WaitingForReview">Null if submitted tasks are done.</param>

@@ -63,8 +63,8 @@ sealed class RecentPace
     public double Uncertainty { get; }
 
     /// <summary>
-    /// The share of a day's deviation from the pace that later days don't make up for. It is below 1 if weeks are steadier
-    /// than their days, such as when a reviewer catches up after a day off.
+    /// The share of a day's deviation from the pace that later days don't make up for. It is below 1 if weeks are
+    /// steadier than their days, such as when a reviewer catches up after a day off.
     /// </summary>
     double DailySpread { get; }
 

@@ -60,7 +60,7 @@ public sealed class SimulatedTeamTests(AttentionStore store) : IClassFixture<Att
         Assert.InRange(missed.Count, 0, 2);
     }
 
-    /// <summary>Whether the item is about a tool, and its evidence covers one of the simulator's days with slow servers.</summary>
+    /// <summary>Whether the item is about a tool, and its evidence covers a day with slow servers.</summary>
     static bool IsIncident(AttentionItem item, SimulationOptions options, DateTime now)
     {
         int DayOf(DateTime time) => (time - options.Until.UtcDateTime.AddDays(-Days)).Days;
