@@ -80,18 +80,9 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
         }
     }
 
-    public async Task TrySetPositionAsync(NewJob job, JobPosition position)
-    {
-        try
-        {
-            await Command(SetPositionSql, job, position.Topic, position.Partition, position.Offset)
-                .RunAsync(CancellationToken.None);
-        }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e))
-        {
-            // The job is accepted anyway, and the processor that reads it records the position too.
-        }
-    }
+    public Task SetPositionAsync(NewJob job, JobPosition position) =>
+        Command(SetPositionSql, job, position.Topic, position.Partition, position.Offset)
+            .RunAsync(CancellationToken.None);
 
     public Task<bool> IsAbandonedUnreadAsync(NewJob job, CancellationToken cancellationToken) =>
         Command($"SELECT EXISTS (SELECT FROM control.tasks WHERE {IsSameJob} AND {IsAbandonedUnread})", job)

@@ -18,6 +18,8 @@ sealed class JobSubmitter(JobSubmissionStore jobs, IJobProducer producer, TimePr
     /// <summary>The smallest allowed <c>UnreadAfter</c>. No job is abandoned sooner than this.</summary>
     static readonly TimeSpan UnreadAfterMin = TimeSpan.FromSeconds(1);
 
+    static readonly TimeSpan PositionTimeout = TimeSpan.FromSeconds(5);
+
     /// <param name="cancellationToken">Observed only until the row exists.</param>
     public async Task<JobSubmissionResult> SubmitAsync(
         NewJob job,
@@ -44,14 +46,19 @@ sealed class JobSubmitter(JobSubmissionStore jobs, IJobProducer producer, TimePr
                     await jobs.RemoveAsync(job, at, CancellationToken.None);
                 return new(submission, state, problem);
             }
-            // 3. Record where the request is, so that it can be read even if no processor gets to the job.
-            await jobs.TrySetPositionAsync(job, position);
-            // 4. If the broker was slow, the job may have been abandoned meanwhile, and then its record is not run.
+            // 3. If the broker was slow, the job may have been abandoned meanwhile, and then its record is not run.
             if (
                 clock.GetElapsedTime(started) < UnreadAfterMin
                 || !await jobs.IsAbandonedUnreadAsync(job, CancellationToken.None)
             )
+            {
+                // 4. Record where the request is, so that it can be read even if no processor gets to the job. The job
+                // is accepted even if this fails, and the processor that reads it records the position too.
+                await jobs.SetPositionAsync(job, position)
+                    .WaitAsync(PositionTimeout, clock, CancellationToken.None)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 return new(submission, state, null);
+            }
             if (attempt == AttemptsMax)
                 return new(submission, state, "it took longer than Pipeline:Analysis:UnreadAfter");
         }

@@ -141,6 +141,7 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
 
     /// <summary>
     /// Deferred, so that it runs at COMMIT: it holds a transaction up once, and notes which statements came through.
+    /// It skips Ingest's update of the position, whose row lock would delay the admission until it looks too old.
     /// </summary>
     const string Install = """
         ALTER TABLE faults.settings ADD COLUMN task_delay_s real NOT NULL DEFAULT 0;
@@ -156,7 +157,7 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
             END IF;
             RETURN NULL;
         END $$;
-        CREATE CONSTRAINT TRIGGER faults_hold_task AFTER INSERT OR UPDATE ON control.tasks DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION faults.hold_task();
+        CREATE CONSTRAINT TRIGGER faults_hold_task AFTER INSERT OR UPDATE OF state ON control.tasks DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION faults.hold_task();
         """;
 
     const string Committing =

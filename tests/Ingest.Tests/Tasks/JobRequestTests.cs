@@ -75,6 +75,18 @@ public sealed class JobRequestTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_job_is_accepted_even_if_its_position_cannot_be_stored()
+    {
+        await SubmitAsync(Request("first", Sum));
+        await _database.RowsAsync("ALTER TABLE control.tasks ADD CHECK (log_offset IS NULL) NOT VALID", _ => 0);
+
+        await SubmitAsync(Request("second", Sum));
+
+        await AssertNotKeptAsync("second");
+        Assert.Equal(2, (await _topic.EndsAsync())[0]);
+    }
+
+    [Fact]
     public async Task A_request_of_the_maximum_size_can_be_resubmitted()
     {
         const string Empty = """{"algorithm":"sentiment_analysis","input":{"texts":[""]}}""";
