@@ -76,6 +76,27 @@ test("an operator finds a person's missing work by name, and follows it to the d
   }
 });
 
+test("a rule that drops a project's events keeps the page from saying that all are stored", async ({ page }) => {
+  const { tenant, key } = await createTenant();
+  await produce(tenant, 'ada', [event()]);
+  const rule = await api(adminKey, 'POST', `ops/switches?kind=drop&minutes=10&tenant=${tenant}&project_id=bridges`);
+  try {
+    await expect
+      .poll(async () => {
+        await api(key, 'POST', 'events/batch', { batch_id: randomUUID(), events: [event({ project_id: 'bridges' })] });
+        return (await api(key, 'GET', 'ops/trail?user_id=ada')).entries.map(entry => entry.scope);
+      })
+      .toContain('rule');
+  } finally {
+    await api(adminKey, 'DELETE', `ops/switches/${rule.id}`);
+  }
+  await expect.poll(async () => (await api(key, 'GET', 'ops/trail?user_id=ada')).totals.waiting).toBe(0);
+
+  await open(page, key, 'search?q=ada');
+  await expect(title(page)).toHaveText('Some events from ada may not be stored');
+  expect(await readTable(page, 'Not stored')).toMatchObject([{ State: 'Dropped', Whose: 'Everyone the rule matches' }]);
+});
+
 test('an event is found by its id, and by its offset with a key for all tenants', async ({ page }) => {
   const { tenant, key } = await createTenant();
   const [stored, failed] = [event(), event({ timestamp: 'never' })];

@@ -15,7 +15,16 @@ import {
   test,
 } from './support.js';
 
-const readStatus = () => api(adminKey, 'GET', 'ops/status');
+/** On a busy machine, a server may miss a probe, which makes the state unknown for a moment. */
+async function readStatus() {
+  let status;
+  await expect(async () => {
+    status = await api(adminKey, 'GET', 'ops/status');
+    expect(status.state).not.toBe('unknown');
+  }).toPass();
+  return status;
+}
+
 const consumerState = async () => (await readStatus()).consumers[0].state;
 const verdict = page => page.locator('.banner-title');
 
@@ -34,11 +43,13 @@ test('the page shows the status and the findings of the API', async ({ page }) =
   await page.addInitScript(() => Object.defineProperty(document, 'hidden', { value: true }));
   const key = await createKey('operator', { tenant: '*' });
   const response = async path => (await page.waitForResponse(`**/api/v1/ops/${path}`)).json();
-  const [status, { findings }] = await Promise.all([
-    response('status'),
-    response('findings'),
-    open(page, key, 'status'),
-  ]);
+  let status;
+  let list;
+  await expect(async () => {
+    [status, list] = await Promise.all([response('status'), response('findings'), open(page, key, 'status')]);
+    expect([status.state, list.is_complete]).toEqual(['stored', true]);
+  }).toPass();
+  const { findings } = list;
 
   await expect(verdict(page)).toHaveText(await storedSentence());
   await expect(stat(page, 'Waiting')).toHaveText('0');
@@ -90,8 +101,10 @@ test('an operator sees that events are behind, finds the pause and ends it', asy
     const time = since.toLocaleTimeString('en-GB', { timeZone: 'Asia/Kathmandu', timeStyle: 'short' });
     await expect(verdict(page)).toHaveText(new RegExp(`^7 events are behind since .*${time}$`));
     await expect(page.getByRole('table', { name: 'Findings' })).toContainText('events-postgres is paused');
-    expect((await readTable(page, 'Consumers'))[0]).toMatchObject({ State: 'Paused', Lag: '7' });
-    expect(await readTable(page, 'Traffic rules')).toContainEqual(expect.objectContaining({ Reason: MARKUP }));
+    await expect.poll(async () => (await readTable(page, 'Consumers'))[0]).toMatchObject({ State: 'Paused', Lag: '7' });
+    await expect
+      .poll(() => readTable(page, 'Traffic rules'))
+      .toContainEqual(expect.objectContaining({ Reason: MARKUP }));
 
     await page.getByRole('button', { name: `End pause rule ${rule.id}` }).press('Enter');
     await expectAccessible(page);

@@ -63,7 +63,7 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader stored
         consumer.Assign(unread.Select(p => new TopicPartitionOffset(options.EventsTopic, p.Key, p.Value.Start)));
 
         var entry = new UserTrailEntry(State, 0, "user", Detail: "in Kafka; see pipeline lag and pipeline doctor");
-        var started = clock.GetTimestamp();
+        var (started, hasKeyless) = (clock.GetTimestamp(), false);
         while (unread.Count > 0)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -77,6 +77,8 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader stored
                 continue;
             if (record.IsPartitionEOF || record.Offset >= range.End)
                 unread.Remove(record.Partition);
+            else if (record.Message.Key is null)
+                hasKeyless = hasKeyless || TenantOf(record.Message) == query.Tenant;
             else if (IsOfUser(record.Message, query))
             {
                 var time = record.Message.Timestamp.UtcDateTime;
@@ -88,19 +90,19 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader stored
                 };
             }
         }
+        if (hasKeyless)
+            return entry with { Detail = "the count may be too low, because some waiting records have no key" };
         return entry.Count == 0 ? entry with { Detail = "" } : entry;
     }
 
     /// <summary>The record's key is the user by contract. Its value may be what crashes the processors.</summary>
-    static bool IsOfUser(Message<byte[], Ignore> message, UserTrailQuery query)
-    {
-        if (message.Key is null || !query.UserIds.Contains(IdText.Normal(Encoding.UTF8.GetString(message.Key))))
-            return false;
-        var tenant =
-            message.Headers.TryGetLastBytes(Topics.IngestHeaderName, out var bytes)
-            && IngestHeader.TryParse(bytes, out var header)
-                ? header!.Tenant
-                : Topics.DefaultTenant;
-        return tenant == query.Tenant;
-    }
+    static bool IsOfUser(Message<byte[], Ignore> message, UserTrailQuery query) =>
+        query.UserIds.Contains(IdText.Normal(Encoding.UTF8.GetString(message.Key)))
+        && TenantOf(message) == query.Tenant;
+
+    static string TenantOf(Message<byte[], Ignore> message) =>
+        message.Headers.TryGetLastBytes(Topics.IngestHeaderName, out var bytes)
+        && IngestHeader.TryParse(bytes, out var header)
+            ? header!.Tenant
+            : Topics.DefaultTenant;
 }

@@ -71,7 +71,8 @@ function Trail({ trail, name }: { trail: Schema<'UserTrail'>; name: string }): V
   const { totals, entries, user_id: user } = trail;
   const stored = entries.filter(e => e.state === 'stored' && e.count).reverse();
   const notStored = entries.filter(e => e.state !== 'stored' && (e.count !== 0 || e.detail));
-  const isComplete = notStored.every(e => e.scope !== 'user');
+  // Events that a rule drops were accepted first, unlike those that Ingest rejects or a client drops.
+  const isComplete = notStored.every(e => e.scope === 'tenant');
   const isUncertain = !(totals.waiting || totals.dead_lettered || totals.dropped);
   const since = `since ${formatDateTime(trail.from)}`;
   const dayLink = ({ from }: Entry): VNode | string => {
@@ -100,13 +101,13 @@ function Trail({ trail, name }: { trail: Schema<'UserTrail'>; name: string }): V
             <a href={pageUrl('dead-letters', { user })}>Open their dead letters</a> to fix and redrive them.
           </p>
         )}
-        {totals.waiting !== 0 && canOperateAllTenants() && (
+        {notStored.some(e => e.state === 'waiting') && canOperateAllTenants() && (
           <p>
             <a href={pageUrl('status')}>Check the status</a> to see why events may be waiting.
           </p>
         )}
         {totals.dropped > 0 && <p>A traffic rule dropped {formatCount(totals.dropped, 'event')}.</p>}
-        {isComplete && notStored.length > 0 && (
+        {notStored.some(e => e.scope !== 'user') && (
           <p>Some events were rejected or dropped, and they may include theirs.</p>
         )}
         {isComplete && (

@@ -38,7 +38,12 @@ export function Verdict({ status, findings, isDropping }: VerdictProps): VNode {
         {since && ` The oldest arrived ${formatAgo(since)}.`}
       </Banner>
     );
-  const exceptions = [deadLetters && formatCount(deadLetters, 'dead letter'), isDropping && 'what traffic rules drop']
+  const influx = status.consumers.find(({ consumer, state }) => consumer === 'events-influx' && state !== 'running');
+  const exceptions = [
+    deadLetters && formatCount(deadLetters, 'dead letter'),
+    isDropping && 'what traffic rules drop',
+    influx?.lag && `${formatCount(influx.lag, 'event')} waiting for InfluxDB`,
+  ]
     .filter(Boolean)
     .join(' and ');
   const except = exceptions && `, except ${exceptions}`;
@@ -48,7 +53,8 @@ export function Verdict({ status, findings, isDropping }: VerdictProps): VNode {
       tone={cause || except || findings ? 'warn' : 'good'}
       title={`${isStored ? 'Everything is stored' : 'Events are stored as they arrive'}${except}`}
     >
-      {explanation ?? (isStored ? 'No event is waiting in Kafka.' : `${events} in flight from the last 10 seconds.`)}
+      {explanation ??
+        (isStored ? 'No event is waiting for PostgreSQL.' : `${events} in flight from the last 10 seconds.`)}
       {findings > 0 && ` See ${formatCount(findings, 'finding')} below.`}
     </Banner>
   );
