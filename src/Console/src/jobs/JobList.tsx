@@ -56,7 +56,7 @@ export function JobList({ algorithms }: { algorithms: string[] }): VNode {
       <ErrorMessage error={jobs.error} onRetry={jobs.reload} />
       <Table
         title="Jobs"
-        subtitle="All jobs that are still kept, newest first"
+        subtitle={`All jobs that are still kept, newest first.${hasOtherTenants && !me.requires_key ? ` Without API keys, you can open only those of tenant ${me.tenant}.` : ''}`}
         columns={COLUMNS.filter(column => hasOtherTenants || column.label !== 'Tenant')}
         rows={tasks}
         onDownload={download}
