@@ -60,6 +60,16 @@ public sealed class StatusTests
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         var ingest = await pipeline.StartIngestAsync(Operations);
         var processor = await pipeline.StartProcessorsAsync();
+        // A retention pass that meets a waiting record would add a finding.
+        await Until.DoneAsync(
+            "the first retention pass has finished",
+            async () =>
+            {
+                using var health = await PipelineUnderTest.Http.GetAsync(new Uri(processor.Url, "health"), Token);
+                return (await health.Content.ReadFromJsonAsync<JsonObject>(Token))!["retention"]!;
+            },
+            retention => retention["last_pass_at"] is not null && retention["ledger_held_by"] is null
+        );
         await pipeline.Topic.PublishAsync([new TopicRecord(null, "not an event"u8.ToArray())]);
         await pipeline.StoredToTheEndAsync();
         Assert.Equal(0, (await CommandLineTests.RunAsync(ingest.Url, "switch", "pause", "events-postgres")).Code);
@@ -89,6 +99,20 @@ public sealed class StatusTests
             both => both.Api == both.Command && both.Api.Split('\n').Length == 2
         );
 
+        // A record without a key may be anyone's in its tenant.
+        await pipeline.Topic.PublishAsync([new TopicRecord(null, "{}"u8.ToArray())]);
+        foreach (var (tenant, isUncertain) in new[] { ("default", true), ("other", false) })
+            await Until.DoneAsync(
+                $"the trail of tenant {tenant} says whether its count is certain",
+                async () =>
+                    (await GetAsync<JsonObject>(ingest, $"trail?user_id=ada&tenant={tenant}"))["entries"]!
+                        .AsArray()
+                        .Single(e => (string?)e!["state"] == "waiting")!,
+                waiting =>
+                    (long?)waiting["count"] == 0
+                    && $"{waiting["detail"]}".Contains("no key", StringComparison.Ordinal) == isUncertain
+            );
+
         Assert.Equal(0, (await CommandLineTests.RunAsync(ingest.Url, "switch", "end", "1")).Code);
         await Until.DoneAsync(
             "the topic and the consumer have a rate",
@@ -100,6 +124,29 @@ public sealed class StatusTests
             s => s.Topics[0].RatePerS > 0 && s.Consumers[0] is { State: "running", RatePerS: > 0 }
         );
         await StatusAsync(ingest, s => s is { State: "stored", Cause: null });
+    }
+
+    [Fact]
+    public async Task The_finding_that_a_partition_delays_retention_ends_soon_after_it_has_caught_up()
+    {
+        Assert.SkipWhen(TestServers.IsEmbedded, "The embedded broker has no retention time.");
+        await using var pipeline = await PipelineUnderTest.CreateAsync(1);
+        var ingest = await pipeline.StartIngestAsync(Operations);
+        var processor = await pipeline.StartProcessorsAsync();
+        await StatusAsync(ingest, s => s is { State: "stored", Cause: null });
+        Assert.Equal(0, (await CommandLineTests.RunAsync(ingest.Url, "switch", "pause", "events-postgres")).Code);
+        await StatusAsync(ingest, s => s.Cause == "paused");
+        await PublishAsync(pipeline, 1);
+        processor.Signal(HostProcess.SigTerm);
+        await processor.EndedAsync();
+
+        await pipeline.StartProcessorsAsync();
+        await Until.DoneAsync("retention has a finding", () => FindingsAsync(ingest), HasFinding);
+        Assert.Equal(0, (await CommandLineTests.RunAsync(ingest.Url, "switch", "end", "1")).Code);
+        await Until.DoneAsync("the finding has ended", () => FindingsAsync(ingest), list => !HasFinding(list));
+
+        static bool HasFinding(FindingList list) =>
+            list.Findings.Any(f => f.Finding.StartsWith("retention: In rev_1", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -59,7 +59,8 @@ sealed class RetentionWorker(
             _isWindowChecked |= window is not null;
             // 2. Remove what has expired.
             var isComplete = await pass.RunAsync(window, cancellationToken);
-            if (isComplete && window is not null)
+            // A lagging partition may catch up in seconds, and only another pass clears its finding.
+            if (isComplete && window is not null && status.State.LedgerHeldBy == window.Error)
                 _incompleteRuns = 0;
             status.Update(s => s with { LastPassAt = isComplete ? Clock.GetUtcNow() : s.LastPassAt, LastError = null });
         }
