@@ -28,7 +28,7 @@ public sealed class TimelineTests
 
     [Theory]
     [InlineData("Asia/Kathmandu", "2021-05-03", "2021-05-03T18:15Z")]
-    [InlineData("Europe/Berlin", "2021-03-28", "2021-03-28T22:00Z")]
+    [InlineData("Europe/Berlin", "2022-03-27", "2022-03-27T22:00Z")]
     [InlineData("Europe/Berlin", "2021-10-31", "2021-10-31T23:00Z")]
     public async Task Work_across_midnight_is_split_between_the_days(string zone, string date, string end)
     {
