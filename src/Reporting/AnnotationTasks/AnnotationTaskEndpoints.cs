@@ -156,9 +156,11 @@ static class AnnotationTaskEndpoints
             );
         var userNames = await names.ReadAsync(tenant, NamedKind.User, rows.UserIds(), cancellationToken);
         var projectName = await names.ReadAsync(tenant, NamedKind.Project, project, cancellationToken);
+        // A comment on an erased person's work may name them. A bound key gets only verdicts by or for its own user.
         var comments = await verdicts.ReadAsync(
             tenant,
-            rows.Submissions.Select(s => s.Verdict(project, taskId)),
+            rows.Submissions.Where(s => (s.UserId ?? http.Caller().UserId) is not null)
+                .Select(s => s.Verdict(project, taskId)),
             cancellationToken
         );
         return TypedResults.Json(

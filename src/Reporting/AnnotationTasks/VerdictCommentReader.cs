@@ -27,7 +27,7 @@ sealed class VerdictCommentReader(NpgsqlDataSource database)
             WHERE (s.task_id, s.project_id, s.tenant, s.occurred_at) = (k.task_id, k.project_id, $1, k.at)
                 AND s.action IN ({(int)TaskAction.MarkValid}, {(int)TaskAction.MarkInvalid})
                 AND (s.submission_id = k.submission_id) IS NOT FALSE
-            ORDER BY s.event_id DESC LIMIT 1) AS e
+            ORDER BY s.submission_id IS DISTINCT FROM k.submission_id, s.event_id DESC LIMIT 1) AS e
         """;
 
     /// <returns>The comments of the verdicts that have one.</returns>
