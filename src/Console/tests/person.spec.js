@@ -138,6 +138,38 @@ test("a team lead goes from a project's tasks to a task and its people", async (
   await expect(page.getByText('Task not found')).toBeVisible();
 });
 
+test('a team lead learns that the work of an empty day was dropped', async ({ page }) => {
+  const { tenant, key } = await storeDay();
+  const query = new URLSearchParams({ kind: 'drop', minutes: 10, tenant, user_id: ADA });
+  const rule = await api(adminKey, 'POST', `ops/switches?${query}`);
+  try {
+    const data = { type: 'submit', taskId: 'lost' };
+    const event = { event_type: 'task_status', timestamp: '2024-03-07T10:00:00Z', user_id: ADA, project_id: 'p', data };
+    // The processors learn about a rule within seconds, so the first events may still be stored.
+    await expect(async () => {
+      await api(key, 'POST', 'events/batch', { events: [{ ...event, event_id: crypto.randomUUID() }] });
+      const summary = await api(key, 'GET', 'stats/timesheet/summary?from=2024-03-06&to=2024-03-06');
+      expect(summary.incomplete_reasons.map(reason => reason.code)).toContain('events_dropped');
+    }).toPass({ timeout: 60_000 });
+    await open(page, key, `person?${new URLSearchParams({ user: ADA, day: '2024-03-06' })}`);
+    await page.getByRole('link', { name: 'Is work missing?' }).click();
+    await expect(page.locator('.banner')).toContainText('A traffic rule dropped events');
+  } finally {
+    await api(adminKey, 'DELETE', `ops/switches/${rule.id}`);
+  }
+});
+
+test("erasing the annotator or the reviewer removes a verdict's comment", async () => {
+  const path = `projects/${encodeURIComponent(PROJECT)}/tasks/${encodeURIComponent(TASK)}`;
+  for (const user_id of [ADA, REVIEWER]) {
+    const { key } = await storeDay();
+    const submissions = async () => (await api(key, 'GET', path)).submissions;
+    expect(await submissions()).toMatchObject([{ verdict: 'returned', comment: COMMENT }]);
+    await api(key, 'DELETE', `events/events/${encodeURIComponent(user_id)}`);
+    await expect.poll(submissions).toMatchObject([{ verdict: 'returned', comment: null }]);
+  }
+});
+
 test("a simulated person's numbers equal the API's", async ({ page }) => {
   const [user, tz] = ['sim-user-0001', 'tz=Europe/Berlin'];
   const statistics = query => api(adminKey, 'GET', `events/stats/${user}?${tz}&${query}`);

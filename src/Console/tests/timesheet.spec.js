@@ -70,8 +70,11 @@ test('a team lead finds out what to pay Ada, and whether that is final', async (
   await expect
     .poll(() => api(key, 'GET', `stats/timesheet/summary?${range}`))
     .toMatchObject({ is_complete: true, total: { active_hours: 0.5, tasks_submitted: 1 } });
-  await page.reload();
-  await expect(page.getByText('This timesheet is complete')).toBeVisible();
+  // The page doesn't refresh itself, and a slow response from Kafka makes completeness unknown.
+  await expect(async () => {
+    await open(page, key, `timesheet?${range}`);
+    expect(await page.locator('.banner-title').textContent()).toBe('This timesheet is complete');
+  }).toPass({ timeout: 120_000 });
 
   await page.getByLabel('Rate').pressSequentially('18.50');
   await expect(page.getByLabel('Rate')).toHaveValue('18.50');

@@ -1,25 +1,40 @@
+using Confluent.Kafka;
+using Microsoft.Extensions.Options;
 using Npgsql;
+using Pipeline.Hosting;
 using Pipeline.Importers.Connectors;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Reporting.People;
+using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Ingest.Imports;
 
 /// <summary>Tells timesheets about work that is still in Kafka or in a connected tool.</summary>
-sealed class PendingWork(TopicBacklog backlog, NpgsqlDataSource database, ConnectorStore connectors, TimeProvider clock)
-    : IPendingWork
+sealed class PendingWork(
+    TopicBacklog backlog,
+    StoredOffsetReader offsets,
+    NpgsqlDataSource database,
+    ConnectorStore connectors,
+    IOptions<KafkaOptions> kafka,
+    TimeProvider clock
+) : IPendingWork
 {
-    const string StoredSql = """
-        SELECT partition, next_offset FROM pipeline.offsets
-        WHERE consumer = 'events-postgres' AND topic = $1 AND closed_at IS NULL
-        """;
+    const string QueuedSql = "SELECT EXISTS (SELECT FROM control.waiting_batches WHERE tenant = $1)";
 
     /// <summary>A busy topic always holds a few new events. Healthy processors store them within this time.</summary>
     static readonly TimeSpan StoringTime = TimeSpan.FromSeconds(2);
 
+    static readonly TimeSpan KafkaTimeout = TimeSpan.FromSeconds(8),
+        PollInterval = TimeSpan.FromMilliseconds(100);
+
     /// <summary>The backlog keeps its last value while Kafka is unavailable.</summary>
     static readonly TimeSpan BacklogAgeMax = TimeSpan.FromMinutes(1);
+
+    readonly Lock _lock = new();
+    Task<TopicEnds?>? _reading;
+
+    sealed record TopicEnds(string TopicId, Dictionary<int, HeldOffsets> Partitions);
 
     public async Task<List<IncompleteReason>> FindAsync(
         string tenant,
@@ -29,11 +44,14 @@ sealed class PendingWork(TopicBacklog backlog, NpgsqlDataSource database, Connec
     {
         var now = clock.GetUtcNow();
         List<IncompleteReason> reasons = [];
-        if (backlog.Logs is not { } polled || now - polled.At > BacklogAgeMax)
+        if (await TryReadEndsAsync(cancellationToken) is not { } ends)
             reasons.Add(
                 new("backlog_unknown", "Pipeline can't reach Kafka, where events may be waiting. Tell your operator.")
             );
-        else if (await AreEventsWaitingAsync(polled, cancellationToken))
+        else if (
+            await database.Command(QueuedSql, tenant).SingleAsync<bool>(cancellationToken)
+            || !await AreStoredAsync(ends, cancellationToken)
+        )
             reasons.Add(
                 new("events_waiting", "Some events have arrived but aren't stored yet. Check again in a few minutes.")
             );
@@ -60,13 +78,50 @@ sealed class PendingWork(TopicBacklog backlog, NpgsqlDataSource database, Connec
         return reasons;
     }
 
-    /// <summary>Compares the topic's ends at the last poll with what is stored now.</summary>
-    async Task<bool> AreEventsWaitingAsync(SeenLogs polled, CancellationToken cancellationToken)
+    /// <summary>
+    /// The backlog's last poll is up to 10 seconds old, so it would miss a file that was just imported. Concurrent
+    /// requests share one Kafka client.
+    /// </summary>
+    /// <returns>Null if Kafka is unavailable.</returns>
+    async Task<TopicEnds?> TryReadEndsAsync(CancellationToken cancellationToken)
     {
-        if (clock.GetUtcNow() - polled.At < StoringTime && backlog.Unstored is { Oldest: null })
-            return false;
-        var rows = await database.Command(StoredSql, polled.Topic).ToListAsync<(int, long)>(cancellationToken);
-        var stored = rows.ToDictionary();
-        return polled.Partitions.Any(p => p.Lag > 0 && stored.GetValueOrDefault(p.Partition) < p.End);
+        if (backlog.Logs is not { } polled || clock.GetUtcNow() - polled.At > BacklogAgeMax)
+            return null;
+        Task<TopicEnds?> reading;
+        lock (_lock)
+            reading = _reading = _reading is { IsCompleted: false }
+                ? _reading
+                : Task.Run(ReadEndsAsync, CancellationToken.None);
+        try
+        {
+            return await reading.WaitAsync(KafkaTimeout, clock, cancellationToken);
+        }
+        catch (Exception e) when (e is KafkaException or TimeoutException or ObjectDisposedException)
+        {
+            return null;
+        }
+    }
+
+    async Task<TopicEnds?> ReadEndsAsync()
+    {
+        using var topic = new TopicLog(kafka.Value, clock);
+        var described = await topic.DescribeAsync();
+        var held = await topic.HeldAsync(described.Partitions);
+        return held.Count < described.Partitions ? null : new TopicEnds(described.Id, held);
+    }
+
+    async Task<bool> AreStoredAsync(TopicEnds ends, CancellationToken cancellationToken)
+    {
+        var started = clock.GetTimestamp();
+        while (true)
+        {
+            var stored = await offsets.ReadAsync(ends.TopicId, cancellationToken);
+            if (ends.Partitions.All(p => stored.GetValueOrDefault(p.Key, p.Value.Start) >= p.Value.End))
+                return true;
+            // There is no point in waiting for processors that are known to be behind.
+            if (backlog.Unstored?.Oldest is not null || clock.GetElapsedTime(started) >= StoringTime)
+                return false;
+            await Task.Delay(PollInterval, clock, cancellationToken);
+        }
     }
 }

@@ -60,6 +60,7 @@ static class PeopleEndpoints
             .AddOnQueryPool<DirectoryReader>()
             .AddOnQueryPool<TimesheetReader>()
             .AddOnQueryPool<TimesheetCompleteness>()
+            .AddOnQueryPool<MissingWorkReader>()
             .AddOnQueryPool<WorkloadReader>()
             .AddSingleton<PeopleMetricsReader>()
             .AddSingleton<TimesheetEntries>();

@@ -1,5 +1,4 @@
 using Pipeline.Reporting.Queries;
-using Pipeline.Sinks.DeadLetters;
 
 namespace Pipeline.Reporting.People;
 
@@ -21,8 +20,8 @@ sealed class TimesheetCompleteness(
     NpgsqlDataSource database,
     MetricsReader metrics,
     IPendingWork pendingWork,
-    TimeProvider clock,
-    DeadLetterCipher? cipher = null
+    MissingWorkReader missingWork,
+    TimeProvider clock
 )
 {
     public async Task<List<IncompleteReason>> CheckAsync(
@@ -48,16 +47,24 @@ sealed class TimesheetCompleteness(
                 )
             );
 
-        if (await CountDeadLettersAsync(query, caller, cancellationToken) is > 0 and var deadLetters)
+        if (await missingWork.HasDroppedAsync(query, cancellationToken))
+            reasons.Add(
+                new(
+                    "events_dropped",
+                    "A traffic rule dropped events that may belong to this period. Ask your operator what it matched."
+                )
+            );
+        var deadLetters = await missingWork.CountDeadLettersAsync(query, caller.Tenant is not null, cancellationToken);
+        if (deadLetters > 0)
             reasons.Add(
                 new(
                     "open_dead_letters",
                     "Some events couldn't be stored and may belong to this period. An operator can redrive or discard these dead letters.",
-                    // Dead letters have no project, so a caller that is bound to one must not learn their number.
+                    // Some may belong to projects that the caller must not learn about.
                     caller.ProjectId
-                        is not null
-                        ? null
-                        : deadLetters
+                        is null
+                        ? deadLetters
+                        : null
                 )
             );
         if (needsVerdicts && await CountAwaitingReviewAsync(query, cancellationToken) is > 0 and var submissions)
@@ -69,23 +76,6 @@ sealed class TimesheetCompleteness(
                 )
             );
         return reasons;
-    }
-
-    /// <summary>
-    /// The time of a dead letter's event may be unreadable, and events can arrive months late. So every dead letter
-    /// counts unless it is older than the window. An event's time can be up to a day after its receipt.
-    /// </summary>
-    async Task<long> CountDeadLettersAsync(MetricsQuery query, Caller caller, CancellationToken cancellationToken)
-    {
-        var filter = new DeadLetterFilter("events-postgres", Tenant: query.Tenant, From: query.Edges[0].AddDays(-1))
-        {
-            KnownTenantOnly = caller.Tenant is not null,
-            UserIds = query.UserId is null ? null : query.UserIds,
-        };
-        var command = database.CreateCommand();
-        var where = await UserDeadLetters.WhereAsync(database, cipher, filter, command, cancellationToken);
-        command.CommandText = $"SELECT count(*) FROM pipeline.dead_letters{where}";
-        return await command.SingleAsync<long>(cancellationToken);
     }
 
     /// <summary>

@@ -20,6 +20,10 @@ sealed record TimesheetPerson(string UserId, string? UserName, [property: JsonIg
     : TimesheetTotals(Totals);
 
 /// <param name="IsComplete">Whether incomplete_reasons is empty.</param>
+/// <param name="EventsNotAccepted">
+/// Anyone's events that Ingest rejected or senders dropped during the window. Null for a key that is bound to a user or
+/// a project.
+/// </param>
 /// <param name="Total">Its amount is the sum of the people's rounded amounts.</param>
 /// <param name="People">Everyone who worked in the window, sorted by name.</param>
 sealed record TimesheetSummary(
@@ -29,6 +33,7 @@ sealed record TimesheetSummary(
     double? Rate,
     bool IsComplete,
     IReadOnlyList<IncompleteReason> IncompleteReasons,
+    long? EventsNotAccepted,
     TimesheetTotals Total,
     IReadOnlyList<TimesheetPerson> People
 );
@@ -80,6 +85,7 @@ static class TimesheetSummaryEndpoint
         [AsParameters] TableFormat format,
         WorkloadReader workloads,
         TimesheetCompleteness completeness,
+        MissingWorkReader missingWork,
         CancellationToken cancellationToken
     )
     {
@@ -90,11 +96,11 @@ static class TimesheetSummaryEndpoint
         // The same window as that of the daily rows.
         if (parameters.StartsWithWholeBucket)
             query = query with { Edges = [TimeBuckets.Begin(query.Edges[0], BucketUnit.Day, zone), query.Edges[^1]] };
-        var unit = payBy ?? Hour;
+        var (unit, caller) = (payBy ?? Hour, parameters.Http.Caller());
 
         // Checked first: work that is stored in between is then reported as missing, and never the other way round.
         var reasons = format.IsJson
-            ? await completeness.CheckAsync(query, parameters.Http.Caller(), unit == AcceptedTask, cancellationToken)
+            ? await completeness.CheckAsync(query, caller, unit == AcceptedTask, cancellationToken)
             : [];
         var work = await workloads.ReadAsync(query, withCompletions: true, cancellationToken);
         var people = work.OrderBy(p => p.UserName ?? p.UserId, StringComparer.OrdinalIgnoreCase)
@@ -115,6 +121,9 @@ static class TimesheetSummaryEndpoint
                 rate,
                 reasons.Count == 0,
                 reasons,
+                caller is { UserId: null, ProjectId: null }
+                    ? await missingWork.CountNotAcceptedAsync(query, cancellationToken)
+                    : null,
                 total,
                 people
             ),

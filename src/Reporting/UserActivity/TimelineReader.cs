@@ -24,8 +24,8 @@ sealed class TimelineReader(NpgsqlDataSource database)
         var (from, to) = (SlotUnion.SlotOf(query.Edges[0]), SlotUnion.SlotOf(query.Edges[^1]));
         return
         [
-            .. ActiveTime
-                .Runs(slots.Slots, query.GapSeconds)
+            .. slots
+                .Runs(query.GapSeconds)
                 .Select(run => (Start: StartOf(Math.Max(run.First, from)), End: StartOf(Math.Min(run.Last + 1, to))))
                 .Where(range => range.Start < range.End),
         ];

@@ -6,7 +6,10 @@ namespace Pipeline.Reporting.Tests.People;
 
 public sealed class SummaryTests
 {
-    /// <summary>Clocks in Berlin went forward on March 28, so this week has 167 hours.</summary>
+    /// <summary>
+    /// Clocks in Berlin went forward on March 28, so this week has 167 hours. The host is shared, so no other test may
+    /// store work in this week or the one before.
+    /// </summary>
     const string Week = "from=2021-03-22&to=2021-03-28&tz=Europe/Berlin";
 
     static readonly Lazy<Task<IngestUnderTest>> Host = new(StoreAsync);
@@ -130,6 +133,21 @@ public sealed class SummaryTests
         // This host has no broker.
         Assert.Equal(expected, await ReasonsAsync(await Host.Value, $"{Week}&{query}"));
 
+    [Fact]
+    public async Task Rejected_and_dropped_events_of_the_window_are_counted()
+    {
+        await (await Host.Value).Database!.RowsAsync(
+            """
+            INSERT INTO control.ingest_counts (tenant, bucket, kind, reason, n) VALUES
+                ('default', '2019-07-02Z', 'rejected', 'missing_field', 2), ('default', '2019-07-31Z', 'client_dropped', '', 3),
+                ('default', '2019-08-01Z', 'rejected', 'missing_field', 10), ('other', '2019-07-02Z', 'client_dropped', '', 20)
+            """,
+            _ => 0
+        );
+        var summary = await GetAsync("timesheet/summary?from=2019-07-01&to=2019-07-31");
+        Assert.Equal(5, summary.Json.GetProperty("events_not_accepted").GetInt64());
+    }
+
     [Theory]
     [InlineData("timesheet/summary?rate=-1")]
     [InlineData("timesheet/summary?rate=NaN")]
@@ -164,7 +182,50 @@ public sealed class SummaryTests
         await ExpectAsync("open_dead_letters 1");
         await ExpectAsync("open_dead_letters 1", $"{Week}&user_id=dora");
         await ExpectAsync("", $"{Week}&user_id=finn");
-        await RunAsync("UPDATE rev_1.dead_letters SET closed_at = now()");
+        await RunAsync("UPDATE rev_1.dead_letters SET key = NULL");
+        await ExpectAsync("open_dead_letters 1", $"{Week}&user_id=finn");
+
+        // The events lack their data, and some also lack a project.
+        foreach (
+            var (type, time, project, reasons) in ((string, string, string, string)[])
+                [
+                    ("annotation", "2021-03-23T10:00:00Z", "\"pay-1\"", "open_dead_letters 1"),
+                    ("annotation", "2021-03-23T10:00:00Z", "null", "open_dead_letters 1"),
+                    ("annotation", "2021-03-23T10:00:00Z", "\"pay-2\"", ""),
+                    ("annotation", "2021-04-23T10:00:00Z", "null", ""),
+                    ("annotation", "1970-01-01T10:00:00Z", "null", "open_dead_letters 1"),
+                    ("annotation", "9999-12-31T23:59:59Z", "null", "open_dead_letters 1"),
+                    ("annotation", "yesterday", "null", "open_dead_letters 1"),
+                    ("performance", "2021-03-23T10:00:00Z", "\"pay-1\"", ""),
+                ]
+        )
+        {
+            await RunAsync(
+                $$"""
+                UPDATE rev_1.dead_letters
+                SET value = '{"event_type":"{{type}}","timestamp":"{{time}}","user_id":"dora","project_id":{{project}}}'
+                """
+            );
+            await ExpectAsync(reasons, $"{Week}&project_id=pay-1");
+        }
+        await RunAsync("UPDATE rev_1.dead_letters SET value = NULL, closed_at = now()");
+        await ExpectAsync("");
+
+        await RunAsync(
+            """
+            WITH rule AS (
+                INSERT INTO control.switches (kind, user_id, made_by, made_at, expires_at)
+                VALUES ('drop', 'dora', 'test', '2021-03-29Z', '2021-03-30Z') RETURNING id)
+            INSERT INTO rev_1.switched SELECT 1, id, 0, 5, 5 FROM rule
+            """
+        );
+        await ExpectAsync("events_dropped");
+        await ExpectAsync("events_dropped", $"{Week}&user_id=dora");
+        await ExpectAsync("", $"{Week}&user_id=finn");
+        await ExpectAsync("", "from=2021-02-01&to=2021-02-28");
+        await ExpectAsync("", "from=2021-04-01&to=2021-04-30");
+        await RunAsync("UPDATE control.switches SET event_type = 5");
+        await ExpectAsync("");
 
         await RunAsync(
             """
@@ -196,7 +257,11 @@ public sealed class SummaryTests
             """
         );
         Assert.Equal(200, sent.Status);
-        await ExpectAsync("events_waiting");
+        // The first response that could read Kafka already reports it.
+        Assert.Equal(
+            "events_waiting",
+            await Until.DoneAsync("Kafka responds", () => ReasonsAsync(host, Week), r => r != "backlog_unknown")
+        );
     }
 
     static async Task<string> ReasonsAsync(IngestUnderTest host, string query)

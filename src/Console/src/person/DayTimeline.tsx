@@ -1,8 +1,8 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
 import { useQuery } from '../api/useQuery';
-import { param, setParams } from '../shell/location';
-import { selectedProject, timeZone } from '../shell/selection';
+import { pageUrl, param, setParams } from '../shell/location';
+import { rangeParams, selectedProject, timeZone } from '../shell/selection';
 import { Card } from '../ui/Card';
 import {
   addDays,
@@ -56,7 +56,12 @@ export function DayTimeline({ userId, lastEventAt, refreshMs }: DayProps): VNode
     <div class="person-card">
       <Card
         title={day === today ? 'Today' : formatDate(day, { weekday: 'long', month: 'long' })}
-        subtitle="Active time and pauses"
+        subtitle={
+          <>
+            Active time and pauses ·{' '}
+            <a href={pageUrl('timesheet', { user: userId, ...rangeParams(day, day) })}>Is work missing?</a>
+          </>
+        }
         actions={
           <>
             <button type="button" aria-label="Previous day" onClick={() => show(addDays(day, -1))}>

@@ -29,7 +29,7 @@ export function PeriodWork({ summary }: { summary: Schema<'UserSummary'> }): VNo
         title={PERIODS[selected.period ?? ''] ?? 'Selected period'}
         subtitle={formatWindow(summary.window) + comparison}
         actions={
-          <a class="button" href={pageUrl('timesheet', { user: user_id })}>
+          <a class="button" href={pageUrl('timesheet', { user: user_id, period: selected.period })}>
             Open timesheet
           </a>
         }
@@ -70,7 +70,7 @@ function HoursChart({ days }: { days: Schema<'BucketStatistics'>[] }): VNode {
       description="Hours by day. The timesheet has the same numbers as a table."
       dates={days.map(day => localDate(day.start))}
       series={[{ label: 'Hours by day', kind: 'bars', values: days.map(day => (day.active_time_s ?? 0) / 3600) }]}
-      format={hours => formatNumber(hours, 1)}
+      format={hours => formatNumber(hours, 2)}
     />
   );
 }

@@ -6,7 +6,7 @@ import { useQuery } from '../api/useQuery';
 import { Filters } from '../shell/Filters';
 import { pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
-import { selectedProject, selectedWindow } from '../shell/selection';
+import { periodParams, selectedProject, selectedWindow } from '../shell/selection';
 import { formatAgo, formatDateTime, formatHours, formatNumber } from '../ui/format';
 import { Banner, Empty, Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
@@ -50,7 +50,11 @@ function Person({ userId, isMe }: { userId: string; isMe: boolean }): VNode {
         <>
           <Empty title={project_id ? 'No work in this project yet' : 'No work yet'}>
             Hours appear a few seconds after the annotation tool sends events for the user id <bdi>{userId}</bdi>. If
-            work is missing, check the id and the project, or ask your operator.
+            work is missing, check the id and the project, or{' '}
+            <a href={pageUrl('timesheet', { user: userId, ...periodParams('last_7_days') })}>
+              see whether it is waiting to be stored
+            </a>
+            .
           </Empty>
           {tasks.data?.tasks.length !== 0 && openTasks}
         </>

@@ -8,8 +8,10 @@ export function PersonLink({ id, name }: { id?: string | null; name?: string | n
   if (!id) return <>{NONE}</>;
   // Importers use such an id for work that no person did.
   if (id.endsWith(':nobody')) return <>System</>;
-  const label = <bdi>{personName({ user_id: id, user_name: name })}</bdi>;
-  return canSeeTeam() || id === me.user_id ? <a href={pageUrl('person', { user: id })}>{label}</a> : label;
+  // A caller that is bound to a user gets no other person's id, but its own may be a pseudonym.
+  const user = me.user_id ?? id;
+  const label = <bdi>{personName({ user_id: user, user_name: name })}</bdi>;
+  return can('figures') ? <a href={pageUrl('person', { user })}>{label}</a> : label;
 }
 
 export function ProjectLink({ id, name }: { id: string; name?: string | null }): VNode {

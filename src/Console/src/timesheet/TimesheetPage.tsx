@@ -8,7 +8,7 @@ import { currentUrl, pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import { selectedProject, selectedWindow, type WindowParams } from '../shell/selection';
 import { ActionButton } from '../ui/Form';
-import { formatDate, formatNumber, formatWindow, localDate, personName } from '../ui/format';
+import { formatCount, formatDate, formatNumber, formatWindow, localDate, personName } from '../ui/format';
 import { Icon } from '../ui/Icon';
 import { Banner, Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
@@ -82,7 +82,9 @@ export function TimesheetPage(): VNode {
       <Load query={summary}>
         {data => (
           <>
-            {(data.people.length > 0 || !data.is_complete) && <Completeness summary={data} />}
+            {(data.people.length > 0 || !data.is_complete || user || !!data.events_not_accepted) && (
+              <Completeness summary={data} />
+            )}
             {data.people.length > 0 && <Totals summary={data} />}
             {user ? (
               <Days selection={selection} />
@@ -103,8 +105,18 @@ export function TimesheetPage(): VNode {
 }
 
 function Completeness({ summary }: { summary: Summary }): VNode {
+  const notAccepted = summary.events_not_accepted ? (
+    <p>
+      Rejected or dropped on the way in this period: {formatCount(summary.events_not_accepted, 'event')} of the whole
+      team. Work that wasn't sent again is missing. <a href={pageUrl('sources')}>Open sources</a>
+    </p>
+  ) : null;
   if (summary.is_complete)
-    return (
+    return notAccepted ? (
+      <Banner tone="accent" title="This timesheet has all work that arrived">
+        {notAccepted}
+      </Banner>
+    ) : (
       <Banner tone="good" title="This timesheet is complete">
         The period is over, and no work is waiting to be stored.
       </Banner>
@@ -118,14 +130,19 @@ function Completeness({ summary }: { summary: Summary }): VNode {
           {canOperate() && code.startsWith('connector') && <a href={pageUrl('sources')}>Open sources</a>}
         </p>
       ))}
+      {notAccepted}
     </Banner>
   );
 }
 
-function Totals({ summary: { total, rate } }: { summary: Summary }): VNode {
+function Totals({ summary: { total, rate, pay_by } }: { summary: Summary }): VNode {
   return (
     <Stats>
-      <Stat {...AMOUNT} value={formatNumber(total.amount, 2)} note={rate === null && 'Enter a rate above'} />
+      <Stat
+        {...AMOUNT}
+        value={formatNumber(total.amount, 2)}
+        note={rate === null ? 'Enter a rate above' : pay_by === 'hour' && 'From unrounded hours'}
+      />
       <Stat label="Hours" metric="active_time_s" value={formatNumber(total.active_hours, 2)} />
       <Stat label="Submitted" metric="tasks_submitted" value={formatNumber(total.tasks_submitted)} />
       <Stat
