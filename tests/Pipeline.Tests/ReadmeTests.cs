@@ -47,8 +47,12 @@ public sealed class ReadmeTests
         Assert.True(exitCode == 0, output);
         // What it means, and where to look next, stands behind it.
         Assert.Matches(@"(?m)^conservation difference: 0(,|$)", output);
+        Assert.Matches(@" is late: .*\n.* is at risk: .*\n.* is on track: ", output);
         var result = output[output.IndexOf("\nsending ", StringComparison.Ordinal)..].TrimEnd().Split('\n');
-        Assert.All(result, line => Assert.InRange(line.Length, 0, 80));
+        // Progress is reported only on a slow machine, and can quote a server's error.
+        Assert.All(result.Where(line => !line.StartsWith("waiting: ", StringComparison.Ordinal)), line =>
+            Assert.InRange(line.Length, 0, 80)
+        );
         Assert.Matches(@"\./dev demo --keep .*/console$", result[^1]);
         Assert.False(Directory.Exists(Path.Combine(TestServers.Repository, ".dev", "demo", "data")));
     }

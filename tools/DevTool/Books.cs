@@ -109,6 +109,20 @@ sealed class Books(Arguments arguments) : IAsyncDisposable
         return reasons;
     }
 
+    /// <summary>The offsets and days that the task metrics don't include yet.</summary>
+    public async Task<long> CountTaskBacklog(CancellationToken cancellationToken)
+    {
+        await using var connection = await source.OpenConnectionAsync(cancellationToken);
+        await using var live = new NpgsqlCommand("SELECT revision FROM control.live", connection);
+        var revision = await live.ExecuteScalarAsync(cancellationToken);
+        var backlog = $"""
+            SELECT coalesce(sum(o.next_offset - coalesce(f.next_offset, o.first_offset)), 0)::bigint
+                + (SELECT count(*) FROM {revision}.changed_task_days)
+            FROM {revision}.offsets o LEFT JOIN {revision}.followed_logs f USING (log_id)
+            """;
+        return await Count(connection, backlog, cancellationToken);
+    }
+
     static async IAsyncEnumerable<NpgsqlDataReader> Query(
         NpgsqlConnection connection,
         string sql,

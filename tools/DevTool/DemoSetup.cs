@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.DevTool.Simulation;
 
@@ -10,8 +11,13 @@ static class DemoSetup
 {
     const string Prefix = "sim-";
 
-    /// <summary>A project has done five weeks of work, so this leaves about three.</summary>
-    const double TotalPerSubmitted = 1.6;
+    /// <summary>A project has done five weeks of work, so this leaves about five more.</summary>
+    const double TotalPerDone = 2;
+
+    const int DaysTriedMax = 120;
+
+    static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5),
+        PollInterval = TimeSpan.FromMilliseconds(200);
 
     static readonly string[] People =
     [
@@ -23,32 +29,50 @@ static class DemoSetup
         "Farid Haddad",
     ];
 
-    /// <summary>The largest project is late, and the others have time.</summary>
-    static readonly int[] DaysUntilDue = [14, 42, 56];
+    /// <summary>On-time chances that make one project late, one at risk and one on track, on any weekday.</summary>
+    static readonly double[] Chances = [0.1, 0.62, 0.9];
 
     public static async Task<int> Run(Arguments arguments, CancellationToken cancellationToken)
     {
-        using var http = new HttpClient { BaseAddress = arguments.Url("url"), Timeout = TimeSpan.FromSeconds(30) };
-        var projects = new List<(string Id, long Submitted)>();
-        var known = await http.GetFromJsonAsync<JsonNode>($"/api/v1/projects?search={Prefix}", cancellationToken);
-        foreach (var id in known!["projects"]!.AsArray().Select(p => (string)p!["project_id"]!))
-        {
-            // Unlike the tasks that are done, this count doesn't lag behind the stored events.
-            var metrics = await http.GetFromJsonAsync<JsonNode>($"/api/v1/stats/projects/{id}", cancellationToken);
-            projects.Add((id, (long)metrics!["items"]!));
-        }
+        await WaitForTasksAsync(arguments, cancellationToken);
+        using var http = new HttpClient { BaseAddress = arguments.Url("url"), Timeout = Timeout };
+        var projects = (await GetAsync("stats/projects"))["projects"]!
+            .AsArray()
+            .Select(p => (Id: (string)p!["project_id"]!, Done: (long)p["done"]!))
+            .Where(p => p.Id.StartsWith(Prefix, StringComparison.Ordinal))
+            .OrderByDescending(p => p.Done)
+            .ToList();
 
         var names = People
             .Select((name, user) => new NameRow("user", Encoding.UTF8.GetString(SimulatedWork.UserId(user)), name))
             .Concat(projects.Select(p => new NameRow("project", p.Id, NameOf(p.Id))));
         await PutAsync("names", names);
-        var today = DateOnly.FromDateTime(TimeProvider.System.GetUtcNow().UtcDateTime);
-        foreach (var (project, days) in projects.OrderByDescending(p => p.Submitted).Zip(DaysUntilDue))
+        foreach (var ((id, done), chance) in projects.Zip(Chances))
         {
-            var total = (long)Math.Ceiling(project.Submitted * TotalPerSubmitted / 10) * 10;
-            await PutAsync($"projects/{project.Id}/plan", new { total_tasks = total, due_date = today.AddDays(days) });
+            var total = (long)Math.Ceiling(done * TotalPerDone / 50) * 50;
+            var project = await PlanAsync(id, total, null);
+            var due = project["forecast"]!["finish_p10"].Deserialize<DateOnly?>();
+            for (var days = 0; days < DaysTriedMax && due is not null; days++)
+            {
+                project = await PlanAsync(id, total, due.Value.AddDays(days));
+                if ((double?)project["forecast"]!["on_time_chance"] >= chance)
+                    break;
+            }
+            Console.WriteLine(
+                $"{NameOf(id)} is {project["status"]!.ToString().Replace('_', ' ')}: "
+                    + $"expected {project["forecast"]!["finish_p50"]}, due {project["plan"]!["due_date"]}"
+            );
         }
         return 0;
+
+        async Task<JsonNode> PlanAsync(string id, long total, DateOnly? due)
+        {
+            await PutAsync($"projects/{id}/plan", new { total_tasks = total, due_date = due });
+            return (await GetAsync($"projects/{id}/forecast"))["project"]!;
+        }
+
+        async Task<JsonNode> GetAsync(string path) =>
+            (await http.GetFromJsonAsync<JsonNode>($"/api/v1/{path}", cancellationToken))!;
 
         async Task PutAsync(string path, object body)
         {
@@ -56,6 +80,19 @@ static class DemoSetup
             var text = await response.Content.ReadAsStringAsync(cancellationToken);
             if (!response.IsSuccessStatusCode)
                 throw new FailureException($"PUT {path} returned {new IngestAnswer(response.StatusCode, text)}");
+        }
+    }
+
+    /// <summary>The processors count tasks some time after they store the events.</summary>
+    static async Task WaitForTasksAsync(Arguments arguments, CancellationToken cancellationToken)
+    {
+        await using var books = new Books(arguments);
+        var started = TimeProvider.System.GetTimestamp();
+        while (await books.CountTaskBacklog(cancellationToken) > 0)
+        {
+            if (TimeProvider.System.GetElapsedTime(started) > Timeout)
+                throw new FailureException($"the tasks weren't counted within {Timeout.TotalMinutes} minutes");
+            await Task.Delay(PollInterval, TimeProvider.System, cancellationToken);
         }
     }
 

@@ -19,7 +19,7 @@ static class Program
           simulate     [OPTION…]                                             generate simulated annotation work (see --help)
           stats        --url URL --user ID                                   print a user's statistics
           week         --url URL [--postgres URI] [--users N]                summarize the simulated work and check that it is stored
-          demo-setup   --url URL                                             give the simulated people and projects names and plans
+          demo-setup   --url URL --postgres URI                              give the simulated people and projects names and plans
           report       --postgres URI --kafka ADDRESS [--topic NAME] [--consumer NAME] [--wait-for N] [--timeout-s N]
                        [--influx-url URL --influx-api v1|v2 --influx-bucket NAME --influx-org NAME --influx-token TOKEN
                         --influx-group NAME]                                 wait until N events are stored and none is in flight;

@@ -4,8 +4,8 @@
 DEMO_SERVERS=(postgres rabbitmq kafka influx)
 DEMO_FILE=tests/Fixtures/activity-2000.ndjson
 DEMO_OLDER_CLIENT=tests/Fixtures/older-client-batch.json
-# Five weeks are enough history for a forecast. The rate is low to keep the demo fast, but high enough for heartbeats.
-DEMO_SIMULATION=(--users 6 --days 35 --rate 28 --projects 3 --late 0.03 --duplicates 0.02 --skew 0.25)
+# Five weeks are enough history for a forecast. A higher rate would make the demo slower.
+DEMO_SIMULATION=(--users 6 --days 35 --rate 80 --projects 3 --late 0.03 --duplicates 0.02 --skew 0.25)
 
 demo_command() {
   local keep=
@@ -24,7 +24,7 @@ demo_command() {
   load_addresses "${DEMO_SERVERS[@]}"
   hosts_up
   eval "$(host_addresses)"
-  demo_run
+  demo_run "$keep"
   if [ -n "$keep" ]; then demo_keep; else demo_next_steps; fi
 }
 
@@ -54,24 +54,30 @@ temporary_end() {
   exit "$1"
 }
 
-demo_run() {
-  local sample=$REPO/$DEMO_FILE total half simulated
-  total=$(grep -c . "$sample")
-  half=$((total / 2))
+demo_run() { # KEEP
+  local sample=$REPO/$DEMO_FILE total half sampled=0 simulated
   say
-  say "sending $total sample events (half over HTTP, half to the topic), a batch in"
-  say "Xtreme1's format and five simulated weeks of a small team …"
-  {
-    devtool send-http --url "$INGEST_URL" --file "$sample" --count "$half"
-    devtool send-topic --kafka "$KAFKA" --topic efficiency.events --file "$sample" --from "$half"
-    devtool send-http --url "$INGEST_URL" --body "$REPO/$DEMO_OLDER_CLIENT"
-    devtool simulate --to topic --kafka "$KAFKA" "${DEMO_SIMULATION[@]}"
-  } >"$STATE/sent" || { cat "$STATE/sent" && exit 1; }
+  # In the console, the sample's 31 projects, which ended years ago, would bury those of the team.
+  if [ -z "$1" ]; then
+    total=$(grep -c . "$sample")
+    half=$((total / 2))
+    sampled=$((total + 1))
+    say "sending $total sample events (half over HTTP, half to the topic) and a batch in"
+    say "Xtreme1's format …"
+    {
+      devtool send-http --url "$INGEST_URL" --file "$sample" --count "$half"
+      devtool send-topic --kafka "$KAFKA" --topic efficiency.events --file "$sample" --from "$half"
+      devtool send-http --url "$INGEST_URL" --body "$REPO/$DEMO_OLDER_CLIENT"
+    } >"$STATE/sent" || { cat "$STATE/sent" && exit 1; }
+  fi
+  say "sending five simulated weeks of a small team …"
+  devtool simulate --to topic --kafka "$KAFKA" "${DEMO_SIMULATION[@]}" >"$STATE/sent" || { cat "$STATE/sent" && exit 1; }
   simulated=$(sed -n 's/^\([0-9]*\) sent, .*/\1/p' "$STATE/sent" | tail -n 1)
   say "waiting until all events are stored …"
-  report $((total + 1 + simulated)) >"$STATE/report" || { cat "$STATE/report" && exit 1; }
-  devtool demo-setup --url "$INGEST_URL"
+  report $((sampled + simulated)) >"$STATE/report" || { cat "$STATE/report" && exit 1; }
   servers_missing "${DEMO_SERVERS[@]}" | fold -s -w 80
+  say
+  PIPELINE_DEV_POSTGRES=$POSTGRES devtool demo-setup --url "$INGEST_URL"
   say
   PIPELINE_DEV_POSTGRES=$POSTGRES devtool week --url "$INGEST_URL"
 }

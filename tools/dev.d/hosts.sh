@@ -35,6 +35,8 @@ TEXT
     return 0
   fi
   echo "Pipeline__Processors__Roles=events-postgres,events-influx,failures,analysis,results-postgres,schedules"
+  # The demo waits until the time spent on tasks is counted.
+  [ "$STATE" != "$REPO/.dev/demo" ] || echo "Pipeline__Processors__TaskTimesInterval=00:00:00"
   local python
   python=$(python_interpreter)
   [ -z "$python" ] || echo "Pipeline__Analysis__PythonInterpreter=$python"
