@@ -6,12 +6,14 @@ namespace Pipeline.Console.Tests;
 [Slow]
 public sealed class BrowserTests(ConsolePipeline pipeline) : IClassFixture<ConsolePipeline>
 {
-    const string SmallTeam = "--users 3 --projects 1 --days 7 --rate 10";
+    const string SmallTeam = "--users 3 --projects 1 --days 7 --rate 10",
+        DefaultsSpec = "defaults.spec.js";
 
     public static IEnumerable<TheoryDataRow<string>> Specs =>
         from path in Directory
             .EnumerateFiles(Path.Combine(TestServers.Repository, "src", "Console", "tests"), "*.spec.js")
             .Order(StringComparer.Ordinal)
+        where Path.GetFileName(path) != DefaultsSpec
         select new TheoryDataRow<string>(Path.GetFileName(path));
 
     [Theory]
@@ -25,5 +27,20 @@ public sealed class BrowserTests(ConsolePipeline pipeline) : IClassFixture<Conso
         var variables = await (own ?? pipeline).StartOnceAsync();
 
         await Npm.RunAsync($"test -- tests/{spec}", $"{variables} PIPELINE_CHROMIUM={Chromium.Executable}");
+    }
+
+    [Fact]
+    public async Task The_console_works_without_keys_and_without_the_operations_API()
+    {
+        await Npm.RequireAsync();
+        Chromium.Require();
+        await using var own = await PipelineUnderTest.CreateAsync(1);
+        await own.StartProcessorsAsync();
+        var ingest = await own.StartIngestAsync(("Pipeline__Ingest__Operations", "false"));
+
+        await Npm.RunAsync(
+            $"test -- tests/{DefaultsSpec}",
+            $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} PIPELINE_CHROMIUM={Chromium.Executable}"
+        );
     }
 }

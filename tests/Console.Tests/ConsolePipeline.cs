@@ -1,11 +1,14 @@
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Pipeline.Support;
 
 namespace Pipeline.Console.Tests;
 
 /// <summary>
-/// Both hosts with API keys, and nine simulated weeks of a team in the default tenant. The first test starts them, so
-/// that a missing server skips tests instead of failing the fixture.
+/// Both hosts with API keys and tokens, and nine simulated weeks of a team in the default tenant. The first test starts
+/// them, so that a missing server skips tests instead of failing the fixture.
 /// </summary>
 public sealed class ConsolePipeline : IAsyncDisposable
 {
@@ -37,8 +40,13 @@ public sealed class ConsolePipeline : IAsyncDisposable
             ("Pipeline__Processors__Roles", "events-postgres,analysis,results-postgres"),
             ("Pipeline__Analysis__PythonFolder", Path.Combine(TestServers.Repository, "python"))
         );
+        using var signingKey = RSA.Create(2048);
         var ingest = await _pipeline.StartIngestAsync(
             ("Pipeline__Auth__Mode", "Keys"),
+            ("Pipeline__Auth__JwtIssuer", "https://localhost"),
+            ("Pipeline__Auth__JwtAudience", "pipeline"),
+            ("Pipeline__Auth__JwtUserClaim", "sub"),
+            ("Pipeline__Auth__JwtKeys", await WriteKeySetAsync(signingKey)),
             ("Pipeline__Connectors__KeyFile", Path.Combine(AppContext.BaseDirectory, "connector.key")),
             ("Pipeline__Analysis__Engines__0", processors.Url.ToString())
         );
@@ -51,8 +59,24 @@ public sealed class ConsolePipeline : IAsyncDisposable
         await _pipeline.StoredToTheEndAsync();
         await _pipeline.TasksFollowedAsync();
         return $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} PIPELINE_API_KEY={key} "
+            + $"TOKEN_SIGNING_KEY={Convert.ToBase64String(signingKey.ExportPkcs8PrivateKey())} "
             + $"PROCESSORS_URL={processors.Url.GetLeftPart(UriPartial.Authority)} "
             + $"KAFKA={_pipeline.Topic.Servers} TOPIC={_pipeline.Topic.Name} DEVTOOL={HostBuild.Program("DevTool")}";
+    }
+
+    /// <returns>The path of a JWKS file with the public key.</returns>
+    static async Task<string> WriteKeySetAsync(RSA key)
+    {
+        var parameters = key.ExportParameters(includePrivateParameters: false);
+        var publicKey = new
+        {
+            kty = "RSA",
+            n = Base64Url.EncodeToString(parameters.Modulus),
+            e = Base64Url.EncodeToString(parameters.Exponent),
+        };
+        var path = Path.Combine(AppContext.BaseDirectory, $"jwks-{Guid.NewGuid():N}.json");
+        await File.WriteAllTextAsync(path, JsonSerializer.Serialize(new { keys = new[] { publicKey } }));
+        return path;
     }
 
     public ValueTask DisposeAsync() => _pipeline?.DisposeAsync() ?? default;

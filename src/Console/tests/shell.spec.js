@@ -1,3 +1,4 @@
+import { sign } from 'node:crypto';
 import { createServer, request } from 'node:http';
 import { adminKey, api, createKey, expect, expectAccessible, loaded, open, test } from './support.js';
 
@@ -22,6 +23,34 @@ test('a browser that opens / signs in with the keyboard, and signs out again', a
   await page.getByRole('button', { name: 'Sign out' }).click();
   await expect(page.getByRole('heading', { name: 'Sign in' })).toBeVisible();
   expect(await page.evaluate(() => sessionStorage.length + localStorage.length)).toBe(0);
+});
+
+test('an annotator signs in with a token, but not with one that has expired', async ({ page }) => {
+  async function signIn(secondsLeft) {
+    const exp = Math.floor(Date.now() / 1000) + secondsLeft;
+    const claims = {
+      iss: 'https://localhost',
+      aud: 'pipeline',
+      sub: 'sim-user-0001',
+      role: 'reader',
+      tenant: 'default',
+    };
+    const signed = [{ alg: 'RS256' }, { ...claims, exp }]
+      .map(part => Buffer.from(JSON.stringify(part)).toString('base64url'))
+      .join('.');
+    const key = { key: Buffer.from(process.env.TOKEN_SIGNING_KEY, 'base64'), format: 'der', type: 'pkcs8' };
+    const token = `${signed}.${sign('sha256', Buffer.from(signed), key).toString('base64url')}`;
+    await page.getByLabel('API key or token').fill(`Bearer ${token}`);
+    await page.keyboard.press('Enter');
+  }
+
+  await page.goto('/');
+  await signIn(-3600);
+  await expect(page.getByRole('alert')).toBeVisible();
+  await signIn(3600);
+  await expect(menu(page)).toHaveText(['My work', 'Timesheet']);
+  await loaded(page);
+  await expect(page.getByRole('alert')).toHaveCount(0);
 });
 
 const WORK = ['Projects', 'People', 'Timesheet', 'Sources'];
@@ -77,11 +106,28 @@ test('the project, the period and the time zone live in the URL', async ({ page 
   await page.keyboard.press('Enter');
   await expect(page).toHaveURL(/from=2024-03-01&to=2024-03-05/);
 
+  await select('Period').selectOption('Choose dates…');
+  await expect(page.getByRole('dialog')).toBeVisible();
   await page.goBack();
+  await expect(page.getByRole('dialog')).toHaveCount(0);
   await page.reload();
   await expect(select('Project')).toHaveValue('sim-harbour-pilot-002');
   await expect(select('Time zone')).toHaveValue('Europe/Berlin');
   await expect(select('Period')).toHaveValue('last_week');
+});
+
+test('the list of projects keeps the focus when an arrow key selects one', async ({ page }) => {
+  const list = page.getByRole('combobox', { name: 'Project', exact: true });
+  await open(page, adminKey, 'projects');
+  await expect(list.getByRole('option')).toHaveCount(4);
+  await list.press('ArrowDown');
+  await expect(page.getByRole('heading', { level: 1 })).not.toHaveText('Projects');
+  await expect(list).toBeFocused();
+});
+
+test('the id .. is rejected instead of being sent to another route', async ({ page }) => {
+  await open(page, adminKey, 'task?in=sim-street-pilot-001&task=..');
+  await expect(page.getByRole('alert')).toContainText("can't be part of a URL");
 });
 
 test("a metric shows the API's definition, and the theme can be switched", async ({ page }) => {

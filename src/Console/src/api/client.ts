@@ -59,6 +59,9 @@ export async function download<P extends Route<'get'>>(route: P, input: Input<'g
 }
 
 async function send(method: Method, route: string, input: UntypedInput, signal?: AbortSignal): Promise<Response> {
+  // A browser resolves these segments even if they are escaped, so the request would reach another route.
+  if (Object.values(input.path ?? {}).some(id => id === '.' || id === '..'))
+    throw new ApiError(400, 'invalid_id', "The ids “.” and “..” can't be part of a URL. Use another id.");
   const path = route.slice(1).replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(`${input.path?.[name]}`));
   const url = new URL(path, rootUrl);
   for (const [name, value] of Object.entries(input.query ?? {}))

@@ -5,8 +5,8 @@ export type Scope = 'events' | 'figures' | 'analyses' | 'metrics' | 'operations'
 /** The signed-in caller. No page is rendered before it is loaded. */
 export let me: Schema<'Identity'>;
 
-export async function loadIdentity(): Promise<void> {
-  me = await request('get', '/api/v1/me', {});
+export async function loadIdentity(signal: AbortSignal): Promise<void> {
+  me = await request('get', '/api/v1/me', {}, signal);
 }
 
 /** A caller that is bound to a user or a project can only read statistics, whatever its scopes are. */
@@ -24,7 +24,12 @@ export function canOperate(): boolean {
   return me.operations_api && can('operations');
 }
 
-/** The same for the endpoints that cover all tenants, such as replays. */
+/** Whether only Ingest's settings keep the caller from the operator endpoints. */
+export function lacksOperationsApi(): boolean {
+  return !me.operations_api && can('operations');
+}
+
+/** Like `canOperate`, but for the endpoints that cover all tenants, such as replays. */
 export function canOperateAllTenants(): boolean {
   return canOperate() && me.all_tenants;
 }

@@ -1,6 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import { type Input, type Result, type Route, request } from './client';
 
+const REFRESH_TIMEOUT_MS = 60_000;
+
 export interface Query<Data> {
   /** Undefined until the first response for the current input. A failed refresh keeps the last data. */
   data?: Data;
@@ -32,7 +34,8 @@ export function useAsync<Data>(
     if (key === null) return;
     const controller = new AbortController();
     const { signal } = controller;
-    load(signal).then(
+    // Otherwise a refresh that hangs would leave old numbers on the page without a warning.
+    load(refreshMs ? AbortSignal.any([signal, AbortSignal.timeout(REFRESH_TIMEOUT_MS)]) : signal).then(
       data => signal.aborted || setState({ key, data }),
       error => signal.aborted || setState(last => ({ key, error, data: last.key === key ? last.data : undefined })),
     );

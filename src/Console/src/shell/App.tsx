@@ -2,11 +2,11 @@ import type { VNode } from 'preact';
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, UNAUTHORIZED } from '../api/client';
 import { forgetCredential, readCredential } from '../api/credential';
-import { loadIdentity } from '../api/identity';
+import { lacksOperationsApi, loadIdentity } from '../api/identity';
 import { useAsync } from '../api/useQuery';
 import { Banner, Empty, ErrorMessage } from '../ui/Messages';
 import { currentUrl, followLink, NAVIGATED, navigate, pageName, pageUrl, param } from './location';
-import { Navigation } from './Navigation';
+import { Navigation, OperationsHint } from './Navigation';
 import { Page } from './Page';
 import { homePage, PAGES } from './pages';
 import { SignIn } from './SignIn';
@@ -17,7 +17,7 @@ export function App(): VNode | null {
   const [, setUrl] = useState(location.href);
   const [session, setSession] = useState<{ number: number; rejection?: ApiError }>({ number: 0 });
   const sessionKey = `${session.number} ${param('tenant')}`;
-  const identity = useAsync(sessionKey, () => loadIdentity().then(() => true));
+  const identity = useAsync(sessionKey, signal => loadIdentity(signal).then(() => true));
   const restart = (): void => setSession(last => ({ number: last.number + 1 }));
 
   useLayoutEffect(() => {
@@ -85,6 +85,12 @@ function Main(): VNode {
         </Page>
       ) : entry?.isAllowed() ? (
         <entry.component key={entry.name} />
+      ) : entry?.menu?.section === 'Operations' && lacksOperationsApi() ? (
+        <Page title={entry.menu.label}>
+          <Empty title="The operations API is off">
+            <OperationsHint />
+          </Empty>
+        </Page>
       ) : entry || !pageName() ? (
         <Page title="No access">
           <Empty title="Your key doesn't allow this page">

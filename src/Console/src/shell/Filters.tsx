@@ -27,8 +27,20 @@ export function ProjectFilter(): VNode | null {
   const selected = selectedProject();
   const projects = useAsync(me.project_id ? null : 'projects', listProjects).data ?? [];
   if (me.project_id) return null;
+
+  function select(project: string): void {
+    setParams({ project });
+    // The page may replace this list with its own, and arrow keys must go on working.
+    setTimeout(() => document.getElementById('project-filter')?.focus());
+  }
+
   return (
-    <select aria-label="Project" value={selected ?? ''} onChange={e => setParams({ project: e.currentTarget.value })}>
+    <select
+      id="project-filter"
+      aria-label="Project"
+      value={selected ?? ''}
+      onChange={e => select(e.currentTarget.value)}
+    >
       <option value="">All projects</option>
       {selected && !projects.some(p => p.project_id === selected) && <option value={selected}>{selected}</option>}
       {projects.map(project => (

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { readCredential } from '../api/credential';
-import { me } from '../api/identity';
+import { lacksOperationsApi, me } from '../api/identity';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import { Icon } from '../ui/Icon';
@@ -15,6 +15,20 @@ export function Brand(): VNode {
       <img src={`${rootUrl}console/icon.svg`} alt="" width="24" height="24" />
       Pipeline
     </span>
+  );
+}
+
+export function OperationsHint(): VNode {
+  return (
+    <>
+      For connectors and the operator's pages, start Ingest with{' '}
+      <code>
+        Pipeline__Ingest__
+        <wbr />
+        Operations=true
+      </code>
+      .
+    </>
   );
 }
 
@@ -51,6 +65,11 @@ export function Navigation({ onSignOut }: { onSignOut: () => void }): VNode {
           </div>
         ))}
         <div class="account">
+          {lacksOperationsApi() && (
+            <p class="menu-section">
+              <OperationsHint />
+            </p>
+          )}
           {me.requires_key && me.all_tenants && <TenantPicker />}
           <a href={`${rootUrl}docs`} target="_blank" rel="noreferrer">
             <Icon name="code" /> API reference

@@ -1,7 +1,8 @@
 import type { VNode } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { type ApiError, request, type Schema } from '../api/client';
 import { useAsync } from '../api/useQuery';
+import { timeZone } from '../shell/selection';
 import { Dialog } from '../ui/Dialog';
 import { Field } from '../ui/Form';
 import { formatCode, formatCount, formatNumber } from '../ui/format';
@@ -18,6 +19,8 @@ type Report = Schema<'ImportReport'>;
 
 /** A dry run only warns about this, but the import would fail. */
 const MISSING_PROJECT = 'missing_project';
+
+const NAMES_UTC = /(^|[^a-z])(utc|gmt)($|[^a-z])/i;
 
 const TOTALS: Column<Schema<'PersonTotal'>>[] = [
   { label: 'Person', wraps: true, value: t => t.name ?? t.user_id ?? 'All others' },
@@ -60,7 +63,6 @@ interface ImportPreviewProps {
 
 /** Shows a dry run of the import, and repeats it whenever a setting changes. */
 export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps): VNode {
-  // Nothing is preset, not even the time zone, because any table setting makes the API read a tool's export as a table.
   const [settings, setSettings] = useState<Settings>({});
   const preview = useAsync(JSON.stringify(settings), signal =>
     request('post', '/api/v1/sources', { query: { ...settings, dry_run: 'true' }, body: file.body }, signal),
@@ -72,11 +74,17 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
   const header = useRef<string[]>(undefined);
   header.current = report?.header ?? (error?.problem.header as string[] | undefined) ?? header.current;
 
+  // The first dry run has no time zone, because any table setting makes the API read a tool's export as a table.
+  useLayoutEffect(() => {
+    if (header.current && timeZone() !== 'UTC' && !header.current.some(column => NAMES_UTC.test(column)))
+      setSettings({ time_zone: timeZone() });
+  }, [!header.current]);
+
   return (
     <Dialog title={`Import ${file.name}`} isWide onClose={onClose}>
       <div class="stack" aria-busy={!report && !error}>
         {report ? (
-          <Summary report={report} lacksProject={lacksProject} />
+          <Summary report={report} lacksProject={lacksProject} zone={settings.time_zone} />
         ) : missing && header.current ? (
           <Banner tone="warn" title={`Check the setting “${settingLabel(missing)}” below.`}>
             {error?.message}
@@ -148,7 +156,15 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
   );
 }
 
-function Summary({ report, lacksProject }: { report: Report; lacksProject: boolean }): VNode {
+function Summary({
+  report,
+  lacksProject,
+  zone = 'UTC',
+}: {
+  report: Report;
+  lacksProject: boolean;
+  zone?: string;
+}): VNode {
   const { accepted, already_known, refused, format, ignored } = report;
   const skipped = Object.entries(ignored).map(([kind, count]) => `${kind} (${formatNumber(count)})`);
   return (
@@ -163,6 +179,7 @@ function Summary({ report, lacksProject }: { report: Report; lacksProject: boole
       }
     >
       {format && `Format: ${format}. `}
+      {report.header && `Times without an offset are read in ${zone}. `}
       {!!already_known && `${formatCount(already_known, 'event was', 'events were')} imported before. `}
       {refused > 0 && `${formatCount(refused, 'row')} will be rejected. `}
       {skipped.length > 0 && `Not counted as work: ${skipped.join(', ')}.`}

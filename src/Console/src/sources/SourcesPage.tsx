@@ -1,8 +1,9 @@
 import type { VNode } from 'preact';
-import { can, canOperate, canSeeTeam, me } from '../api/identity';
+import { can, canOperate, canSeeTeam, lacksOperationsApi, me } from '../api/identity';
 import { useAsync, useQuery } from '../api/useQuery';
 import { listProjects } from '../shell/Filters';
 import { rootUrl } from '../shell/location';
+import { OperationsHint } from '../shell/Navigation';
 import { Page } from '../shell/Page';
 import { Card, Code } from '../ui/Card';
 import { formatAgo, formatCount } from '../ui/format';
@@ -35,11 +36,10 @@ export function SourcesPage(): VNode {
         )
       )}
       {canOperate() && <Connectors query={connectors} />}
-      {can('operations') && !me.operations_api && (
+      {lacksOperationsApi() && (
         <Card title="Connectors">
           <p class="muted">
-            To connect Label Studio or CVAT here, turn on API keys or start Ingest with{' '}
-            <code>Pipeline__Ingest__Operations=true</code>.
+            <OperationsHint />
           </p>
         </Card>
       )}

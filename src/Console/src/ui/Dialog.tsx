@@ -17,7 +17,13 @@ export function Dialog({ title, isWide, onClose, children }: DialogProps): VNode
   useLayoutEffect(() => {
     const opener = document.activeElement as HTMLElement | null;
     dialog.current?.showModal();
-    return () => queueMicrotask(() => opener?.focus());
+    // The back button can show another job or project, and the dialog must not act on that one.
+    const close = (): void => dialog.current?.close();
+    addEventListener('popstate', close);
+    return () => {
+      removeEventListener('popstate', close);
+      queueMicrotask(() => opener?.focus());
+    };
   }, []);
 
   return (

@@ -1,0 +1,48 @@
+// This spec gets an empty pipeline with the default settings: no keys and no operations API.
+import { expect, expectAccessible, loaded, test } from './support.js';
+
+const SETTING = 'Pipeline__Ingest__Operations=true';
+
+test.use({ timezoneId: 'Europe/Berlin' });
+
+test('every page opens without signing in, and the console names the setting for the others', async ({ page }) => {
+  const failures = [];
+  page.on('response', response => response.status() >= 400 && failures.push(response.url()));
+  const menu = page.getByRole('navigation').locator('a:not([target])');
+  const pages = ['Projects', 'People', 'Timesheet', 'Sources'];
+  await page.goto('/');
+  await expect(menu).toHaveText(pages);
+  for (const name of pages) {
+    await menu.getByText(name).click();
+    await expect(page.getByRole('heading', { level: 1 })).toHaveText(name);
+    await loaded(page);
+  }
+  await expect(page.getByRole('button', { name: 'Sign out' })).toHaveCount(0);
+  await expect(page.getByRole('navigation')).toContainText(SETTING);
+
+  await page.goto('/console/status');
+  await expect(page.getByRole('main')).toContainText(SETTING);
+  await expectAccessible(page);
+  expect(failures).toEqual([]);
+});
+
+test("a table is read in the browser's time zone, unless a column says UTC", async ({ page, request }) => {
+  const dialog = page.getByRole('dialog');
+  const choose = column =>
+    page.getByLabel('Choose a file').setInputFiles({
+      name: 'hours.csv',
+      mimeType: 'text/csv',
+      buffer: Buffer.from(`Person,Project,${column},Boxes\nada,streets,2024-03-14 00:30,35\n`),
+    });
+  await page.goto('/console/sources');
+  await choose('Timestamp (UTC)');
+  await dialog.locator('[aria-invalid=true]').selectOption('Timestamp (UTC)');
+  await expect(dialog).toContainText('Times without an offset are read in UTC.');
+  await dialog.getByRole('button', { name: 'Cancel' }).click();
+
+  await choose('Timestamp');
+  await expect(dialog).toContainText('Times without an offset are read in Europe/Berlin.');
+  await dialog.getByRole('button', { name: 'Import', exact: true }).click();
+  const dayInUtc = async () => (await request.get('/api/v1/events/stats/ada?from=2024-03-13&to=2024-03-13')).json();
+  await expect.poll(dayInUtc).toMatchObject({ annotations_completed: 35 });
+});
