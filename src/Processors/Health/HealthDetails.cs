@@ -1,6 +1,6 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Pipeline.Analysis;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
@@ -32,7 +32,8 @@ sealed class HealthDetails(
 
     public List<ConsumerHost> Consumers => [.. services.GetServices<IHostedService>().OfType<ConsumerHost>()];
 
-    public JsonObject Describe()
+    /// <param name="analysis">The state of the analysis engine, which the heartbeat leaves out.</param>
+    public (string Status, object Details) Describe(EngineState? analysis = null)
     {
         var consumers = Consumers;
         var partitions = consumers.ToDictionary(c => c.Name, PartitionsOf);
@@ -61,8 +62,9 @@ sealed class HealthDetails(
             failures = services.GetService<FailureWork>()?.States,
             retention = services.GetService<RetentionStatus>()?.State,
             point_troubles = services.GetService<PointTroubles>()?.All,
+            analysis,
         };
-        return JsonSerializer.SerializeToNode(details, Json)!.AsObject();
+        return (details.status, details);
     }
 
     static List<PartitionHealth> PartitionsOf(ConsumerHost consumer) =>

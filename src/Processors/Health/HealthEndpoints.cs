@@ -38,13 +38,12 @@ static class HealthEndpoints
 
     static IResult GetHealth(HttpContext http, HealthDetails health, IServiceProvider services)
     {
-        var details = health.Describe();
-        var status = (string?)details["status"];
-        var statusCode = status == "healthy" ? 200 : 503;
-        if (!http.MayWatch())
-            return TypedResults.Json(new { status }, Json, statusCode: statusCode);
-        details["analysis"] = JsonSerializer.SerializeToNode(StateOf(services), Json);
-        return TypedResults.Json(details, Json, statusCode: statusCode);
+        var (status, details) = health.Describe(StateOf(services));
+        return TypedResults.Json(
+            http.MayWatch() ? details : new { status },
+            Json,
+            statusCode: status == "healthy" ? 200 : 503
+        );
     }
 
     static void MapServers(IEndpointRouteBuilder app) =>

@@ -45,7 +45,7 @@ sealed class HeartbeatWorker(
             [.. options.RoleSet.Order(StringComparer.Ordinal)],
             [.. consumers.Select(c => c.Name)],
             progress.Measure(consumers),
-            health.Describe(),
+            JsonSerializer.SerializeToNode(health.Describe().Details, HealthDetails.Json)!.AsObject(),
             JsonSerializer.SerializeToNode(servers.States, HealthDetails.Json)!.AsArray()
         );
         _isRegistered = true;

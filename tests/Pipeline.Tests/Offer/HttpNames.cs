@@ -27,6 +27,14 @@ static class HttpNames
         ("Processors", ["--Pipeline:Processors:Roles=engine", "--Pipeline:Analysis:Python=off"]),
     ];
 
+    /// <summary>OpenAPI now describes their responses, but their fields were first recorded from the handlers.</summary>
+    static readonly string[] ReleasedWithoutSchema =
+    [
+        "/api/v1/metrics/definitions",
+        "/api/v1/ops/queues",
+        "/api/v1/ops/workers",
+    ];
+
     public static async Task<(List<string> Routes, List<string> OpenApi)> ReadAsync(PipelineUnderTest pipeline)
     {
         var (routes, openApi) = (new List<string>(), new List<string>());
@@ -46,7 +54,7 @@ static class HttpNames
                 List<string> details = [""];
                 if (path.StartsWith("/openapi/", StringComparison.Ordinal))
                     openApi.AddRange(await OpenApiAsync(endpoint, http));
-                else if (host != "Ingest" || !HasOpenApiResponse(endpoint))
+                else if (host != "Ingest" || !HasOpenApiResponse(endpoint) || ReleasedWithoutSchema.Contains(path))
                     details.AddRange(await UndocumentedAsync(endpoint, http, isGet: methods is ["GET"]));
                 routes.AddRange(
                     methods.SelectMany(_ => details, (method, detail) => $"{host} {method} {path}{detail}")

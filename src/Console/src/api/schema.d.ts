@@ -846,6 +846,7 @@ export interface components {
         Plan: {
             total_tasks?: null | number;
             due_date?: null | string;
+            done_when?: null | string;
         };
         ProcessorStatus: {
             name: string;
@@ -1196,6 +1197,7 @@ export interface components {
             rate: null | number;
             is_complete: boolean;
             incomplete_reasons: components["schemas"]["IncompleteReason"][];
+            events_not_accepted: null | number;
             total: components["schemas"]["TimesheetTotals"];
             people: components["schemas"]["TimesheetPerson"][];
         };

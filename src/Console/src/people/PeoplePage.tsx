@@ -55,7 +55,7 @@ export function PeoplePage(): VNode {
   const query = { ...selectedWindow(), project_id: selectedProject() };
   const isLong = (Date.parse(query.to ?? '') - Date.parse(query.from ?? '')) / 86_400_000 >= HEATMAP_DAYS_MAX;
   const summary = useQuery('/api/v1/stats/people/summary', { query: { ...query, bucket: isLong ? undefined : 'day' } });
-  // The comparison takes twice as long, so the first numbers don't wait for it.
+  // The first numbers wait neither for the comparison, which takes twice as long, nor for drawing the heatmap.
   const comparison = useQuery(
     '/api/v1/stats/people/summary',
     summary.data ? { query: { ...query, compare: 'previous' } } : null,
@@ -71,8 +71,11 @@ export function PeoplePage(): VNode {
           <>
             <ErrorMessage error={comparison.error} onRetry={comparison.reload} />
             <Overview summary={comparison.data ?? byDay} />
-            {byDay.people.length > 0 && <Heatmap dates={byDay.dates} people={matchingPeople(byDay.people)} />}
-            {!comparison.data && !comparison.error && <span aria-busy="true" />}
+            {comparison.data || comparison.error ? (
+              byDay.people.length > 0 && <Heatmap dates={byDay.dates} people={matchingPeople(byDay.people)} />
+            ) : (
+              <div class="placeholder" aria-busy="true" />
+            )}
           </>
         )}
       </Load>

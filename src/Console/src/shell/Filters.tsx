@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
 import { me } from '../api/identity';
 import { useAsync } from '../api/useQuery';
@@ -10,6 +10,7 @@ import { currentUrl, navigate, setParams } from './location';
 import { PERIODS, periodParams, rangeParams, selectedProject, selectedWindow, timeZone } from './selection';
 
 const PROJECTS_MAX = 2000;
+const ALL_ZONES_AFTER_MS = 1500;
 const [SELECTED_RANGE, NEW_RANGE] = ['range', 'custom'];
 
 /** Selects the project, the period and the time zone. */
@@ -113,9 +114,21 @@ export function PeriodFilter({ defaultPeriod }: { defaultPeriod?: string }): VNo
 }
 
 export function TimeZoneFilter(): VNode {
-  const zones = new Set(['UTC', timeZone(), ...Intl.supportedValuesOf('timeZone')]);
+  // Laying out more than 400 options would delay the page's first numbers.
+  const [hasAllZones, setHasAllZones] = useState(false);
+  const listAllZones = (): void => setHasAllZones(true);
+  useEffect(() => {
+    const timer = setTimeout(listAllZones, ALL_ZONES_AFTER_MS);
+    return () => clearTimeout(timer);
+  }, []);
+  const zones = new Set(['UTC', timeZone(), ...(hasAllZones ? Intl.supportedValuesOf('timeZone') : [])]);
   return (
-    <select aria-label="Time zone" value={timeZone()} onChange={e => setParams({ tz: e.currentTarget.value })}>
+    <select
+      aria-label="Time zone"
+      onFocus={listAllZones}
+      value={timeZone()}
+      onChange={e => setParams({ tz: e.currentTarget.value })}
+    >
       {[...zones].map(zone => (
         <option key={zone} value={zone}>
           {zone.replaceAll('_', ' ')}
