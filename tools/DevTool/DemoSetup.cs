@@ -1,6 +1,5 @@
 using System.Net.Http.Json;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.DevTool.Simulation;
 
@@ -11,10 +10,11 @@ static class DemoSetup
 {
     const string Prefix = "sim-";
 
-    /// <summary>A project has done five weeks of work, so this leaves about five more.</summary>
-    const double TotalPerDone = 2;
+    /// <summary>A project has five weeks of history, and its deadline is as far ahead.</summary>
+    const int DaysLeft = 35;
 
-    const int DaysTriedMax = 120;
+    /// <summary>No project finishes this many times its work so far by the deadline.</summary>
+    const int TotalPerDoneMax = 10;
 
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5),
         PollInterval = TimeSpan.FromMilliseconds(200);
@@ -30,7 +30,7 @@ static class DemoSetup
     ];
 
     /// <summary>On-time chances that make one project late, one at risk and one on track, on any weekday.</summary>
-    static readonly double[] Chances = [0.1, 0.62, 0.9];
+    static readonly double[] Chances = [0.02, 0.62, 0.95];
 
     public static async Task<int> Run(Arguments arguments, CancellationToken cancellationToken)
     {
@@ -47,17 +47,18 @@ static class DemoSetup
             .Select((name, user) => new NameRow("user", Encoding.UTF8.GetString(SimulatedWork.UserId(user)), name))
             .Concat(projects.Select(p => new NameRow("project", p.Id, NameOf(p.Id))));
         await PutAsync("names", names);
+        var due = DateOnly.FromDateTime(TimeProvider.System.GetUtcNow().UtcDateTime).AddDays(DaysLeft);
         foreach (var ((id, done), chance) in projects.Zip(Chances))
         {
-            var total = (long)Math.Ceiling(done * TotalPerDone / 50) * 50;
-            var project = await PlanAsync(id, total, null);
-            var due = project["forecast"]!["finish_p10"].Deserialize<DateOnly?>();
-            for (var days = 0; days < DaysTriedMax && due is not null; days++)
+            // Finds the largest total with this chance. Moving the deadline by a day could skip a whole status.
+            var (total, tooMany) = (done + 1, done * TotalPerDoneMax);
+            while (tooMany - total > 1)
             {
-                project = await PlanAsync(id, total, due.Value.AddDays(days));
-                if ((double?)project["forecast"]!["on_time_chance"] >= chance)
-                    break;
+                var middle = (total + tooMany) / 2;
+                var isLikely = (double?)(await PlanAsync(id, middle))["forecast"]!["on_time_chance"] >= chance;
+                (total, tooMany) = isLikely ? (middle, tooMany) : (total, middle);
             }
+            var project = await PlanAsync(id, total);
             Console.WriteLine(
                 $"{NameOf(id)} is {project["status"]!.ToString().Replace('_', ' ')}: "
                     + $"expected {project["forecast"]!["finish_p50"]}, due {project["plan"]!["due_date"]}"
@@ -65,7 +66,7 @@ static class DemoSetup
         }
         return 0;
 
-        async Task<JsonNode> PlanAsync(string id, long total, DateOnly? due)
+        async Task<JsonNode> PlanAsync(string id, long total)
         {
             await PutAsync($"projects/{id}/plan", new { total_tasks = total, due_date = due });
             return (await GetAsync($"projects/{id}/forecast"))["project"]!;

@@ -74,6 +74,7 @@ public sealed class BoundKeyTests
                 );
             else
                 Assert.Equal($"{path} {Comparable(expected)}", $"{path} {Comparable(response)}");
+            Assert.DoesNotMatch("\"events_not_accepted\":[0-9]", response.Text);
             // This host has no InfluxDB, so an authorized performance request gets 501.
             if (response.Status is 200 or 501)
                 readable.Add(route);
@@ -154,6 +155,8 @@ public sealed class BoundKeyTests
     {
         // A timesheet's completeness depends on the events that other tests have sent by then.
         var text = Regex.Replace(response.Text, "\"is_complete\":\\w+,\"incomplete_reasons\":[^]]*]", "");
+        // This count covers the whole tenant, so a bound key gets null, which the caller checks.
+        text = Regex.Replace(text, "\"events_not_accepted\":\\w+", "");
         return $"{response.Status} {Regex.Replace(text, "\"(last_updated|trace_?[iI]d)\":\"[^\"]*\"", "")}";
     }
 
