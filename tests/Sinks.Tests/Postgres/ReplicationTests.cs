@@ -54,6 +54,13 @@ public sealed class ReplicationTests
         try
         {
             await WriteOfEveryKindAsync(store);
+            // An empty table is equal before it is copied, and dropping the subscription during a copy can fail.
+            await Until.DoneAsync(
+                "every table is copied",
+                () => copy.CountAsync("pg_subscription_rel WHERE srsubstate <> 'r'"),
+                copying => copying == 0,
+                () => copy.Database.ValueAsync<string>(Copied)
+            );
             foreach (var table in tables)
             {
                 var rows =
