@@ -72,6 +72,16 @@ sealed class AnalysisMetrics
             description: "Running Python workers, by state."
         );
         meter.CreateObservableCounter(
+            "pipeline_analysis_worker_busy_seconds",
+            () => python.Pool.Busy.Seconds,
+            description: "Time that Python workers spent on calls."
+        );
+        meter.CreateObservableCounter(
+            "pipeline_analysis_worker_wait_seconds",
+            () => python.Pool.Waited.Seconds,
+            description: "Time that calls waited for a Python worker."
+        );
+        meter.CreateObservableCounter(
             "pipeline_analysis_worker_deaths",
             () => python.Pool.Retired.GetValueOrDefault("crash"),
             description: "Python workers that crashed during a call."

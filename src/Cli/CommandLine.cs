@@ -66,6 +66,7 @@ static class CommandLine
         root.Subcommands.Add(LagCommand.Make());
         root.Subcommands.Add(TopicsCommand.Make());
         root.Subcommands.Add(DoctorCommand.Make(settings));
+        root.Subcommands.Add(AdviseCommand.Make());
         root.Subcommands.Add(ReplayCommands.Make());
         root.Subcommands.Add(SwitchCommands.Make());
         root.Subcommands.Add(ErasureCommands.Make());

@@ -101,7 +101,9 @@ public sealed class Breaker
             return await call(stop);
         try
         {
-            return await _calls.ExecuteAsync(static async (call, stop) => await call(stop), call, stop);
+            return await ServerWaits.TimeAsync(Dependency, () =>
+                _calls.ExecuteAsync(static async (call, stop) => await call(stop), call, stop).AsTask()
+            );
         }
         catch (BrokenCircuitException e)
         {

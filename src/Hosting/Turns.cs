@@ -4,12 +4,19 @@ namespace Pipeline.Hosting;
 /// Bounds what is under way at a time, first come first served. A turn taken alone waits until no other is out and
 /// keeps all others waiting.
 /// </summary>
-public sealed class Turns(int max)
+public sealed class Turns
 {
+    readonly Func<int> _max;
     readonly Lock _sync = new();
     readonly LinkedList<(bool Alone, TaskCompletionSource Entered)> _waiting = [];
     int _out;
     bool _alone;
+
+    public Turns(int max)
+        : this(() => max) { }
+
+    /// <param name="max">The current limit. A higher one takes effect when the next turn is given back.</param>
+    internal Turns(Func<int> max) => _max = max;
 
     /// <summary>Waits for a turn; disposing what it returns gives the turn back.</summary>
     public async Task<Turn> TakeAsync(bool alone, CancellationToken stop)
@@ -50,7 +57,7 @@ public sealed class Turns(int max)
 
     bool TryEnter(bool alone)
     {
-        if (_alone || _out >= (alone ? 1 : max))
+        if (_alone || _out >= (alone ? 1 : _max()))
             return false;
         _out++;
         _alone = alone;

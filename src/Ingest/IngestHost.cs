@@ -25,6 +25,7 @@ using Pipeline.Ingest.Privacy;
 using Pipeline.Ingest.Status;
 using Pipeline.Ingest.Web;
 using Pipeline.Operations;
+using Pipeline.Operations.Advisor;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.Keys;
 using Pipeline.Reporting;
@@ -53,6 +54,7 @@ static class IngestHost
         LimitOptions.Section,
         PrivacyOptions.Section,
         ConnectorOptions.Section,
+        AdvisorOptions.Section,
     ];
 
     public static string Version =>
@@ -94,6 +96,7 @@ static class IngestHost
         services.AddConnectors().AddSingleton<IEventsTopic, EventsTopicEnds>();
         services.AddHealth();
         services.AddStatus();
+        services.AddAdvisor(IngestSnapshots.Describe);
         services.AddTelemetry("System.Runtime", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Server.Kestrel");
         services.AddApiDocs();
         services.AddIngestCors();

@@ -4,6 +4,7 @@ using Pipeline.Hosting;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Ingest.Events;
 using Pipeline.Ingest.Limits;
+using Pipeline.Operations.Advisor.Snapshots;
 using Pipeline.Sinks.IngestCounts;
 
 namespace Pipeline.Ingest;
@@ -53,6 +54,7 @@ sealed class IngestMetrics
     readonly Histogram<double> _seconds;
     readonly Histogram<long> _batchEvents;
     readonly IngestCounts _counts;
+    readonly TenantCounter _tenants;
     RedactionCounts _removed;
 
     public IngestMetrics(
@@ -60,10 +62,11 @@ sealed class IngestMetrics
         InFlightBytes budget,
         TenantShares shares,
         FloodedTenantMonitor floods,
-        IngestCounts counts
+        IngestCounts counts,
+        TenantCounter tenants
     )
     {
-        _counts = counts;
+        (_counts, _tenants) = (counts, tenants);
         var meter = meters.Create(MeterName);
         _events = meter.CreateCounter<long>(
             "pipeline_ingest_events",
@@ -177,6 +180,7 @@ sealed class IngestMetrics
             _counts.Add(tenant, IngestCount.ReadOtherwise, code, 1);
         _seconds.Record(elapsed.TotalSeconds);
         _batchEvents.Record(batch.Count);
+        _tenants.Add(tenant, batch.Count);
     }
 
     public void Refused(string tenant, string code)

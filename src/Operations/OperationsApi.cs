@@ -1,4 +1,5 @@
 using Pipeline.Hosting;
+using Pipeline.Operations.Advisor;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.DeadLetters;
 using Pipeline.Operations.Erasure;
@@ -18,7 +19,15 @@ static class OperationsApi
     /// <see cref="IWaitingEvents"/>.
     /// </summary>
     public static void AddOperations(this IServiceCollection services) =>
-        services.AddAudit().AddKeys().AddDeadLetters().AddTrail().AddTrafficRules().AddReplayApi().AddErasureApi();
+        services
+            .AddAudit()
+            .AddKeys()
+            .AddDeadLetters()
+            .AddTrail()
+            .AddTrafficRules()
+            .AddReplayApi()
+            .AddErasureApi()
+            .AddAdvice();
 
     /// <returns>
     /// Two audited groups under <c>ops</c> for the host's own endpoints: one for any operator, and one that requires a
@@ -55,6 +64,7 @@ static class OperationsApi
         allTenants.MapReplays();
         allTenants.MapTrafficRules();
         allTenants.MapAudit();
+        allTenants.MapAdvice();
         return (anyTenant, allTenants);
     }
 

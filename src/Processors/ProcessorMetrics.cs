@@ -98,6 +98,7 @@ sealed class ProcessorMetrics
             advice: new InstrumentAdvice<long> { HistogramBucketBoundaries = [1, 10, 50, 100, 500, 1000, 2000, 5000] }
         );
         AddGauges(clock);
+        ConsumerLoadMetrics.Add(meter, _consumers);
     }
 
     Histogram<double> Seconds(string name, string description) =>

@@ -8,6 +8,7 @@ using Pipeline.Analysis.Schedules;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
+using Pipeline.Operations.Advisor;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Keys;
@@ -43,6 +44,7 @@ static class ProcessorsHost
         AnalysisSettings.Section,
         AuthOptions.Section,
         AuditOptions.Section,
+        AdvisorOptions.Section,
     ];
 
     public static string Version =>
@@ -110,6 +112,7 @@ static class ProcessorsHost
         if (withInflux && (roles.Contains(Roles.EventsInflux) || roles.Contains(Roles.Schedules)))
             services.AddInflux();
         services.AddHealth();
+        services.AddAdvisor(ProcessorSnapshots.Describe);
         services.AddTelemetry("System.Runtime");
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.AddServerHeader = false);
     }

@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using Pipeline.Hosting;
+using Pipeline.Operations.Advisor.Tuning;
 
 namespace Pipeline.Processors;
 
@@ -43,7 +44,7 @@ public static class Roles
 }
 
 /// <summary>The roles of a processor and its limits. Section <c>Pipeline:Processors</c>.</summary>
-public sealed class ProcessorsOptions : IValidatableObject
+public sealed class ProcessorsOptions : IValidatableObject, ITunableSettings
 {
     public const string Section = "Pipeline:Processors";
 

@@ -112,6 +112,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
             bool begun;
             try
             {
+                using var busy = _pool.Busy.Start();
                 left = deadline - clock.GetElapsedTime(began);
                 outcome =
                     left > TimeSpan.Zero

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
+using Pipeline.Hosting;
 
 namespace Pipeline.Analysis.Python;
 
@@ -39,6 +40,12 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
 
     /// <summary>Calls that wait for a worker.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
+
+    /// <summary>The time that workers spent on calls.</summary>
+    public BusyTime Busy { get; } = new(clock);
+
+    /// <summary>The time that calls waited for a worker.</summary>
+    public BusyTime Waited { get; } = new(clock);
 
     /// <summary>Workers replaced, by reason.</summary>
     public IReadOnlyDictionary<string, long> Retired => _retired;
@@ -86,6 +93,7 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
                 )
             );
         }
+        using var waiting = Waited.Start();
         using var deadline = new CancellationTokenSource(within, clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stop);
         try

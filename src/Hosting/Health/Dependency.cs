@@ -10,7 +10,16 @@ public sealed class Dependency(string name, TimeProvider clock, Func<Cancellatio
     /// <summary>For a question that has a limit of its own: it then has the time to say why it failed.</summary>
     public static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(2.5);
 
+    readonly double?[] _recentMs = new double?[10];
+    uint _probes;
+
     public string Name => name;
+
+    /// <summary>
+    /// The fastest of the last 10 probes, or null if they all failed. A busy process delays some probes, but a slow
+    /// network delays all of them.
+    /// </summary>
+    internal double? RoundTripMs => _recentMs.Min();
 
     /// <summary>What the last question brought; null until the first one was answered.</summary>
     public DependencyState? State { get; private set; }
@@ -39,6 +48,7 @@ public sealed class Dependency(string name, TimeProvider clock, Func<Cancellatio
                 clock.GetUtcNow()
             );
         }
+        _recentMs[_probes++ % _recentMs.Length] = State.Healthy ? State.LatencyMs : null;
     }
 }
 

@@ -36,6 +36,15 @@ public sealed class DependencyWatch : BackgroundService
             "s",
             "Duration of the last health probe, whether or not it succeeded."
         );
+        meter?.CreateObservableGauge(
+            "pipeline_dependency_round_trip_seconds",
+            () =>
+                Dependencies.SelectMany<Dependency, Measurement<double>>(d =>
+                    d.RoundTripMs is { } ms ? [new(ms / 1000, Label(d))] : []
+                ),
+            "s",
+            "Duration of the fastest of the last 10 health probes. Absent if they all failed."
+        );
     }
 
     public IReadOnlyList<Dependency> Dependencies { get; }

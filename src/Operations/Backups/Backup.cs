@@ -26,9 +26,18 @@ sealed class Backup(
 
     /// <summary>
     /// Without the row in <c>live</c>, no host uses a partly restored database. The other tables describe revisions and
-    /// Kafka offsets that no longer exist after a restore.
+    /// Kafka offsets that no longer exist after a restore, or the performance of earlier processes.
     /// </summary>
-    static readonly string[] SchemaOnlyTables = ["live", "replays", "replay_logs", "earlier_days", "acceptances"];
+    static readonly string[] SchemaOnlyTables =
+    [
+        "live",
+        "replays",
+        "replay_logs",
+        "earlier_days",
+        "acceptances",
+        "snapshots",
+        "tuning_steps",
+    ];
 
     const string Snapshot = """
         SET LOCAL idle_in_transaction_session_timeout = 0; SELECT pg_export_snapshot(), revision FROM control.live

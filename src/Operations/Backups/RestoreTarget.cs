@@ -25,7 +25,8 @@ sealed class RestoreTarget(NpgsqlConnection session) : IAsyncDisposable
         SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
         WHERE (n.nspname = 'control' OR n.nspname ~ '^rev_\d+$') AND c.relkind = 'r' AND c.relname <> ALL (ARRAY[
             'migrations', 'live', 'tombstone_state', 'erasing_stores', 'counting', 'counting_rules', 'days_state',
-            'offsets', 'followed', 'followed_logs', 'places', 'retention', 'cached_results', 'instances'])
+            'offsets', 'followed', 'followed_logs', 'places', 'retention', 'cached_results', 'instances',
+            'snapshots', 'tuning_steps', 'baseline'])
         """;
 
     /// <summary>

@@ -32,6 +32,11 @@ sealed class ConsumerHost(
 
     public GroupState Group => _poller?.Group ?? GroupState.Unknown;
 
+    /// <summary>The auto-tuner may change the option while the consumer runs.</summary>
+    public int ConcurrentBatchesMax => processor.ConcurrentBatchesMax ?? options.ConcurrentBatchesMax;
+
+    public ServerWaits Waits { get; } = new(clock);
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, stop.Refusing);
@@ -42,7 +47,7 @@ sealed class ConsumerHost(
         var settings = new WorkerSettings(
             Name,
             options,
-            new Turns(processor.ConcurrentBatchesMax ?? options.ConcurrentBatchesMax),
+            new Turns(() => ConcurrentBatchesMax),
             clock,
             metrics,
             log,
@@ -51,7 +56,8 @@ sealed class ConsumerHost(
         );
         settings = settings with
         {
-            Linger = processor.Linger ?? settings.Linger,
+            OwnLinger = processor.Linger,
+            Waits = Waits,
             TendEvery = processor.TendEvery ?? settings.TendEvery,
             IsPaused = p => rules.IsPaused(Name, p.Topic, p.Partition.Value),
         };

@@ -65,6 +65,9 @@ sealed class PartitionWorker(
 
     public PartitionCounts Counts => processor.Counts;
 
+    /// <summary>The time spent processing batches.</summary>
+    public BusyTime Busy { get; } = new(settings.Clock);
+
     /// <summary>
     /// The broker's time of the oldest record that is queued or being processed, in unix ms; null when nothing waits.
     /// </summary>
@@ -196,7 +199,7 @@ sealed class PartitionWorker(
                 // Not cancelled by a revocation: the batch ends in milliseconds, and the fence decides whether it still
                 // counts.
                 _processingMs = batch.Records.Count > 0 ? batch.Records[0].Message.Timestamp.UnixTimestampMs : null;
-                NextOffset = await processor.ProcessAsync(batch, settings.Abort);
+                NextOffset = await ProcessTimedAsync(batch);
                 _processingMs = null;
             }
             settings.Metrics.Processed(settings.Consumer, batch.Records.Count);
@@ -205,6 +208,13 @@ sealed class PartitionWorker(
             if (NextOffset != batch.Next)
                 return false;
         }
+    }
+
+    async Task<long> ProcessTimedAsync(RecordBatch batch)
+    {
+        using var busy = Busy.Start();
+        settings.Waits?.Track();
+        return await processor.ProcessAsync(batch, settings.Abort);
     }
 
     /// <summary>
@@ -323,8 +333,13 @@ sealed record WorkerSettings(
     /// <summary>How often a partition is tended.</summary>
     public TimeSpan TendEvery { get; init; } = TimeSpan.FromHours(1);
 
+    /// <summary>Null for the option, which the auto-tuner may change while the consumer runs.</summary>
+    public TimeSpan? OwnLinger { get; init; }
+
     /// <summary>How long a batch that is not full waits for more.</summary>
-    public TimeSpan Linger { get; init; } = Options.BatchLinger;
+    public TimeSpan Linger => OwnLinger ?? Options.BatchLinger;
+
+    public ServerWaits? Waits { get; init; }
 
     public Task StartAsync(Func<Task> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, Scheduler).Unwrap();

@@ -1,3 +1,4 @@
+using Pipeline.Operations.Advisor.Snapshots;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
 
@@ -9,12 +10,15 @@ sealed class StoredBatchReporter(
     ProcessorsOptions options,
     TimeProvider clock,
     FloodReporter? floods = null,
-    LiveWork? work = null
+    LiveWork? work = null,
+    TenantCounter? tenants = null
 )
 {
     public void Report(string topic, EventBatch batch, BatchOutcome outcome, int untrustedHeaders)
     {
         floods?.Count(batch);
+        foreach (var (tenant, events) in batch.Events.CountBy(e => e.Tenant))
+            tenants?.Add(tenant, events);
         work?.Note(batch.Next - batch.From, batch.Next - batch.From >= options.BatchEventsMax);
         metrics.Written(Roles.EventsPostgres, outcome, clock.GetUtcNow(), batch);
         metrics.UntrustedHeaders(Roles.EventsPostgres, topic, untrustedHeaders);

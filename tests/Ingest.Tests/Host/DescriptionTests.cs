@@ -30,6 +30,8 @@ public sealed class DescriptionTests
         "/api/v1/metrics/definitions",
         "/api/v1/names",
         "/api/v1/ops/analysis/cache",
+        "/api/v1/ops/advice",
+        "/api/v1/ops/advice/baseline",
         "/api/v1/ops/audit",
         "/api/v1/ops/dead-letters",
         "/api/v1/ops/dead-letters/discard",

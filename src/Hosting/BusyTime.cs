@@ -1,0 +1,38 @@
+namespace Pipeline.Hosting;
+
+/// <summary>
+/// Adds up the time of activities that may overlap. It includes those in progress, so a long one counts in every
+/// interval that it covers.
+/// </summary>
+sealed class BusyTime(TimeProvider clock)
+{
+    readonly Lock _sync = new();
+    long _updatedAt;
+    double _seconds;
+    int _active;
+
+    public double Seconds => Update(0);
+
+    /// <summary>Starts an activity, which ends when the result is disposed.</summary>
+    public Activity Start()
+    {
+        Update(1);
+        return new Activity(this);
+    }
+
+    double Update(int change)
+    {
+        lock (_sync)
+        {
+            var now = clock.GetTimestamp();
+            _seconds += _active * clock.GetElapsedTime(_updatedAt, now).TotalSeconds;
+            (_updatedAt, _active) = (now, _active + change);
+            return _seconds;
+        }
+    }
+
+    public readonly struct Activity(BusyTime time) : IDisposable
+    {
+        public void Dispose() => time.Update(-1);
+    }
+}

@@ -1,0 +1,41 @@
+namespace Pipeline.Operations.Advisor;
+
+/// <summary>Performance snapshots, advice and auto-tuning. Section <c>Pipeline:Advisor</c>.</summary>
+sealed class AdvisorOptions
+{
+    public const string Section = "Pipeline:Advisor";
+
+    /// <summary>Whether this process stores snapshots. Auto-tuning needs them too. Default true.</summary>
+    public bool Snapshots { get; set; } = true;
+
+    /// <summary>How often this process takes a snapshot. Default 1 min.</summary>
+    [Range(typeof(TimeSpan), "00:00:01", "00:15:00")]
+    public TimeSpan SnapshotInterval { get; set; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// How long snapshots and tuning steps are kept. The shortest value of any process applies. Default 90 days.
+    /// </summary>
+    [Range(typeof(TimeSpan), "1.00:00:00", "3650.00:00:00")]
+    public TimeSpan KeepFor { get; set; } = TimeSpan.FromDays(90);
+
+    /// <summary>
+    /// How large the database may become, in bytes. PostgreSQL doesn't report its free disk space, so the advisor
+    /// needs this to forecast when it runs out. Default none.
+    /// </summary>
+    [Range(1024L * 1024, 1L << 60)]
+    public long? PostgresDiskBytes { get; set; }
+
+    /// <summary>
+    /// Whether a processor that is behind tries other values of <c>BatchEventsMax</c>, <c>BatchLinger</c> and
+    /// <c>ConcurrentBatchesMax</c>, and keeps those that raise its throughput until it exits. Default false.
+    /// </summary>
+    public bool AutoTune { get; set; }
+
+    /// <summary>The auto-tuner doesn't raise <c>BatchEventsMax</c> above this. Default 5,000.</summary>
+    [Range(1, 50_000)]
+    public int AutoTuneBatchEventsMax { get; set; } = 5000;
+
+    /// <summary>The auto-tuner doesn't raise <c>ConcurrentBatchesMax</c> above this. Default 12.</summary>
+    [Range(1, 64)]
+    public int AutoTuneConcurrencyMax { get; set; } = 12;
+}
