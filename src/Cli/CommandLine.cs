@@ -65,6 +65,7 @@ static class CommandLine
         root.Subcommands.Add(TrailCommand.Make());
         root.Subcommands.Add(LagCommand.Make());
         root.Subcommands.Add(TopicsCommand.Make());
+        root.Subcommands.Add(InstancesCommand.Make());
         root.Subcommands.Add(DoctorCommand.Make(settings));
         root.Subcommands.Add(AdviseCommand.Make());
         root.Subcommands.Add(ReplayCommands.Make());

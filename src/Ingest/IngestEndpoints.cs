@@ -43,6 +43,7 @@ static class IngestEndpoints
         OriginPolicy.WarnAboutBlockedOrigins(app);
         app.MapHealth();
         app.MapDeliveryHealth();
+        app.MapInstanceHealth();
         app.MapMetrics();
         app.MapRoot();
         app.MapApiDocs();

@@ -27,6 +27,7 @@ using Pipeline.Ingest.Web;
 using Pipeline.Operations;
 using Pipeline.Operations.Advisor;
 using Pipeline.Operations.Audit;
+using Pipeline.Operations.Discovery;
 using Pipeline.Operations.Keys;
 using Pipeline.Reporting;
 using Pipeline.Reporting.People;
@@ -51,6 +52,7 @@ static class IngestHost
         EngineOptions.Section,
         AuthOptions.Section,
         AuditOptions.Section,
+        DiscoveryOptions.Section,
         LimitOptions.Section,
         PrivacyOptions.Section,
         ConnectorOptions.Section,
@@ -91,6 +93,7 @@ static class IngestHost
         services.AddOperations();
         services.AddKafkaOperations();
         services.AddAnalysisApi();
+        services.AddEngineDiscovery(p => p.GetRequiredService<EngineOptions>().Engines);
         services.AddSingleton<IJobProducer, KafkaJobProducer>().AddSingleton<IJobRecordReader, KafkaJobRecordReader>();
         services.AddImporters().AddSingleton<IImportPublisher, ImportPublisher>();
         services.AddConnectors().AddSingleton<IEventsTopic, EventsTopicEnds>();

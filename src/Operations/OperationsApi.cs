@@ -3,6 +3,7 @@ using Pipeline.Operations.Advisor;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.DeadLetters;
 using Pipeline.Operations.Erasure;
+using Pipeline.Operations.Instances;
 using Pipeline.Operations.Keys;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.TrafficRules;
@@ -65,6 +66,7 @@ static class OperationsApi
         allTenants.MapTrafficRules();
         allTenants.MapAudit();
         allTenants.MapAdvice();
+        allTenants.MapInstances();
         return (anyTenant, allTenants);
     }
 

@@ -10,6 +10,7 @@ using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
 using Pipeline.Operations.Advisor;
 using Pipeline.Operations.Audit;
+using Pipeline.Operations.Discovery;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Keys;
 using Pipeline.Operations.Retention;
@@ -45,6 +46,7 @@ static class ProcessorsHost
         AuthOptions.Section,
         AuditOptions.Section,
         AdvisorOptions.Section,
+        DiscoveryOptions.Section,
     ];
 
     public static string Version =>

@@ -32,6 +32,7 @@ TEXT
     # Pages that somebody develops beside it.
     printf 'Pipeline__Ingest__AllowedOrigins__%s\n' '0=http://localhost:*' '1=http://127.0.0.1:*'
     echo "Pipeline__Analysis__Engines__0=http://127.0.0.1:$(port processors)"
+    echo "Pipeline__Discovery__UseRegistered=true"
     return 0
   fi
   echo "Pipeline__Processors__Roles=events-postgres,events-influx,failures,analysis,results-postgres,schedules"

@@ -14,10 +14,18 @@ static class EngineEndpoints
     const long StreamBytes = 1024 * 1024;
 
     static Problem NotConfigured =>
-        new(501, "analysis_not_configured", "No analysis engine is configured. Set Pipeline:Analysis:Engines.");
+        new(
+            501,
+            "analysis_not_configured",
+            "No analysis engine was found. Start a processor with the role engine or analysis, or set Pipeline:Analysis:Engines."
+        );
 
     static Problem Unavailable =>
-        new(503, "engine_unavailable", "No analysis engine responded. /health shows the error of each engine.")
+        new(
+            503,
+            "engine_unavailable",
+            "No analysis engine responded. Run pipeline instances to see the state of each engine."
+        )
         {
             RetryAfter = TimeSpan.FromSeconds(1),
         };
@@ -84,9 +92,9 @@ static class EngineEndpoints
 
     static async Task ForwardAsync(HttpContext http, string path, ReadOnlyMemory<byte>? body, EnginePool engines)
     {
-        if (engines.IsEmpty)
+        if (!await engines.IsConfiguredAsync(http.RequestAborted))
             await NotConfigured.WriteAsync(http);
-        else if (await engines.SendAsync(path, body, http.RequestAborted) is { } response)
+        else if (await engines.SendAsync(path, body, http.Tenant(), http.RequestAborted) is { } response)
             await RelayAsync(http, response);
         else
             await Unavailable.WriteAsync(http);
@@ -95,7 +103,7 @@ static class EngineEndpoints
     static async Task StreamAsync(HttpContext http, EnginePool engines, EngineOptions options, TimeProvider clock)
     {
         var body = new StreamedBody(http.Request, options, clock);
-        if (engines.IsEmpty)
+        if (!await engines.IsConfiguredAsync(http.RequestAborted))
             await NotConfigured.WriteAsync(http);
         else if (http.Request.Headers.ContentEncoding.ToString().ToLowerInvariant() is not ("" or "identity"))
             await new Problem(

@@ -10,7 +10,7 @@ sealed class EngineOptions : IValidatableObject
 
     /// <summary>
     /// The addresses of processors with the role <c>engine</c> or <c>analysis</c>, such as
-    /// <c>http://127.0.0.1:8082</c>. Default none: synchronous analysis requests get status 501.
+    /// <c>http://127.0.0.1:8082</c>. Default none: Ingest uses the engines that have registered.
     /// </summary>
     public List<string> Engines { get; set; } = [];
 

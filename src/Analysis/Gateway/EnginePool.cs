@@ -4,6 +4,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Options;
 using Pipeline.Contracts;
 using Pipeline.Hosting;
+using Pipeline.Hosting.Engines;
 using Pipeline.Hosting.Http;
 
 namespace Pipeline.Analysis.Gateway;
@@ -17,7 +18,7 @@ sealed record EngineState(Uri Address, int Pending, string? LastError);
 sealed record EngineResponse(Uri Address, int Pending, JsonElement? State, string? Error);
 
 /// <summary>
-/// Sends each request to the engine with the fewest pending requests. If that engine is unreachable or full, the next
+/// Sends each request to the engine that the directory chooses. If that engine is unreachable, full or hung, the next
 /// one is tried. If an engine fails in the middle of a request, the request is retried once. Retrying is safe because
 /// an analysis has no side effects.
 /// </summary>
@@ -25,20 +26,14 @@ sealed class EnginePool : IDisposable
 {
     static readonly TimeSpan StateTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>If an engine hasn't accepted or rejected a streamed body by then, the body is sent anyway.</summary>
-    static readonly TimeSpan ContinueTimeout = TimeSpan.FromSeconds(5);
-
-    readonly Engine[] _engines;
+    readonly IEngineDirectory _directory;
     readonly TimeSpan _avoidFor;
-    readonly TimeProvider _clock;
     readonly HttpClient _http;
-    int _rotation;
 
     /// <param name="callers">Set if callers authenticate with keys.</param>
-    public EnginePool(IOptions<EngineOptions> options, TimeProvider clock, IHttpContextAccessor? callers = null)
+    public EnginePool(IOptions<EngineOptions> options, IEngineDirectory directory, IHttpContextAccessor? callers = null)
     {
-        _engines = [.. options.Value.Engines.Select(e => new Engine(new Uri(e.TrimEnd('/') + "/")))];
-        (_avoidFor, _clock) = (options.Value.AvoidFor, clock);
+        (_directory, _avoidFor) = (directory, options.Value.AvoidFor);
         Budget = new InFlightBytes(options.Value.InFlightBytesMax);
         // The engine enforces the request's own timeout. The client's timeout is for an engine that hangs.
         var connections = new ConnectErrors(
@@ -46,7 +41,11 @@ sealed class EnginePool : IDisposable
             {
                 ConnectTimeout = options.Value.ConnectTimeout,
                 AutomaticDecompression = DecompressionMethods.None,
-                Expect100ContinueTimeout = ContinueTimeout,
+                // After this time, a streamed body is sent anyway and can no longer go to another engine.
+                Expect100ContinueTimeout = directory.HangDetectionTime + TimeSpan.FromSeconds(2),
+                // A redirect would take the caller's key to an address that no source has listed.
+                AllowAutoRedirect = false,
+                UseProxy = directory.HasStaticEngines,
                 // Tenant names aren't limited to ASCII.
                 RequestHeaderEncodingSelector = (_, _) => System.Text.Encoding.UTF8,
             }
@@ -57,27 +56,15 @@ sealed class EnginePool : IDisposable
         };
     }
 
-    sealed class Engine(Uri address)
-    {
-        public Uri Address => address;
-        public int Pending;
-        public DateTimeOffset AvoidUntil;
-        public string? LastError;
-    }
-
-    public bool IsEmpty => _engines.Length == 0;
-
     public IReadOnlyList<EngineState> States =>
-        [
-            .. _engines.Select(e => new EngineState(
-                e.Address,
-                Volatile.Read(ref e.Pending),
-                e.AvoidUntil > _clock.GetUtcNow() ? e.LastError : null
-            )),
-        ];
+        [.. _directory.Engines.Select(e => new EngineState(e.Address, e.Pending, e.LastError))];
 
     /// <summary>Analysis bodies have their own budget, so that slow analyses don't delay events.</summary>
     public InFlightBytes Budget { get; }
+
+    /// <inheritdoc cref="IEngineDirectory.IsConfiguredAsync"/>
+    public Task<bool> IsConfiguredAsync(CancellationToken cancellationToken) =>
+        _directory.IsConfiguredAsync(cancellationToken);
 
     /// <param name="path">Relative to the engine's address.</param>
     /// <param name="body">Null for GET.</param>
@@ -85,31 +72,24 @@ sealed class EnginePool : IDisposable
     public async Task<HttpResponseMessage?> SendAsync(
         string path,
         ReadOnlyMemory<byte>? body,
+        string tenant,
         CancellationToken cancellationToken
     )
     {
-        var (failures, rejection) = (0, (HttpResponseMessage?)null);
-        foreach (var engine in InPreferredOrder())
+        var (failures, rejection, tried) = (0, (HttpResponseMessage?)null, new List<Engine>());
+        var key = body is { } json ? new Lazy<ulong>(() => RequestKey.Of(tenant, json.Span)) : null;
+        while (Next(tried, rejection, key) is { } engine)
         {
-            Interlocked.Increment(ref engine.Pending);
+            var abandoned = engine.Abandoned;
             try
             {
-                using var request = new HttpRequestMessage(
-                    body is null ? HttpMethod.Get : HttpMethod.Post,
-                    new Uri(engine.Address, path)
-                );
+                using var request = engine.NewRequest(body is null ? HttpMethod.Get : HttpMethod.Post, path);
                 if (body is { } bytes)
                     request.Content = new ReadOnlyMemoryContent(bytes)
                     {
                         Headers = { ContentType = new("application/json") },
                     };
-                // Buffer the whole response before forwarding it, so that an engine that crashes in the middle only
-                // costs time.
-                var response = await _http.SendAsync(
-                    request,
-                    HttpCompletionOption.ResponseContentRead,
-                    cancellationToken
-                );
+                var response = await AttemptAsync(engine, request, abandoned, cancellationToken);
                 rejection?.Dispose();
                 rejection = response;
                 // After 429, another engine may have capacity. After 503, it may have the missing dependency or a
@@ -120,12 +100,11 @@ sealed class EnginePool : IDisposable
                 )
                     return response;
             }
-            catch (Exception e)
-                when (e is HttpRequestException or IOException
-                    || (e is TaskCanceledException && !cancellationToken.IsCancellationRequested)
-                )
+            catch (Exception e) when (IsEngineFailure(e, cancellationToken))
             {
-                (engine.AvoidUntil, engine.LastError) = (_clock.GetUtcNow() + _avoidFor, e.Message);
+                if (abandoned.IsCancellationRequested)
+                    continue;
+                engine.RecordFailure(e.Message, _avoidFor);
                 // A request that crashed one engine may crash the next. Once its body has been sent, retry it only
                 // once.
                 if (
@@ -133,10 +112,6 @@ sealed class EnginePool : IDisposable
                     && ++failures > 1
                 )
                     break;
-            }
-            finally
-            {
-                Interlocked.Decrement(ref engine.Pending);
             }
         }
         return rejection;
@@ -155,22 +130,14 @@ sealed class EnginePool : IDisposable
         CancellationToken cancellationToken
     )
     {
-        var rejection = (HttpResponseMessage?)null;
-        foreach (var engine in InPreferredOrder())
+        var (rejection, tried) = ((HttpResponseMessage?)null, new List<Engine>());
+        while (Next(tried, rejection, key: null) is { } engine)
         {
-            Interlocked.Increment(ref engine.Pending);
             try
             {
-                using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(engine.Address, path))
-                {
-                    Content = body.Content,
-                };
-                request.Headers.ExpectContinue = true;
-                var response = await _http.SendAsync(
-                    request,
-                    HttpCompletionOption.ResponseContentRead,
-                    cancellationToken
-                );
+                using var request = engine.NewRequest(HttpMethod.Post, path);
+                (request.Content, request.Headers.ExpectContinue) = (body.Content, true);
+                var response = await AttemptAsync(engine, request, engine.Abandoned, cancellationToken);
                 rejection?.Dispose();
                 rejection = response;
                 if (
@@ -179,31 +146,68 @@ sealed class EnginePool : IDisposable
                 )
                     return response;
             }
-            catch (Exception e)
-                when (e is HttpRequestException or IOException
-                    || (e is TaskCanceledException && !cancellationToken.IsCancellationRequested)
-                )
+            catch (Exception e) when (IsEngineFailure(e, cancellationToken))
             {
                 var failedByClient = body.ClientFailure is not null || body.Rejection is not null;
                 if (!failedByClient)
-                    (engine.AvoidUntil, engine.LastError) = (_clock.GetUtcNow() + _avoidFor, e.Message);
+                    engine.RecordFailure(e.Message, _avoidFor);
                 if (failedByClient || body.HasStarted)
                 {
                     rejection?.Dispose();
                     return null;
                 }
             }
-            finally
-            {
-                Interlocked.Decrement(ref engine.Pending);
-            }
         }
         return rejection;
     }
 
-    /// <summary>Returns the response of every engine, or its error.</summary>
-    public Task<EngineResponse[]> SendToAllAsync(HttpMethod method, string path, CancellationToken cancellationToken) =>
-        Task.WhenAll(_engines.Select(e => SendAsync(e, method, path, cancellationToken)));
+    /// <summary>Returning another engine's rejection is better than waiting for an engine that hangs.</summary>
+    Engine? Next(List<Engine> tried, HttpResponseMessage? rejection, Lazy<ulong>? key)
+    {
+        var next = _directory.Choose(
+            e => !tried.Contains(e) && (rejection is null || e.Health != EngineHealth.Hung),
+            key
+        );
+        if (next is not null)
+            tried.Add(next);
+        return next;
+    }
+
+    /// <summary>Buffers the whole response, so that an engine that crashes in the middle only costs time.</summary>
+    async Task<HttpResponseMessage> AttemptAsync(
+        Engine engine,
+        HttpRequestMessage request,
+        CancellationToken abandoned,
+        CancellationToken cancellationToken
+    )
+    {
+        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(abandoned, cancellationToken);
+        engine.BeginRequest();
+        try
+        {
+            var response = await _http.SendAsync(request, HttpCompletionOption.ResponseContentRead, attempt.Token);
+            engine.RecordResponse();
+            return response;
+        }
+        finally
+        {
+            engine.EndRequest();
+        }
+    }
+
+    static bool IsEngineFailure(Exception e, CancellationToken cancellationToken) =>
+        e is HttpRequestException or IOException
+        || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested);
+
+    /// <summary>Returns the response of every engine, healthy or not, or its error.</summary>
+    public async Task<EngineResponse[]> SendToAllAsync(
+        HttpMethod method,
+        string path,
+        CancellationToken cancellationToken
+    ) =>
+        await IsConfiguredAsync(cancellationToken)
+            ? await Task.WhenAll(_directory.Engines.Select(e => SendAsync(e, method, path, cancellationToken)))
+            : [];
 
     async Task<EngineResponse> SendAsync(
         Engine engine,
@@ -216,11 +220,11 @@ sealed class EnginePool : IDisposable
         deadline.CancelAfter(StateTimeout);
         try
         {
-            using var request = new HttpRequestMessage(method, new Uri(engine.Address, path));
+            using var request = engine.NewRequest(method, path);
             using var response = await _http.SendAsync(request, deadline.Token);
             return new EngineResponse(
                 engine.Address,
-                Volatile.Read(ref engine.Pending),
+                engine.Pending,
                 await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(deadline.Token),
                 null
             );
@@ -230,23 +234,8 @@ sealed class EnginePool : IDisposable
                 && e is HttpRequestException or IOException or JsonException or OperationCanceledException
             )
         {
-            return new EngineResponse(engine.Address, Volatile.Read(ref engine.Pending), null, e.Message);
+            return new EngineResponse(engine.Address, engine.Pending, null, e.Message);
         }
-    }
-
-    /// <summary>Reachable engines first, then the least busy. Ties are broken round-robin.</summary>
-    List<Engine> InPreferredOrder()
-    {
-        var (rotation, now) = (Interlocked.Increment(ref _rotation), _clock.GetUtcNow());
-        return
-        [
-            .. _engines
-                .Select((engine, i) => (engine, i))
-                .OrderBy(e => e.engine.AvoidUntil > now)
-                .ThenBy(e => Volatile.Read(ref e.engine.Pending))
-                .ThenBy(e => (uint)(e.i + rotation) % _engines.Length)
-                .Select(e => e.engine),
-        ];
     }
 
     public void Dispose() => _http.Dispose();

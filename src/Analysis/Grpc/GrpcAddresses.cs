@@ -6,6 +6,12 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Pipeline.Analysis.Grpc;
 
+/// <summary>Knows the gRPC port once the server listens, even if the setting is port 0.</summary>
+sealed class GrpcListener
+{
+    public ListenOptions? Options { get; set; }
+}
+
 /// <summary>
 /// Where the engine is called by HTTP/2: an address and a Unix socket of their own, because without TLS there is
 /// nothing by which to choose a protocol.
@@ -42,12 +48,14 @@ static class GrpcAddresses
         var usual = builder.Configuration.GetSection("Kestrel:Endpoints").Exists()
             ? []
             : TakeUrls(builder.Configuration);
+        var listener = new GrpcListener();
+        builder.Services.AddSingleton(listener);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             foreach (var url in usual)
                 Listen(kestrel, BindingAddress.Parse(url));
             if (address is not null)
-                kestrel.Listen(address, o => o.Protocols = HttpProtocols.Http2);
+                kestrel.Listen(address, o => (o.Protocols, listener.Options) = (HttpProtocols.Http2, o));
             if (socket is not null)
                 kestrel.ListenUnixSocket(socket, o => o.Protocols = HttpProtocols.Http2);
         });

@@ -53,29 +53,24 @@ static class DoctorCommand
                     return await PythonDoctor.RunAsync(settings, parsed.GetValue(Listing.Json), stop);
                 if (!IngestApi.TryKey(out var key))
                     return CommandLine.WrongUsage;
-                var processors = parsed.GetValue(Processors) ?? Environment.GetEnvironmentVariable(Variable) ?? Default;
+                var given = parsed.GetValue(Processors) ?? Environment.GetEnvironmentVariable(Variable);
+                var processors = given ?? Default;
                 // Meanwhile: a server that hangs is waited for.
                 var servers = AskAsync(processors, "health/servers", key, stop);
                 if (parsed.GetValue(Servers))
                     return List(parsed, processors, await servers);
                 var findings = new List<Finding>();
                 var delivery = AskAsync(IngestApi.Address(parsed), "health/delivery", key, stop);
+                var instances = AskAsync(IngestApi.Address(parsed), "health/instances", key, stop);
                 var ingestHealth = AskAsync(IngestApi.Address(parsed), "health", key, stop);
                 var processorsHealth = AskAsync(processors, "health", key, stop);
                 findings.AddRange(Findings.OfIngest(await ingestHealth, await delivery));
-                findings.AddRange(Findings.OfProcessors(await processorsHealth, await servers));
-                findings.AddRange(ServerFindings.Of((await servers)?["servers"] as JsonArray));
+                findings.AddRange(
+                    OfProcessors(await processorsHealth, await servers, await instances, given is not null)
+                );
                 Listing.Write(
                     parsed,
-                    findings.Select(f =>
-                        (JsonNode)
-                            new JsonObject
-                            {
-                                ["host"] = f.Host,
-                                ["finding"] = f.What,
-                                ["mend"] = f.Fix,
-                            }
-                    ),
+                    findings.Select(f => Row(f, parsed.GetValue(Listing.Json))),
                     ("host", "host"),
                     ("finding", "finding"),
                     ("fix", "mend")
@@ -85,6 +80,57 @@ static class DoctorCommand
         );
         return doctor;
     }
+
+    /// <summary>
+    /// Combines the processor at <c>--processors-url</c> with the registered ones. Its own response is newer than its
+    /// heartbeat, and it also works while PostgreSQL is unavailable.
+    /// </summary>
+    /// <param name="instances">The response of <c>/health/instances</c>.</param>
+    static IEnumerable<Finding> OfProcessors(
+        JsonObject? health,
+        JsonObject? servers,
+        JsonObject? instances,
+        bool isUrlGiven
+    )
+    {
+        var names = (instances?["processors"] as JsonArray ?? []).Select(n => $"{n}").ToList();
+        var registered = (instances?["findings"] as JsonArray ?? []).Select(f => new Finding(
+            JsonFields.Text(f, "host"),
+            JsonFields.Text(f, "finding"),
+            JsonFields.Text(f, "fix"),
+            (string?)f!["processor"]
+        ));
+        if (!isUrlGiven && health?["roads"] is null && names.Count > 0)
+            return registered;
+        List<Finding> direct =
+        [
+            .. Findings.OfProcessors(health, servers),
+            .. ServerFindings.Of(servers?["servers"] as JsonArray),
+        ];
+        var name = JsonFields.Text(health, "instance");
+        // A processor that hasn't registered may have the roles that seem to be missing.
+        var areRolesKnown = health?["roads"] is null || names.Contains(name);
+        return direct.Concat(
+            registered.Where(f =>
+                f switch
+                {
+                    { Processor: not null } => f.Processor != name,
+                    { Host: "processors" } => areRolesKnown,
+                    { Host: "ingest" or "instances" } => true,
+                    _ => !direct.Exists(d => d.Host == f.Host),
+                }
+            )
+        );
+    }
+
+    static JsonNode Row(Finding finding, bool asJson) =>
+        new JsonObject
+        {
+            ["host"] = asJson ? finding.Host : $"{finding.Host} {finding.Processor}".TrimEnd(),
+            ["finding"] = finding.What,
+            ["mend"] = finding.Fix,
+            ["processor"] = finding.Processor,
+        };
 
     static int List(ParseResult parsed, string processors, JsonObject? answer)
     {

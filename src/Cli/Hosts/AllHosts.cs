@@ -19,7 +19,8 @@ static class AllHosts
         Roles = "events-postgres,events-influx,failures,analysis,results-postgres,schedules";
 
     static readonly string[] Everywhere = ["*", "+", "0.0.0.0", "[::]"],
-        Addresses = ["urls", "http_ports", "https_ports"];
+        Addresses = ["urls", "http_ports", "https_ports"],
+        EngineSources = ["Pipeline:Analysis:Engines", "Pipeline:Discovery:Dns"];
 
     public static Task<int> RunAsync(string[] args) =>
         CommandErrors.RunAsync("pipeline all", PostgresErrors.Describe, () => RunBothAsync(args));
@@ -29,15 +30,15 @@ static class AllHosts
         var (others, urls) = Take(HostWords.WithRoles(args));
         using var stop = new CancellationTokenSource();
         var notifier = new ServiceNotifier(hosts: 2);
-        var ingest = WithDefaults(IngestHost.Program("pipeline ingest"), settings =>
-            [
+        var ingest = WithDefaults(IngestHost.Program("pipeline ingest"), settings => [
                 new("urls", Addresses.All(a => settings[a] is null) ? Api.IngestApi.Default : null),
                 new("Pipeline:Analysis:Engines:0", Executes(settings) ? Callable(urls) : null),
-            ]
-        ) with
-        {
-            Notifier = notifier,
-        };
+                // The line above must not turn discovery off.
+                new(
+                    "Pipeline:Discovery:UseRegistered",
+                    EngineSources.Any(s => settings.GetSection(s).Exists()) ? null : "true"
+                ),
+            ]) with { Notifier = notifier };
         var processors = WithDefaults(ProcessorsHost.Program("pipeline process"), _ => [new(RolesSetting, Roles)]) with
         {
             SharesProcess = true,

@@ -1,13 +1,24 @@
+using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
-using Pipeline.Operations.Instances;
+using Pipeline.Operations.Discovery;
+using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Ingest.Status;
 
-/// <summary>Both routes return 200 during an outage, because that is when operators need them.</summary>
+/// <summary>The operator routes return 200 during an outage, because that is when operators need them.</summary>
 static class StatusEndpoints
 {
     public static void AddStatus(this IServiceCollection services) =>
-        services.AddSingleton<InstanceStore>().AddSingleton<StatusReader>().AddSingleton<FindingsReader>();
+        services.AddSingleton<StatusReader>().AddSingleton<FindingsReader>().AddRegistration<IngestHeartbeat>();
+
+    /// <summary>For <c>pipeline doctor</c>, which needs neither the operations API nor its scope.</summary>
+    public static void MapInstanceHealth(this IEndpointRouteBuilder app) =>
+        app.MapGet("health/instances", async (FindingsReader reader, CancellationToken cancellationToken) =>
+                TypedResults.Json(await reader.CheckInstancesAsync(cancellationToken), ApiJson.Options)
+            )
+            .AddEndpointFilter<StoreFilter>()
+            .Needs(Scope.Metrics, forAllTenants: true)
+            .ExcludeFromDescription();
 
     public static void MapStatus(this IEndpointRouteBuilder operations)
     {

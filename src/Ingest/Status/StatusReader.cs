@@ -53,7 +53,8 @@ sealed class StatusReader(
         var (deadLetters, hasOtherTopics) = await database
             .Command(CountsSql, kafka.EventsTopic)
             .SingleAsync<(long, bool)>(cancellationToken);
-        return new DatabaseSnapshot(await instances.ListAsync(cancellationToken), deadLetters, hasOtherTopics);
+        var processors = (await instances.ListAsync(cancellationToken)).FindAll(i => !i.Heartbeat.IsIngest);
+        return new DatabaseSnapshot(processors, deadLetters, hasOtherTopics);
     }
 
     async Task<TopicSnapshot> ReadTopicAsync(CancellationToken cancellationToken)

@@ -4,7 +4,8 @@ using System.Text.Json.Nodes;
 namespace Pipeline.Operations.Doctor;
 
 /// <param name="Fix">What the operator should do.</param>
-sealed record Finding(string Host, string What, string Fix);
+/// <param name="Processor">The name of the processor that it is about, if that is known.</param>
+sealed record Finding(string Host, string What, string Fix, string? Processor = null);
 
 /// <summary>Reads out of <c>/health</c> what is wrong.</summary>
 static class Findings
@@ -51,7 +52,7 @@ static class Findings
                     yield return new Finding(
                         Ingest,
                         $"analysis engine {Text(engine, "address")} is unavailable: {error}",
-                        "start it, or correct Pipeline:Analysis:Engines"
+                        "start it, or correct its address in Pipeline:Analysis:Engines, in DNS or in its Pipeline:Discovery:Address"
                     );
             foreach (var flood in health["floods"] as JsonArray ?? [])
                 yield return new Finding(

@@ -1,14 +1,17 @@
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using Pipeline.Operations.Discovery;
 
 namespace Pipeline.Operations.Instances;
 
 /// <summary>
-/// What a processor reports about itself. Hosts of other versions read it during an upgrade, so only add fields.
+/// What a process reports about itself. Hosts of other versions read it during an upgrade, so only add fields.
 /// </summary>
 /// <param name="Name">The machine's name and the process id.</param>
 /// <param name="Consumers">The names of its consumers, including those that have no partition.</param>
 /// <param name="Health">The response of <c>/health</c>.</param>
 /// <param name="Servers">The list in the response of <c>/health/servers</c>.</param>
+/// <param name="Address">Its base URL. Earlier builds register none.</param>
 sealed record Heartbeat(
     string Name,
     string Version,
@@ -17,8 +20,28 @@ sealed record Heartbeat(
     IReadOnlyList<string> Consumers,
     IReadOnlyList<PartitionProgress> Partitions,
     JsonObject Health,
-    JsonArray Servers
-);
+    JsonArray Servers,
+    string? Address = null,
+    int Weight = 1
+)
+{
+    public const string IngestRole = "ingest";
+
+    public static readonly string OwnName = $"{Environment.MachineName}:{Environment.ProcessId}";
+
+    [JsonIgnore]
+    public bool IsIngest => Roles.Contains(IngestRole);
+
+    [JsonIgnore]
+    public bool IsEngine => Roles.Contains("engine") || Roles.Contains("analysis");
+
+    /// <returns>Null if there is no address, or if it is the loopback address of another machine.</returns>
+    public Uri? ReachableAddress() =>
+        DiscoveryOptions.ParseUrl(Address) is { } url
+        && (!url.IsLoopback || Name.StartsWith($"{Environment.MachineName}:", StringComparison.Ordinal))
+            ? url
+            : null;
+}
 
 /// <summary>The progress of one consumer in one partition. Unknown values are null.</summary>
 /// <param name="State">As in <c>/health</c>.</param>

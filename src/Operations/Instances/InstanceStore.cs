@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Pipeline.Operations.Instances;
 
-/// <summary>Reads and writes the processors' heartbeats in <c>control.instances</c>, by PostgreSQL's clock.</summary>
+/// <summary>Reads and writes the processes' heartbeats in <c>control.instances</c>, by PostgreSQL's clock.</summary>
 sealed class InstanceStore(NpgsqlDataSource database)
 {
     public static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(3);
@@ -30,7 +30,7 @@ sealed class InstanceStore(NpgsqlDataSource database)
         database.Command("DELETE FROM control.instances WHERE id = $1", id).RunAsync(cancellationToken);
 
     /// <summary>
-    /// Lists the live processors and the silent ones that have not been replaced, newest heartbeat first. A processor
+    /// Lists the live processes and the silent ones that have not been replaced, newest heartbeat first. A process
     /// is replaced when all its roles have more recent heartbeats, as after a crash and a restart.
     /// </summary>
     public async Task<List<Instance>> ListAsync(CancellationToken cancellationToken)

@@ -4,6 +4,7 @@ using Pipeline.Analysis;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
+using Pipeline.Operations.Instances;
 using Pipeline.Operations.Retention;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Retries;
@@ -42,6 +43,7 @@ sealed class HealthDetails(
         var details = new
         {
             status = isHealthy ? "healthy" : "unhealthy",
+            instance = Heartbeat.OwnName,
             open_to_all = services.GetRequiredService<Exposure>().IsOpenToAll,
             dependencies = watch.Dependencies.ToDictionary(d => d.Name, d => d.State),
             not_configured = missing,

@@ -5,7 +5,9 @@ using Pipeline.Analysis;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Hosting.Access;
+using Pipeline.Hosting.Engines;
 using Pipeline.Hosting.Health;
+using Pipeline.Operations.Discovery;
 using Pipeline.Processors.AnalysisJobs.Fallback;
 using Pipeline.Processors.Retries;
 using Pipeline.Processors.Servers;
@@ -24,16 +26,20 @@ static class HealthEndpoints
     public static void MapHealth(this IEndpointRouteBuilder app)
     {
         app.MapGet("health/live", () => TypedResults.Ok(new { status = "live" })).AllowAnonymous();
-        app.MapGet("health/ready", (Readiness readiness) =>
-                TypedResults.Json(
-                    new { status = readiness.IsReady ? "ready" : "not_ready" },
-                    Json,
-                    statusCode: readiness.IsReady ? 200 : 503
-                )
-            )
-            .AllowAnonymous();
+        app.MapGet("health/ready", GetReadiness).AllowAnonymous();
         MapServers(app);
         app.MapGet("health", GetHealth).AllowAnonymous();
+    }
+
+    static IResult GetReadiness(HttpContext http, Readiness readiness, [FromServices] DiscoveryOptions discovery)
+    {
+        http.Response.Headers[Engine.WeightHeader] = $"{discovery.Weight}";
+        var isReady = readiness.IsReady;
+        return TypedResults.Json(
+            new { status = isReady ? "ready" : "not_ready" },
+            Json,
+            statusCode: isReady ? 200 : 503
+        );
     }
 
     static IResult GetHealth(HttpContext http, HealthDetails health, IServiceProvider services)

@@ -1,5 +1,5 @@
 using Pipeline.Hosting.Health;
-using Pipeline.Operations.Instances;
+using Pipeline.Operations.Discovery;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Servers;
 using Pipeline.Sinks.Postgres;
@@ -16,9 +16,9 @@ static class ProcessorHealthServices
         services.AddDependencyWatch();
         services.AddSingleton<IServerStates, KafkaStates>().AddSingleton<IServerStates, PostgresState>();
         services.AddSingleton<Readiness>().AddHealthChecks().AddCheck<Readiness>("ready");
-        services.AddSingleton<HealthDetails>().AddSingleton<ProgressMeter>().AddSingleton<InstanceStore>();
+        services.AddSingleton<HealthDetails>().AddSingleton<ProgressMeter>();
         services.AddSingleton<ServerStateMonitor>().AddHostedService(p => p.GetRequiredService<ServerStateMonitor>());
-        services.AddHostedService<HeartbeatWorker>();
+        services.AddRegistration<ProcessorHeartbeat>();
     }
 
     /// <summary>Runs from the start, so it rejects a broker without topic ids as soon as that responds.</summary>

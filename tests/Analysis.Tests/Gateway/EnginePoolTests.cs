@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Options;
 using Pipeline.Analysis.Gateway;
+using Pipeline.Operations.Discovery;
 
 namespace Pipeline.Analysis.Tests.Gateway;
 
@@ -17,7 +18,7 @@ public sealed class EnginePoolTests
     {
         using var engines = new Listeners(4, response);
         using var pool = engines.Pool();
-        using var last = await pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), Stop);
+        using var last = await pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Stop);
         Assert.Equal(response.Length == 0 ? null : HttpStatusCode.ServiceUnavailable, last?.StatusCode);
         Assert.Equal(2, engines.Requests);
         Assert.All(pool.States, s => Assert.Equal(0, s.Pending));
@@ -31,7 +32,7 @@ public sealed class EnginePoolTests
             "HTTP/1.1 429 Too Many Requests\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
         );
         using var pool = engines.Pool();
-        using var last = await pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), Stop);
+        using var last = await pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Stop);
         Assert.Equal((HttpStatusCode.TooManyRequests, 4), (last!.StatusCode, engines.Requests));
     }
 
@@ -43,7 +44,7 @@ public sealed class EnginePoolTests
         unreachable.Close();
         using var pool = Listeners.Pool([.. unreachable.Addresses, .. reachable.Addresses]);
         for (var i = 0; i < 4; i++)
-            using (var response = await pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), Stop))
+            using (var response = await pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Stop))
                 Assert.Equal(HttpStatusCode.OK, response!.StatusCode);
         Assert.Equal(4, reachable.Requests);
         Assert.Null(pool.States[^1].LastError);
@@ -73,7 +74,10 @@ public sealed class EnginePoolTests
         public EnginePool Pool() => Pool(Addresses);
 
         public static EnginePool Pool(string[] addresses) =>
-            new(Options.Create(new EngineOptions { Engines = [.. addresses] }), TimeProvider.System);
+            new(
+                Options.Create(new EngineOptions { Engines = [.. addresses] }),
+                new EngineDirectory(addresses, new(), TimeProvider.System)
+            );
 
         async Task AcceptAsync(TcpListener listener, byte[] response)
         {

@@ -36,7 +36,7 @@ public sealed partial class EndpointAccessTests
         path switch
         {
             "/" or "/api/v1/me" or "/api/v1/metrics/definitions" => Scope.None,
-            "/metrics" or "/api/v1/metrics" or "/health/delivery" => Scope.Metrics,
+            "/metrics" or "/api/v1/metrics" or "/health/delivery" or "/health/instances" => Scope.Metrics,
             _ when path.StartsWith("/api/v1/ops/keys", StringComparison.Ordinal) => Scope.Keys,
             _ when path.StartsWith("/api/v1/ops/", StringComparison.Ordinal) => Scope.Operations,
             _ when path.StartsWith("/api/v1/erasures/", StringComparison.Ordinal) => Scope.Operations,

@@ -1,0 +1,51 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Pipeline.Cli.Api;
+
+namespace Pipeline.Cli.Commands;
+
+/// <summary><c>pipeline instances</c>: the registered processes, and the engines that Ingest uses.</summary>
+static class InstancesCommand
+{
+    public static Command Make()
+    {
+        var command = new Command("instances", "Lists the running processes and the analysis engines that Ingest uses")
+        {
+            Options = { IngestApi.Url, Listing.Json },
+        };
+        command.SetAction((parsed, cancellationToken) => IngestApi.AskAsync(parsed, async api =>
+                {
+                    var list = await api.GetAsync("api/v1/ops/instances", [], cancellationToken);
+                    if (parsed.GetValue(Listing.Json))
+                        Listing.Write(list);
+                    else
+                        Print(parsed, list);
+                    if (list["instances"] is not null)
+                        return CommandLine.Done;
+                    Console.Error.WriteLine("pipeline: cannot list the processes, because PostgreSQL is unavailable");
+                    return CommandLine.Refused;
+                }));
+        return command;
+    }
+
+    static void Print(ParseResult parsed, JsonNode list)
+    {
+        var instances = list["instances"]?.AsArray() ?? [];
+        foreach (var instance in instances)
+        {
+            instance!["roles"] = string.Join(", ", instance["roles"]!.AsArray());
+            instance["state"] = (bool)instance["is_live"]! ? "live" : "silent";
+        }
+        Listing.Write(parsed, instances, Columns("name", "roles", "version", "address", "state"));
+        if (list["engines"]!.AsArray() is not { Count: > 0 } engines)
+            return;
+        Console.WriteLine($"\nAnalysis engines of this Ingest ({Shown.Line($"{list["strategy"]}")}):");
+        Listing.Write(
+            parsed,
+            engines,
+            Columns("address", "source", "state", "weight", "pending", "responses", "error")
+        );
+    }
+
+    static (string, string)[] Columns(params string[] fields) => [.. fields.Select(field => (field, field))];
+}

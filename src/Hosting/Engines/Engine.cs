@@ -1,0 +1,71 @@
+namespace Pipeline.Hosting.Engines;
+
+/// <summary>The result of an engine's last probe, best first.</summary>
+enum EngineHealth
+{
+    Ready,
+
+    /// <summary>It is starting, is shutting down or has lost a server. It may still run analyses.</summary>
+    NotReady,
+    Unreachable,
+    Hung,
+}
+
+/// <summary>An analysis engine, as one Ingest sees it.</summary>
+/// <param name="address">Ends with a slash.</param>
+/// <param name="host">The DNS name that resolved to the address, or null. A TLS certificate must match it.</param>
+sealed class Engine(Uri address, string? host, TimeProvider clock)
+{
+    /// <summary>The header in which an engine's readiness response reports its weight.</summary>
+    public const string WeightHeader = "X-Engine-Weight";
+
+    CancellationTokenSource _abandon = new();
+    int _pending;
+    long _responses,
+        _respondedAt = clock.GetTimestamp();
+    Failure? _failure;
+
+    sealed record Failure(string Error, DateTimeOffset AvoidUntil);
+
+    public Uri Address => address;
+
+    public int Weight { get; set; } = 1;
+
+    public EngineHealth Health { get; set; } = EngineHealth.NotReady;
+
+    public string? ProbeError { get; set; }
+
+    /// <summary>The number of requests that are waiting for its response.</summary>
+    public int Pending => Volatile.Read(ref _pending);
+
+    /// <summary>The number of requests that it has responded to, without probes.</summary>
+    public long Responses => Volatile.Read(ref _responses);
+
+    public TimeSpan SilentFor => clock.GetElapsedTime(Volatile.Read(ref _respondedAt));
+
+    /// <summary>Why its last probe or a recent request got no response, or null.</summary>
+    public string? LastError =>
+        ProbeError ?? (_failure is { } failure && failure.AvoidUntil > clock.GetUtcNow() ? failure.Error : null);
+
+    /// <summary>Canceled when the pending requests should go to another engine.</summary>
+    public CancellationToken Abandoned => Volatile.Read(ref _abandon).Token;
+
+    public HttpRequestMessage NewRequest(HttpMethod method, string path) =>
+        new(method, new Uri(address, path)) { Headers = { Host = host } };
+
+    public void BeginRequest() => Interlocked.Increment(ref _pending);
+
+    public void EndRequest() => Interlocked.Decrement(ref _pending);
+
+    public void RecordResponse()
+    {
+        Interlocked.Increment(ref _responses);
+        RecordSignOfLife();
+    }
+
+    public void RecordSignOfLife() => Volatile.Write(ref _respondedAt, clock.GetTimestamp());
+
+    public void RecordFailure(string error, TimeSpan avoidFor) => _failure = new(error, clock.GetUtcNow() + avoidFor);
+
+    public Task AbandonRequestsAsync() => Interlocked.Exchange(ref _abandon, new()).CancelAsync();
+}
