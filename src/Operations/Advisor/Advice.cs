@@ -18,8 +18,8 @@ sealed record Advice(
     int? Score,
     IReadOnlyList<Objective> Objectives,
     DateTime? BaselineSavedAt,
-    IReadOnlyList<Trend> Trends,
-    IReadOnlyList<Forecast> Forecasts,
+    IReadOnlyList<CostTrend> Trends,
+    IReadOnlyList<SpaceForecast> Forecasts,
     IReadOnlyList<TuningStep> TuningSteps
 );
 
@@ -57,7 +57,7 @@ sealed record Objective(string Name, string Description, double Target, double? 
 /// <param name="Against">baseline or previous_version.</param>
 /// <param name="Roles">The roles of the processes that are compared.</param>
 /// <param name="Change">The relative change: 0.22 means 22% more.</param>
-sealed record Trend(
+sealed record CostTrend(
     string Against,
     string Roles,
     string Metric,
@@ -71,4 +71,11 @@ sealed record Trend(
 /// <param name="Kind">disk_bytes, retention_bytes or retention_seconds.</param>
 /// <param name="RunsOutAt">Null if that is unknown, or more than 10 years away.</param>
 /// <param name="IsUrgent">Whether it runs out within a week. A disk needs an hour of history for that.</param>
-sealed record Forecast(string Kind, string Server, string? Address, DateTime? RunsOutAt, bool IsUrgent, string Summary);
+sealed record SpaceForecast(
+    string Kind,
+    string Server,
+    string? Address,
+    DateTime? RunsOutAt,
+    bool IsUrgent,
+    string Summary
+);

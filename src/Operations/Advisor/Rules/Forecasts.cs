@@ -11,7 +11,7 @@ static class Forecasts
         HorizonS = 3650 * Day;
 
     /// <param name="postgresDiskBytes">How large the database may become, if that is known.</param>
-    public static List<Forecast> Of(SnapshotHistory history, long? postgresDiskBytes)
+    public static List<SpaceForecast> Of(SnapshotHistory history, long? postgresDiskBytes)
     {
         // Retention matters only while there is a backlog, whose growth changes within minutes.
         var hasBacklog = history.Current.Exists(s => s.Ingest is { HasOldBacklog: true });
@@ -31,7 +31,7 @@ static class Forecasts
 
     static (string, string, string?) KeyOf(Reserve reserve) => (reserve.Kind, reserve.Server, reserve.Address);
 
-    static Forecast Predict(Reserve reserve, double? left, List<(double X, double Y)> points, DateTime now)
+    static SpaceForecast Predict(Reserve reserve, double? left, List<(double X, double Y)> points, DateTime now)
     {
         var spanS = points.Count == 0 ? 0 : points.Max(p => p.X) - points.Min(p => p.X);
         double? shrinksPerS = points.Count >= 5 && spanS > 0 ? -Slope(points) : null;
@@ -48,7 +48,7 @@ static class Forecasts
                 + $"{AdvisorOptions.Section}:{nameof(AdvisorOptions.PostgresDiskBytes)} to see when it runs out.",
             _ => $"At the rate of the last {Duration(spanS)}, it won't run out.",
         };
-        return new Forecast(
+        return new SpaceForecast(
             reserve.Kind,
             reserve.Server,
             reserve.Address,

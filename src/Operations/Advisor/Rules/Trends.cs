@@ -31,7 +31,7 @@ static class Trends
         new("memory", "memory", "MiB", s => (s.Resources.MemoryBytes / 1048576.0 * s.Seconds, s.Seconds)),
     ];
 
-    public static IEnumerable<Trend> Since(Baseline? baseline, SnapshotHistory history) =>
+    public static IEnumerable<CostTrend> Since(Baseline? baseline, SnapshotHistory history) =>
         baseline is null
             ? []
             : Compare(
@@ -43,7 +43,7 @@ static class Trends
                 "since the baseline"
             );
 
-    public static IEnumerable<Trend> Since(IReadOnlyList<Snapshot> previousVersion, SnapshotHistory history) =>
+    public static IEnumerable<CostTrend> Since(IReadOnlyList<Snapshot> previousVersion, SnapshotHistory history) =>
         previousVersion.Count == 0
             ? []
             : Compare(
@@ -70,7 +70,7 @@ static class Trends
     static int LoadLevel(Snapshot s) => s.IsBehind ? FullSpeed : (int)Math.Round(4 * Math.Log2(s.Events / s.Seconds));
 
     /// <summary>Both means are weighted by the current load, over the levels that both periods have.</summary>
-    static IEnumerable<Trend> Compare(
+    static IEnumerable<CostTrend> Compare(
         IReadOnlyList<Cost> earlier,
         IEnumerable<Snapshot> now,
         string against,
@@ -84,7 +84,7 @@ static class Trends
         let after = levels.Sum(l => l.Now * l.Weight) / levels.Sum(l => l.Weight)
         let change = Math.Round(after / before - 1, 2)
         orderby change descending
-        select new Trend(
+        select new CostTrend(
             against,
             levels.Key.Roles,
             metric.Name,
