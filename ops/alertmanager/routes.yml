@@ -23,6 +23,10 @@ route:
     - matchers: [alertname="NoEvents"]
       group_by: [alertname]
       active_time_intervals: [people-annotate]
+    # These are about the annotation work, and there can be many, so they stay out of the operator's tickets.
+    - matchers: [alertname="AnalysisAnomaly"]
+      group_by: [tenant, schedule]
+      active_time_intervals: [working-hours]
     - matchers: [severity="ticket"]
       active_time_intervals: [working-hours]
 

@@ -9,6 +9,7 @@ using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
 using Pipeline.Operations.Advisor;
+using Pipeline.Operations.Advisor.Alerts;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.Discovery;
 using Pipeline.Operations.Erasure;
@@ -115,6 +116,7 @@ static class ProcessorsHost
             services.AddInflux();
         services.AddHealth();
         services.AddAdvisor(ProcessorSnapshots.Describe);
+        services.AddHostedService<AlertWorker>();
         services.AddTelemetry("System.Runtime");
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.AddServerHeader = false);
     }

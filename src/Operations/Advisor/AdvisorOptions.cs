@@ -1,7 +1,9 @@
+using Pipeline.Operations.Advisor.Alerts;
+
 namespace Pipeline.Operations.Advisor;
 
 /// <summary>Performance snapshots, advice and auto-tuning. Section <c>Pipeline:Advisor</c>.</summary>
-sealed class AdvisorOptions
+sealed class AdvisorOptions : IValidatableObject
 {
     public const string Section = "Pipeline:Advisor";
 
@@ -38,4 +40,26 @@ sealed class AdvisorOptions
     /// <summary>The auto-tuner doesn't raise <c>ConcurrentBatchesMax</c> above this. Default 12.</summary>
     [Range(1, 64)]
     public int AutoTuneConcurrencyMax { get; set; } = 12;
+
+    /// <summary>
+    /// Where processors send the findings of the advisor and of scheduled analyses, such as
+    /// <c>http://alertmanager:9093</c>. It may include a user and a password. Default none, which sends no alerts.
+    /// </summary>
+    public string? AlertmanagerUrl { get; set; }
+
+    /// <summary>
+    /// Whether anomalies of individual people are sent too. Those alerts contain user ids, which an erasure can't
+    /// remove from Alertmanager or its notifications. Default false.
+    /// </summary>
+    public bool AlertOnUsers { get; set; }
+
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
+    {
+        // The value isn't shown, because it may contain a password.
+        if (!string.IsNullOrEmpty(AlertmanagerUrl) && AlertmanagerClient.ParseUrl(AlertmanagerUrl) is null)
+            yield return new ValidationResult(
+                "Expected an http or https URL without a query, such as http://alertmanager:9093. Percent-encode special characters in a password.",
+                [nameof(AlertmanagerUrl)]
+            );
+    }
 }

@@ -1,0 +1,7 @@
+namespace Pipeline.Operations.Advisor.Alerts;
+
+/// <summary>A finding that holds now. Each name has a section in <c>docs/alerts.md</c>.</summary>
+/// <param name="Labels">
+/// They identify the alert, so they must not contain measurements or process ids. Null values are left out.
+/// </param>
+sealed record Alert(string Name, string Summary, string Description, params (string Name, string? Value)[] Labels);

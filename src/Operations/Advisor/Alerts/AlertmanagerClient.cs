@@ -1,0 +1,71 @@
+using System.Net.Http.Headers;
+using System.Net.Http.Json;
+using System.Text;
+using Pipeline.Hosting;
+
+namespace Pipeline.Operations.Advisor.Alerts;
+
+/// <summary>Posts to <see href="https://prometheus.io/docs/alerting/latest/alerts_api/">the Alerts API</see>.</summary>
+sealed class AlertmanagerClient : IDisposable
+{
+    /// <summary>The Prometheus rules use the same variable.</summary>
+    static readonly string Runbook = Environment.GetEnvironmentVariable("ALERT_RUNBOOK_URL") is { Length: > 0 } url
+        ? url
+        : "docs/alerts.md";
+
+    readonly HttpClient _http;
+
+    public AlertmanagerClient(Uri url)
+    {
+        // A redirect would turn the POST into a GET, which succeeds without storing anything.
+        _http = new(new SocketsHttpHandler { AllowAutoRedirect = false })
+        {
+            BaseAddress = new UriBuilder(url) { UserName = "", Password = "" }.Uri,
+            Timeout = TimeSpan.FromSeconds(10),
+            MaxResponseContentBufferSize = 1024 * 1024,
+        };
+        if (url.UserInfo != "")
+            _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue(
+                "Basic",
+                Convert.ToBase64String(Encoding.UTF8.GetBytes(Uri.UnescapeDataString(url.UserInfo)))
+            );
+    }
+
+    /// <returns>The URL with a slash at its end, or null if it is invalid.</returns>
+    public static Uri? ParseUrl(string? text) =>
+        Addresses.TryRead(text?.Trim().TrimEnd('/') + "/", out var url)
+        && url is { Scheme: "http" or "https", Query: "", Fragment: "", Port: > 0 }
+        // An unescaped slash in a password would make its start the port, which errors show.
+        && !url.AbsolutePath.Contains('@')
+            ? url
+            : null;
+
+    /// <summary>Alertmanager merges alerts with the same labels, and keeps the earliest start.</summary>
+    public async Task PostAsync(
+        IEnumerable<Alert> alerts,
+        DateTimeOffset startsAt,
+        DateTimeOffset endsAt,
+        CancellationToken cancellationToken
+    )
+    {
+        var body = alerts.Select(alert => new
+        {
+            labels = alert
+                .Labels.Concat([("alertname", alert.Name), ("severity", "ticket"), ("job", "advisor")])
+                .Where(label => label.Item2 is not null)
+                .ToDictionary(),
+            annotations = new
+            {
+                summary = alert.Summary,
+                description = alert.Description,
+                runbook_url = $"{Runbook}#{alert.Name.ToLowerInvariant()}",
+            },
+            startsAt,
+            endsAt,
+        });
+        using var response = await _http.PostAsJsonAsync("api/v2/alerts", body, cancellationToken);
+        response.EnsureSuccessStatusCode();
+    }
+
+    public void Dispose() => _http.Dispose();
+}
