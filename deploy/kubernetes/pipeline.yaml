@@ -126,16 +126,18 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: pipeline-analysis-engine
+  name: pipeline-engines
   labels:
     app.kubernetes.io/name: pipeline
     app.kubernetes.io/instance: "pipeline"
 spec:
   type: ClusterIP
+  clusterIP: None
+  publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: pipeline
     app.kubernetes.io/instance: "pipeline"
-    pipeline/deployment: analysis
+    pipeline/engine: "true"
   ports:
     - { name: http, port: 8080, targetPort: 8080 }
     - { name: grpc, port: 50051, appProtocol: kubernetes.io/h2c }
@@ -256,10 +258,12 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
           env:
+            - name: "ENGINES_DNS_URL"
+              value: "http://pipeline-engines:8080"
             - name: "PROCESSORS_URL"
               value: "http://pipeline-processors:8080"
             - name: "Pipeline__Analysis__Engines__0"
-              value: "http://pipeline-analysis-engine:8080"
+              value: "http://pipeline-engines:8080"
             - name: "Pipeline__Auth__Mode"
               value: "Keys"
             - name: "Pipeline__Ingest__StopDelay"
@@ -332,6 +336,7 @@ spec:
         app.kubernetes.io/instance: pipeline
         app.kubernetes.io/name: pipeline
         pipeline/deployment: analysis
+        pipeline/engine: "true"
         pipeline/host: processors
         pipeline/image: a1087074b1
       annotations:

@@ -86,8 +86,8 @@ processors:
   secretSettings: {}
   autoscaling: { enabled: false, minReplicas: 2, maxReplicas: 4, metrics: [] }
 
-# In a group with the role analysis or engine, each replica is a Deployment with its own Service, because Ingest
-# addresses every engine by name. The number of Python workers follows the memory limit: 3Gi allows two.
+# Ingest sends analyses to the pods of every group with the role analysis or engine. The number of Python workers
+# follows the memory limit: 3Gi allows two.
 analysis:
   enabled: true
   replicas: 1
@@ -97,6 +97,7 @@ analysis:
     limits: { memory: 3Gi }
   settings: {}
   secretSettings: {}
+  autoscaling: { enabled: false, minReplicas: 1, maxReplicas: 4, metrics: [] }
 
 # More groups of processors, with the same fields as `processors`.
 #   points: { replicas: 1, roles: [events-influx] }

@@ -14,13 +14,7 @@ public sealed class HelmValuesTests : IDisposable
     {
         var objects = await TemplateAsync(Workspace.Example("cluster"));
         Assert.Equal(
-            [
-                "analysis 1 4000m 6Gi",
-                "analysis-2 1 4000m 6Gi",
-                "ingest 3 2000m 1Gi",
-                "points 2 1000m 512Mi",
-                "processors 4 2000m 1Gi",
-            ],
+            ["analysis 2 4000m 6Gi", "ingest 3 2000m 1Gi", "points 2 1000m 512Mi", "processors 4 2000m 1Gi"],
             from name in objects.Keys.Order()
             where name.StartsWith("Deployment ")
             let resources = Container(objects[name])["resources"]
@@ -29,10 +23,10 @@ public sealed class HelmValuesTests : IDisposable
         var (ingest, points, analysis) = (
             Variables(objects["Deployment ingest"]),
             Variables(objects["Deployment points"]),
-            Variables(objects["Deployment analysis-2"])
+            Variables(objects["Deployment analysis"])
         );
         Assert.Equal("Keys", ingest["Pipeline__Auth__Mode"]);
-        Assert.Equal(2, ingest.Keys.Count(name => name.StartsWith("Pipeline__Analysis__Engines")));
+        Assert.Equal("pipeline-engines", new Uri(ingest["ENGINES_DNS_URL"]).Host);
         Assert.Equal("https://influx.example:8086", ingest["Pipeline__Influx__Url"]);
         Assert.Equal(
             "kafka-1.example:9092,kafka-2.example:9092,kafka-3.example:9092",

@@ -30,7 +30,7 @@ public sealed class ChartTests
     {
         var objects = await Chart.ObjectsAsync("everything", "restore: { file: a.dump }");
         var pods = objects.Values.Select(o => o.PodSpec()).OfType<JsonNode>().ToList();
-        Assert.Equal(11, pods.Count);
+        Assert.Equal(10, pods.Count);
         foreach (var pod in pods)
         {
             Assert.Equal("true", (string?)pod["securityContext"]!["runAsNonRoot"]);
@@ -57,7 +57,6 @@ public sealed class ChartTests
     [InlineData("analysis: { enabled: false }", "No processor has the role analysis")]
     [InlineData("extraProcessors: { more: { replicas: 11, roles: [events-postgres] } }", "Up to 13 pods")]
     [InlineData("processors: { autoscaling: { enabled: true, maxReplicas: 13 } }", "only 12 partitions")]
-    [InlineData("processors: { roles: [engine], autoscaling: { enabled: true } }", "can't autoscale")]
     [InlineData("ingest: { autoscaling: { enabled: true, maxReplicas: 1 } }", "Raise maxReplicas")]
     [InlineData("settings: { Pipeline__Postgres__ConnectionString: a }", "Use postgres.existingSecret")]
     [InlineData(
@@ -132,19 +131,49 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task Ingest_has_the_address_of_every_engine()
+    public async Task Ingest_finds_the_engines_of_all_groups_through_one_headless_Service()
     {
-        var objects = await Chart.ObjectsAsync("everything");
-        var engines = objects["Deployment/pipeline-ingest"]
-            .Variables()
-            .Where(v => v.Key.Contains("Engines", StringComparison.Ordinal));
-        Assert.Equal(
-            ["analysis", "analysis-2"],
-            engines.Select(e =>
-                (string?)objects[$"Service/{new Uri(e.Value!).Host}"]["spec"]!["selector"]!["pipeline/deployment"]
-            )
+        var objects = await Chart.ObjectsAsync(
+            "everything",
+            "extraProcessors: { more: { replicas: 3, roles: [engine] } }"
         );
+        var (stable, candidate) = (
+            objects["Deployment/pipeline-ingest"].Variables(),
+            objects["Deployment/pipeline-ingest-candidate"].Variables()
+        );
+        Assert.Equal(stable, candidate);
+        // Releases without discovery use the static entry, and reject settings that they don't know.
+        Assert.Equal(stable["ENGINES_DNS_URL"], stable["Pipeline__Analysis__Engines__0"]);
+        Assert.DoesNotContain(stable.Keys, name => name.Contains("Discovery", StringComparison.Ordinal));
+
+        var service = objects[$"Service/{new Uri(stable["ENGINES_DNS_URL"]!).Host}"]["spec"]!;
+        Assert.Equal(("None", "true"), ((string?)service["clusterIP"], (string?)service["publishNotReadyAddresses"]));
+        Assert.Equal(
+            ["Deployment/pipeline-analysis", "Deployment/pipeline-more"],
+            from item in objects
+            let labels = item.Value["spec"]?["template"]?["metadata"]?["labels"]
+            where service["selector"]!.AsObject().All(s => (string?)labels?[s.Key] == (string?)s.Value)
+            orderby item.Key
+            select item.Key
+        );
+        Assert.Equal("3", (string?)objects["Deployment/pipeline-more"]["spec"]!["replicas"]);
+        Assert.Null(objects["Deployment/pipeline-analysis"]["spec"]!["replicas"]);
+        Assert.Contains("HorizontalPodAutoscaler/pipeline-analysis", objects);
     }
+
+    [Fact]
+    public async Task Scaling_the_engines_does_not_restart_Ingest() =>
+        Assert.Equal(
+            $"{(await Chart.ObjectsAsync("minimal"))["Deployment/pipeline-ingest"]}",
+            $"{(await Chart.ObjectsAsync("minimal", "analysis: { replicas: 3 }"))["Deployment/pipeline-ingest"]}"
+        );
+
+    [Fact]
+    public async Task Without_engines_Ingest_expects_none() =>
+        Assert.DoesNotContain(
+            (await Chart.ObjectsAsync("restore"))["Deployment/pipeline-ingest"].Variables().Keys,
+            name => name.Contains("engines", StringComparison.OrdinalIgnoreCase)
+        );
 
     [Fact]
     public async Task The_dashboards_are_included_unchanged()

@@ -72,15 +72,20 @@ public sealed partial class ClusterTests
 
     static async Task AssertEnginesAsync(Installation site)
     {
+        // The cluster's DNS may still have cached the addresses of the replaced pods.
+        await Installation.WaitAsync(
+            "Ingest reaches both engines",
+            async () => (await site.RequestAsync("api/v1/ops/workers")).ToJsonString(),
+            workers => Regex.Count(workers, "\"isolation\"") == 2
+        );
         var result = await site.RequestAsync(
             "api/v1/analyze",
             """{"algorithm":"anomaly_detection","input":{"values":[1,2,1,2,1,2,1,2,1,2,1,90]}}"""
         );
         site.Say($"{result.ToJsonString()}");
-        var workers = (await site.RequestAsync("api/v1/ops/workers")).ToJsonString();
-        Assert.Equal(2, Regex.Count(workers, "\"isolation\""));
-
-        foreach (var engine in (string[])["deploy/pipeline-analysis", "deploy/pipeline-analysis-2"])
+        var engines = (await site.PodsAsync()).FindAll(p => p.Deployment == "analysis");
+        Assert.Equal(2, engines.Count);
+        foreach (var engine in engines.Select(p => p.Name))
         {
             var health = JsonNode.Parse(await site.GetFromPodAsync(engine, "/health"))!;
             var isolation = health["analysis"]!["python"]!["isolation"]!;

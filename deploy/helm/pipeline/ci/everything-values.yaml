@@ -19,7 +19,7 @@ ingest:
 processors:
   roles: [events-postgres, failures, results-postgres, schedules]
   autoscaling: { enabled: true, maxReplicas: 24 }
-analysis: { replicas: 2 }
+analysis: { autoscaling: { enabled: true } }
 extraProcessors:
   points: { roles: [events-influx] }
 ingress: { enabled: true, className: traefik, host: pipeline.example, tlsSecret: pipeline-tls }

@@ -27,10 +27,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ sha256sum . | trunc 10 }}
 {{- end }}
 
-{{/*
-Returns every group of processors as JSON, by name. Each gets three more fields: isEngine, replicasMax, and
-deployments, the names of its Deployments.
-*/}}
+{{/* Returns every group of processors as JSON, by name. Each gets two more fields: isEngine and replicasMax. */}}
 {{- define "pipeline.groups" -}}
 {{- $groups := deepCopy .Values.extraProcessors }}
 {{- $_ := set $groups "processors" (deepCopy .Values.processors) }}
@@ -41,14 +38,7 @@ deployments, the names of its Deployments.
   {{- $isEngine := or (has "analysis" $group.roles) (has "engine" $group.roles) }}
   {{- $replicas := $group.replicas | default 1 | int }}
   {{- $autoscaling := $group.autoscaling | default dict }}
-  {{- $deployments := list $name }}
-  {{- if $isEngine }}
-    {{- range untilStep 2 (add1 $replicas | int) 1 }}
-      {{- $deployments = append $deployments (printf "%s-%d" $name .) }}
-    {{- end }}
-  {{- end }}
   {{- $_ := set $group "isEngine" $isEngine }}
-  {{- $_ := set $group "deployments" $deployments }}
   {{- $_ := set $group "replicas" $replicas }}
   {{- $_ := set $group "autoscaling" $autoscaling }}
   {{- $_ := set $group "replicasMax" (ternary $autoscaling.maxReplicas $replicas ($autoscaling.enabled | default false)) }}

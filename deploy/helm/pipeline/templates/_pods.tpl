@@ -83,13 +83,14 @@ volumes:
 {{- end }}
 
 {{/*
-A Deployment of either host. Takes root, name, host, component, image, resources, settings and maxSurge. It leaves the
-number of pods to an autoscaler if replicas is "".
+A Deployment of either host. Takes root, name, host, component, image, resources, settings, maxSurge, and optionally
+isEngine. It leaves the number of pods to an autoscaler if replicas is "".
 */}}
 {{- define "pipeline.deployment" -}}
 {{- $root := .root }}
 {{- $isIngest := eq .host "ingest" }}
-{{- $labels := dict "pipeline/deployment" .name "pipeline/host" .host "pipeline/image" (include "pipeline.imageHash" .image) -}}
+{{- $labels := dict "pipeline/deployment" .name "pipeline/host" .host "pipeline/image" (include "pipeline.imageHash" .image) }}
+{{- if .isEngine }}{{ $_ := set $labels "pipeline/engine" "true" }}{{ end -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:

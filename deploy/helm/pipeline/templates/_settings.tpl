@@ -36,8 +36,9 @@ the settings that it reads from Secrets.
 {{- end }}
 
 {{/*
-XDG_DATA_HOME makes /run/pipeline/connector.key the default of Pipeline:Connectors:KeyFile. Releases from before
-connectors would reject that setting itself.
+XDG_DATA_HOME makes /run/pipeline/connector.key the default of Pipeline:Connectors:KeyFile, and ENGINES_DNS_URL is the
+default of Pipeline:Discovery:Dns. Earlier releases would reject those settings themselves. They find the engines
+through the static entry, which later releases ignore.
 */}}
 {{- define "pipeline.ingestSettings" -}}
 {{- $name := include "pipeline.name" . }}
@@ -46,12 +47,9 @@ connectors would reject that setting itself.
   "Pipeline__Ingest__StopDelay" "00:00:05"
   "XDG_DATA_HOME" "/run"
   "PROCESSORS_URL" (printf "http://%s-processors:8080" $name) }}
-{{- $engines := list }}
+{{- $engines := printf "http://%s-engines:8080" $name }}
 {{- range include "pipeline.groups" . | fromJson }}
-  {{- if .isEngine }}{{ $engines = concat $engines .deployments }}{{ end }}
-{{- end }}
-{{- range $index, $engine := $engines }}
-  {{- $_ := set $plain (printf "Pipeline__Analysis__Engines__%d" $index) (printf "http://%s-%s-engine:8080" $name $engine) }}
+  {{- if .isEngine }}{{ $_ := merge $plain (dict "ENGINES_DNS_URL" $engines "Pipeline__Analysis__Engines__0" $engines) }}{{ end }}
 {{- end }}
 {{- $secret := dict }}
 {{- with .Values.postgres.replicaKey }}

@@ -14,20 +14,18 @@ data:
 ---
 {{ include "pipeline.service" (dict "root" . "name" (print "processors-" $hash) "isHeadless" true
   "selector" (dict "pipeline/host" "processors" "pipeline/image" $hash)) }}
+---
+{{- /* Ingest probes the engines itself, because one that isn't ready during an outage can still run analyses. */}}
+{{ include "pipeline.service" (dict "root" . "name" "engines" "isHeadless" true "withGrpc" true
+  "selector" (dict "pipeline/engine" "true")) }}
 
 {{- range $name, $group := include "pipeline.groups" . | fromJson }}
-{{- $replicas := ternary 1 $group.replicas $group.isEngine }}
+{{- $replicas := $group.replicas }}
 {{- if $group.autoscaling.enabled }}{{ $replicas = "" }}{{ end }}
 {{- if $.Values.restore.file }}{{ $replicas = 0 }}{{ end }}
 {{- $settings := include "pipeline.processorSettings" (dict "root" $ "group" $group) | fromJson }}
-{{- range $group.deployments }}
 ---
 {{- /* All pods are replaced at once: after a migration, the old ones keep their partitions but store nothing. */}}
-{{ include "pipeline.deployment" (dict "root" $ "name" . "host" "processors" "component" $name "image" $image
-  "replicas" $replicas "maxSurge" "100%" "resources" $group.resources "settings" $settings) }}
-{{- if $group.isEngine }}
----
-{{ include "pipeline.service" (dict "root" $ "name" (print . "-engine") "withGrpc" true "selector" (dict "pipeline/deployment" .)) }}
-{{- end }}
-{{- end }}
+{{ include "pipeline.deployment" (dict "root" $ "name" $name "host" "processors" "component" $name "image" $image
+  "replicas" $replicas "maxSurge" "100%" "resources" $group.resources "settings" $settings "isEngine" $group.isEngine) }}
 {{- end }}

@@ -18,11 +18,8 @@
 
 {{- /* Roles */}}
 {{- $pods := dict }}
-{{- range $name, $group := $groups }}
+{{- range $group := $groups }}
   {{- range $group.roles }}{{ $_ := set $pods . (add (get $pods . | default 0) $group.replicasMax) }}{{ end }}
-  {{- if and $group.isEngine $group.autoscaling.enabled }}
-    {{- $errors = append $errors (printf "The group %s can't autoscale, because Ingest has a fixed list of analysis engines. Move the roles analysis and engine to another group." $name) }}
-  {{- end }}
 {{- end }}
 {{- range list
   (list "events-postgres" true "so no event would be stored. Add it to processors.roles.")
