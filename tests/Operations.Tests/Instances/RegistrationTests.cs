@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using Pipeline.Hosting.Http;
 using Pipeline.Operations.Instances;
@@ -9,12 +10,27 @@ public sealed class RegistrationTests
     [Theory]
     [InlineData("http://127.0.0.1:8081", "http://127.0.0.1:8081/")]
     [InlineData("http://[::1]:8081", "http://[::1]:8081/")]
-    [InlineData("http://[::]:8081", "http://machine.example:8081/")]
-    [InlineData("http://127.0.0.1:8081 https://0.0.0.0:8443", "https://machine.example:8443/")]
-    [InlineData("http://0.0.0.0:50051 http://127.0.0.1:8081", "http://127.0.0.1:8081/")]
+    [InlineData("http://127.0.0.1:50051 http://127.0.0.1:8081", "http://127.0.0.1:8081/")]
     [InlineData("http://unix:/run/pipeline.sock", null)]
     public void The_registered_address_is_the_most_reachable_HTTP_address(string listening, string? expected) =>
         Assert.Equal(expected, Registration.Choose(listening.Split(' '), 50051, () => "machine.example")?.AbsoluteUri);
+
+    [Fact]
+    public void A_wildcard_becomes_the_machine_s_address_and_is_preferred_to_loopback() =>
+        Assert.All([IPAddress.Any, IPAddress.IPv6Any], wildcard =>
+            Assert.Equal(
+                new Uri("https://machine.example:8443/"),
+                Registration.Choose(
+                    [
+                        $"http://{new IPEndPoint(wildcard, 50051)}",
+                        "http://127.0.0.1:8081",
+                        $"https://{new IPEndPoint(wildcard, 8443)}",
+                    ],
+                    50051,
+                    () => "machine.example"
+                )
+            )
+        );
 
     [Theory]
     [InlineData(true, "http://127.0.0.1:1/", true)]
