@@ -26,6 +26,10 @@ static class InstanceFindings
         // The processors share their servers, so each server is checked once.
         var servers = live.SelectMany(h => h.Servers)
             .DistinctBy(s => (JsonFields.Text(s, "server"), JsonFields.Text(s, "address")));
+        // The engine of "pipeline all" serves the Ingest in its own process, so a loopback address is enough.
+        var engines = live.Where(h =>
+            h.IsEngine && !instances.Exists(i => i.Heartbeat.IsIngest && i.Heartbeat.Name == h.Name)
+        );
         return
         [
             .. processors
@@ -33,7 +37,7 @@ static class InstanceFindings
                 .Select(i => new Finding(Processors, "is not responding", Start, i.Heartbeat.Name)),
             .. MissingRoles([.. processors.Select(i => i.Heartbeat)], ingestServers),
             .. MixedVersions(instances),
-            .. live.Where(h => usesRegistered && h.IsEngine && h.ReachableAddress() is null).Select(UnusableEngine),
+            .. engines.Where(h => usesRegistered && h.ReachableAddress() is null).Select(UnusableEngine),
             .. live.SelectMany(
                 h => Findings.OfProcessors(h.Health, null),
                 (h, found) => found with { Processor = h.Name }

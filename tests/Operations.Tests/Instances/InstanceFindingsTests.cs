@@ -56,6 +56,15 @@ public sealed class InstanceFindingsTests
         Assert.Equal(count, InstanceFindings.Of([Ingest, engine], [], usesRegistered).Count());
     }
 
+    [Fact]
+    public void The_engine_of_pipeline_all_on_another_machine_may_listen_on_loopback()
+    {
+        var name = $"not-{Heartbeat.OwnName}";
+        var engine = Process(name, "events-postgres,engine");
+        engine = engine with { Heartbeat = engine.Heartbeat with { Address = "http://127.0.0.1:1/" } };
+        Assert.Empty(InstanceFindings.Of([Ingest, Process(name, "ingest"), engine], [], usesRegistered: true));
+    }
+
     static Instance Process(string name, string roles, string version = "1") =>
         new(
             new Heartbeat(
