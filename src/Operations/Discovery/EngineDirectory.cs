@@ -88,7 +88,10 @@ sealed class EngineDirectory : IEngineDirectory
         }
     }
 
-    string HostHeader => $"{DnsUrl!.IdnHost}:{DnsUrl.Port}";
+    string HostHeader =>
+        new UriBuilder(DnsUrl!) { Host = DnsUrl!.IdnHost }
+            .Uri
+            .Authority;
 
     /// <summary>Called after every lookup, whether or not it succeeded.</summary>
     public void FinishLookup() => _firstLookup.TrySetResult();

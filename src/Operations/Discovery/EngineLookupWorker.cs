@@ -64,9 +64,14 @@ sealed class EngineLookupWorker(
                 select instance.Heartbeat.ReachableAddress();
             directory.Update(EngineSource.Registered, [.. addresses.OfType<Uri>()]);
         }
+        catch (PostgresException e) when (!schema.IsReady && e.SqlState == PostgresErrorCodes.UndefinedTable)
+        {
+            // No engine can register before the migration.
+            directory.Update(EngineSource.Registered, []);
+        }
         catch (NpgsqlException) when (!schema.IsReady)
         {
-            // The table may not exist yet. Other errors are logged by the worker that waits for the schema.
+            // The worker that waits for the schema logs these errors.
         }
     }
 }

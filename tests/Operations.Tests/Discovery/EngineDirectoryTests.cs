@@ -1,6 +1,10 @@
+using System.Net;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Npgsql;
 using Pipeline.Hosting.Engines;
 using Pipeline.Operations.Discovery;
+using Pipeline.Support;
 
 namespace Pipeline.Operations.Tests.Discovery;
 
@@ -117,17 +121,51 @@ public sealed class EngineDirectoryTests
         Assert.True(await directory.IsConfiguredAsync(Token));
     }
 
+    [Fact]
+    public async Task A_database_that_is_not_migrated_yet_has_no_engines()
+    {
+        var name = $"discovery_{Guid.NewGuid():N}";
+        await using var database = await TestDatabase.CreateAsync(name);
+        await using var source = NpgsqlDataSource.Create(TestServers.PostgresSettings(name));
+        var directory = new EngineDirectory([], new(), _clock);
+        using var worker = new EngineLookupWorker(
+            directory,
+            new(source),
+            new(),
+            _clock,
+            NullLogger<EngineLookupWorker>.Instance
+        );
+        await worker.StartAsync(Token);
+        Assert.False(await directory.IsConfiguredAsync(Token));
+        await worker.StopAsync(Token);
+    }
+
+    [Theory]
+    [InlineData("http://engines.example:8080", "engines.example:8080")]
+    [InlineData("http://[::1]:8080", "[::1]:8080")]
+    public void An_engine_from_DNS_is_called_by_the_configured_host(string dns, string host)
+    {
+        var directory = new EngineDirectory([], new() { Dns = dns }, _clock);
+        directory.Update(EngineSource.Dns, [First]);
+        using var request = directory.Engines[0].NewRequest(HttpMethod.Get, "health/ready");
+        Assert.Equal(host, request.Headers.Host);
+    }
+
     [Theory]
     [InlineData("engines.example")]
     [InlineData("engines.example:8080")]
     [InlineData("ftp://engines.example")]
-    [InlineData("http://0.0.0.0:8080")]
-    [InlineData("http://*:8080")]
     [InlineData("http://ada:secret@engines.example")]
-    [InlineData("http://engines.example?a=b")]
+    [InlineData("http://engines.example/?a=b")]
     public void A_setting_that_is_no_engine_URL_is_rejected(string url)
     {
         var options = new DiscoveryOptions { Address = url, Dns = url };
         Assert.Equal(["Address", "Dns"], options.Validate(new(options)).SelectMany(e => e.MemberNames));
     }
+
+    [Fact]
+    public void A_wildcard_address_is_no_engine_URL() =>
+        Assert.All([IPAddress.Any, IPAddress.IPv6Any], wildcard =>
+            Assert.Null(DiscoveryOptions.ParseUrl($"http://{new IPEndPoint(wildcard, 8080)}"))
+        );
 }
