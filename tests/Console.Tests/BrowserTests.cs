@@ -7,13 +7,14 @@ namespace Pipeline.Console.Tests;
 public sealed class BrowserTests(ConsolePipeline pipeline) : IClassFixture<ConsolePipeline>
 {
     const string SmallTeam = "--users 3 --projects 1 --days 7 --rate 10",
-        DefaultsSpec = "defaults.spec.js";
+        DefaultsSpec = "defaults.spec.js",
+        PerformanceSpec = "performance.spec.js";
 
     public static IEnumerable<TheoryDataRow<string>> Specs =>
         from path in Directory
             .EnumerateFiles(Path.Combine(TestServers.Repository, "src", "Console", "tests"), "*.spec.js")
             .Order(StringComparer.Ordinal)
-        where Path.GetFileName(path) != DefaultsSpec
+        where Path.GetFileName(path) is not (DefaultsSpec or PerformanceSpec)
         select new TheoryDataRow<string>(Path.GetFileName(path));
 
     [Theory]
@@ -27,6 +28,25 @@ public sealed class BrowserTests(ConsolePipeline pipeline) : IClassFixture<Conso
         var variables = await (own ?? pipeline).StartOnceAsync();
 
         await Npm.RunAsync($"test -- tests/{spec}", $"{variables} PIPELINE_CHROMIUM={Chromium.Executable}");
+    }
+
+    [Fact]
+    public async Task The_performance_page_shows_the_advice_for_the_stored_snapshots()
+    {
+        await Npm.RequireAsync();
+        Chromium.Require();
+        TestServers.NeedsPostgresClient();
+        await using var own = await PipelineUnderTest.CreateAsync(1);
+        var ingest = await own.StartIngestAsync(
+            ("Pipeline__Ingest__Operations", "true"),
+            ("Pipeline__Advisor__Snapshots", "false")
+        );
+
+        await Npm.RunAsync(
+            $"test -- tests/{PerformanceSpec}",
+            $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} DATABASE_URL='{own.Database.Uri}' "
+                + $"PIPELINE_CHROMIUM={Chromium.Executable}"
+        );
     }
 
     [Fact]

@@ -60,7 +60,12 @@ const ROLES = [
   ['reader', { user_id: 'sim-user-0001' }, ['My work', 'Timesheet'], 'My work'],
   ['producer', {}, ['Sources'], 'Sources'],
   ['operator', {}, [...WORK, 'Dead letters', 'Analysis jobs', 'Search'], 'Dead letters'],
-  ['operator', { tenant: '*' }, [...WORK, 'Status', 'Dead letters', 'Analysis jobs', 'Replays', 'Search'], 'Status'],
+  [
+    'operator',
+    { tenant: '*' },
+    [...WORK, 'Status', 'Performance', 'Dead letters', 'Analysis jobs', 'Replays', 'Search'],
+    'Status',
+  ],
 ];
 
 for (const [role, limits, pages, home] of ROLES)

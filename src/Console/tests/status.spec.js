@@ -38,16 +38,23 @@ test.beforeEach(() =>
   expect.poll(async () => `${(await readStatus()).state} ${await consumerState()}`).toBe('stored running'),
 );
 
-test('the page shows the status and the findings of the API', async ({ page }) => {
+test('the page shows the status, the findings and the instances of the API', async ({ page }) => {
   // Tabs that aren't visible don't refresh, so the page keeps the responses that are compared.
   await page.addInitScript(() => Object.defineProperty(document, 'hidden', { value: true }));
   const key = await createKey('operator', { tenant: '*' });
   const response = async path => (await page.waitForResponse(`**/api/v1/ops/${path}`)).json();
   let status;
   let list;
+  let instances;
+  let engines;
   await expect(async () => {
-    [status, list] = await Promise.all([response('status'), response('findings'), open(page, key, 'status')]);
-    expect([status.state, list.is_complete]).toEqual(['stored', true]);
+    [status, list, { instances, engines }] = await Promise.all([
+      response('status'),
+      response('findings'),
+      response('instances'),
+      open(page, key, 'status'),
+    ]);
+    expect([status.state, list.is_complete, engines[0].state]).toEqual(['stored', true, 'ready']);
   }).toPass();
   const { findings } = list;
 
@@ -72,7 +79,25 @@ test('the page shows the status and the findings of the API', async ({ page }) =
       ...flow(status.stores[i]),
     })),
   );
-  expect(await readTable(page, 'Processors')).toMatchObject(status.processors.map(p => ({ Processor: p.name })));
+  expect(instances.map(i => i.roles.includes('ingest')).sort()).toEqual([false, true]);
+  expect(await readTable(page, 'Instances')).toMatchObject(
+    instances.map(i => ({
+      Process: i.name,
+      State: i.is_live ? 'Running' : 'Not responding',
+      Roles: i.roles.join(', '),
+      Address: i.address,
+    })),
+  );
+  expect(await readTable(page, 'Analysis engines')).toEqual([
+    {
+      Engine: `${process.env.PROCESSORS_URL}/`,
+      State: 'Ready',
+      Source: 'static',
+      Weight: '1',
+      Pending: number(engines[0].pending),
+      Responses: number(engines[0].responses),
+    },
+  ]);
   for (const text of findings.length ? findings.map(f => f.finding) : ['no problems'])
     await expect(page.getByRole('region', { name: 'Findings' })).toContainText(text);
 
@@ -131,8 +156,8 @@ test('the page stops saying that everything is stored when it cannot reach Inges
   await open(page, adminKey, 'status');
   await expect(verdict(page)).toContainText('Everything is stored');
   await context.setOffline(true);
-  await expect(page.getByRole('alert')).toContainText("isn't responding");
   await expect(verdict(page)).toHaveCount(0);
+  await expect(page.getByRole('alert')).toContainText("isn't responding");
 
   await context.setOffline(false);
   await expect(verdict(page)).toContainText('Everything is stored');

@@ -228,6 +228,11 @@ export interface paths {
         };
         delete: operations["EndSwitch"];
     };
+    "/api/v1/ops/instances": {
+        parameters: {
+        };
+        get: operations["ListInstances"];
+    };
     "/api/v1/ops/status": {
         parameters: {
         };
@@ -238,10 +243,34 @@ export interface paths {
         };
         get: operations["ListFindings"];
     };
+    "/api/v1/ops/advice": {
+        parameters: {
+        };
+        get: operations["GetAdvice"];
+    };
+    "/api/v1/ops/advice/baseline": {
+        parameters: {
+        };
+        post: operations["SaveBaseline"];
+        delete: operations["DeleteBaseline"];
+    };
 }
 export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
+        Advice: {
+            at: string;
+            state: string;
+            summary: string;
+            bottleneck: null | components["schemas"]["Bottleneck"];
+            headroom: null | components["schemas"]["Headroom"];
+            score: null | number;
+            objectives: components["schemas"]["Objective"][];
+            baseline_saved_at: null | string;
+            trends: components["schemas"]["CostTrend"][];
+            forecasts: components["schemas"]["SpaceForecast"][];
+            tuning_steps: components["schemas"]["TuningStep"][];
+        };
         AlgorithmFault: {
             file: string;
             reason: string;
@@ -311,6 +340,15 @@ export interface components {
             people: number;
             tasks_complete_from?: null | string;
             tasks_complete_to?: null | string;
+        };
+        Bottleneck: {
+            kind: string;
+            summary: string;
+            evidence: string[];
+            change: string;
+            setting?: null | string;
+            value?: null | string;
+            process?: null | string;
         };
         BucketStatistics: {
             start: string;
@@ -443,6 +481,16 @@ export interface components {
             lag: null | number;
             error: null | string;
         };
+        CostTrend: {
+            against: string;
+            roles: string;
+            metric: string;
+            unit: string;
+            before: number;
+            now: number;
+            change: number;
+            summary: string;
+        };
         DeadLetterExample: {
             consumer: string;
             topic: string;
@@ -496,6 +544,9 @@ export interface components {
             partition: number;
             offset: number;
         };
+        DeletedBaseline: {
+            deleted: boolean;
+        };
         EngineQueues: {
             jobs_waiting_here: null | {
                 [key: string]: number;
@@ -533,6 +584,15 @@ export interface components {
             workers: components["schemas"]["WorkerCounts"];
             refused_files: components["schemas"]["AlgorithmFault"][];
         };
+        EngineStatus: {
+            address: string;
+            source: string;
+            state: string;
+            weight: number;
+            pending: number;
+            responses: number;
+            error: null | string;
+        };
         EventTrail: {
             event_id: null | string;
             state: string;
@@ -564,6 +624,12 @@ export interface components {
             done_p10: number;
             done_p50: number;
             done_p90: number;
+        };
+        Headroom: {
+            factor: number;
+            resource: string;
+            use: number;
+            events_per_s: number;
         };
         Identity: {
             name: null | string;
@@ -608,6 +674,21 @@ export interface components {
             code: string;
             detail: string;
             count?: null | number;
+        };
+        InstanceList: {
+            instances: null | components["schemas"]["InstanceStatus"][];
+            strategy: string;
+            engines: components["schemas"]["EngineStatus"][];
+        };
+        InstanceStatus: {
+            name: string;
+            roles: string[];
+            version: string;
+            address: null | string;
+            weight: number;
+            is_live: boolean;
+            started_at: string;
+            seen_at: string;
         };
         JobAccepted: {
             task_id: string;
@@ -774,6 +855,13 @@ export interface components {
             review_time_p50_s?: null | number;
             review_time_p90_s?: null | number;
             review_time_mean_s?: null | number;
+        };
+        Objective: {
+            name: string;
+            description: string;
+            target: number;
+            actual: null | number;
+            holds?: null | boolean;
         };
         OpenTask: {
             project_id: string;
@@ -1039,9 +1127,20 @@ export interface components {
             live: null | number;
             replay: null | number;
         };
+        SavedBaseline: {
+            saved_at: string;
+        };
         SharedCacheCounts: {
             hits: number;
             misses: number;
+        };
+        SpaceForecast: {
+            kind: string;
+            server: string;
+            address: null | string;
+            runs_out_at: null | string;
+            is_urgent: boolean;
+            summary: string;
         };
         StoreStatus: {
             store: string;
@@ -1235,6 +1334,16 @@ export interface components {
             at: string;
             step: string;
             detail: string;
+        };
+        TuningStep: {
+            process: string;
+            setting: string;
+            from: number;
+            to: number;
+            outcome: string;
+            before_per_s: number;
+            after_per_s: null | number;
+            at: string;
         };
         UnknownWord: {
             project_id: string;
@@ -2358,6 +2467,17 @@ export interface operations {
             };
         };
     };
+    ListInstances: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["InstanceList"];
+                };
+            };
+        };
+    };
     GetStatus: {
         parameters: {
         };
@@ -2376,6 +2496,42 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["FindingList"];
+                };
+            };
+        };
+    };
+    GetAdvice: {
+        parameters: {
+            query?: {
+                at?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["Advice"];
+                };
+            };
+        };
+    };
+    SaveBaseline: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["SavedBaseline"];
+                };
+            };
+        };
+    };
+    DeleteBaseline: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["DeletedBaseline"];
                 };
             };
         };

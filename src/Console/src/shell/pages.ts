@@ -3,6 +3,7 @@ import { can, canOperate, canOperateAllTenants, canSeeTeam, me } from '../api/id
 import { DeadLettersPage } from '../deadLetters/DeadLettersPage';
 import { JobsPage } from '../jobs/JobsPage';
 import { PeoplePage } from '../people/PeoplePage';
+import { PerformancePage } from '../performance/PerformancePage';
 import { PersonPage } from '../person/PersonPage';
 import { ProjectsPage } from '../projects/ProjectsPage';
 import { ReplaysPage } from '../replays/ReplaysPage';
@@ -48,6 +49,12 @@ export const PAGES: PageEntry[] = [
   { name: 'person', component: PersonPage, isAllowed: canRead },
   { name: 'task', component: TaskPage, isAllowed: canRead },
   { name: 'status', component: StatusPage, isAllowed: canOperateAllTenants, menu: operations('Status', 'pulse') },
+  {
+    name: 'performance',
+    component: PerformancePage,
+    isAllowed: canOperateAllTenants,
+    menu: operations('Performance', 'gauge'),
+  },
   {
     name: 'dead-letters',
     component: DeadLettersPage,

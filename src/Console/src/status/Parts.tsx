@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
-import { formatAgo, formatCode, formatDateTime, formatNumber, NONE } from '../ui/format';
+import { formatCode, formatNumber, NONE } from '../ui/format';
 import { Badge, Empty, type Tone } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 
@@ -11,15 +11,17 @@ export const serverName = (code: string): string => SERVERS[code] ?? formatCode(
 const TONES: Record<string, Tone> = {
   running: 'good',
   available: 'good',
+  ready: 'good',
   closed: 'neutral',
   unknown: 'neutral',
   acquiring: 'warn',
   paused: 'warn',
   retrying: 'warn',
   half_open: 'warn',
+  not_ready: 'warn',
 };
 
-function state<Row>(label: string, codeOf: (row: Row) => string | null, definition?: string): Column<Row> {
+export function state<Row>(label: string, codeOf: (row: Row) => string | null, definition?: string): Column<Row> {
   const cell = (row: Row): VNode | string => {
     const code = codeOf(row);
     return code ? <Badge tone={TONES[code] ?? 'bad'}>{formatCode(code)}</Badge> : NONE;
@@ -27,12 +29,17 @@ function state<Row>(label: string, codeOf: (row: Row) => string | null, definiti
   return { label, definition, value: codeOf, cell };
 }
 
-function number<Row>(label: string, value: (row: Row) => number | null, definition: string, digits = 0): Column<Row> {
+export function number<Row>(
+  label: string,
+  value: (row: Row) => number | null,
+  definition: string,
+  digits = 0,
+): Column<Row> {
   return { label, definition, value, isNumber: true, cell: row => formatNumber(value(row), digits) };
 }
 
 /** The column of errors appears only while there is one. */
-function withErrors<Row extends { error: string | null }>(columns: Column<Row>[], rows: Row[]): Column<Row>[] {
+export function withErrors<Row extends { error: string | null }>(columns: Column<Row>[], rows: Row[]): Column<Row>[] {
   return [...columns, { label: 'Error', value: r => r.error, wraps: true, isDownloadOnly: !rows.some(r => r.error) }];
 }
 
@@ -64,38 +71,14 @@ const STORES: Column<Schema<'StoreStatus'>>[] = [
   number('Lag', s => s.lag, 'Events that wait to be written to it.'),
 ];
 
-const PROCESSORS: Column<Schema<'ProcessorStatus'>>[] = [
-  { label: 'Processor', value: p => p.name },
-  state(
-    'State',
-    p => (p.is_live ? 'running' : 'not_responding'),
-    'Whether it sent a heartbeat in the last 15 seconds.',
-  ),
-  { label: 'Roles', value: p => p.roles.join(', '), wraps: true },
-  { label: 'Version', value: p => p.version, cell: p => p.version.split('+')[0] },
-  { label: 'Started', value: p => p.started_at, cell: p => formatDateTime(p.started_at) },
-  { label: 'Last seen', value: p => p.seen_at, cell: p => formatAgo(p.seen_at) },
-];
-
 export function Parts({ status }: { status: Schema<'PipelineStatus'> }): VNode {
-  const { topics, consumers, stores, processors } = status;
+  const { topics, consumers, stores } = status;
   const starting = <Empty title="Ingest is starting">This page refreshes itself.</Empty>;
   return (
     <>
       <Table title="Consumers" columns={withErrors(CONSUMERS, consumers)} rows={consumers} empty={starting} />
       <Table title="Stores" columns={withErrors(STORES, stores)} rows={stores} empty={starting} />
       <Table title="Topics" columns={TOPICS} rows={topics} empty={starting} />
-      <Table
-        title="Processors"
-        columns={PROCESSORS}
-        rows={processors}
-        empty={
-          <Empty title="No processor is reporting">
-            Processors report through PostgreSQL. Check that it is available, and start one with{' '}
-            <code>pipeline process</code>.
-          </Empty>
-        }
-      />
     </>
   );
 }

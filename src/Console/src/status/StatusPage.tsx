@@ -7,6 +7,7 @@ import { formatNumber, formatTime } from '../ui/format';
 import { Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
 import { Findings } from './Findings';
+import { Instances } from './Instances';
 import { Parts } from './Parts';
 import { TrafficRules } from './TrafficRules';
 import { Verdict } from './Verdict';
@@ -25,9 +26,10 @@ export function StatusPage(): VNode {
   const findings = useQuery('/api/v1/ops/findings', {}, 2 * REFRESH_MS);
   const hasPostgres = status.data?.cause !== 'postgres_unavailable';
   const rules = useQuery('/api/v1/ops/switches', hasPostgres ? {} : null, REFRESH_MS);
+  const instances = useQuery('/api/v1/ops/instances', {}, REFRESH_MS);
   const isDropping = rules.data?.switches.some(rule => rule.kind === 'drop' || rule.kind === 'sample') ?? false;
   const reload = (): void => {
-    for (const query of [status, findings, rules]) query.reload();
+    for (const query of [status, findings, rules, instances]) query.reload();
   };
   return (
     <Page title="Status" subtitle={status.data && `All tenants · updated at ${formatTime(status.data.at)}`}>
@@ -65,6 +67,7 @@ export function StatusPage(): VNode {
             <Findings query={findings} />
             {hasPostgres && <TrafficRules query={rules} onChange={reload} />}
             <Parts status={data} />
+            <Instances query={instances} />
           </>
         )}
       </Load>
