@@ -26,10 +26,7 @@ sealed class TopicLogs(
     /// The topic's id by a question that is asked after this call. Callers that come while one is under way share the
     /// next one, so that any number of partitions costs one metadata request at a time.
     /// </summary>
-    public Task<string> ReadIdAsync(string topic) =>
-        ServerWaits.TimeAsync(Dependencies.Kafka, () => ShareReadAsync(topic));
-
-    Task<string> ShareReadAsync(string topic)
+    public Task<string> ReadIdAsync(string topic)
     {
         lock (_sync)
         {
