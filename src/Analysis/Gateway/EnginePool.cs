@@ -24,6 +24,9 @@ sealed record EngineResponse(Uri Address, int Pending, JsonElement? State, strin
 /// </summary>
 sealed class EnginePool : IDisposable
 {
+    /// <summary>How often a request moves away from an engine that hangs.</summary>
+    const int MovesMax = 2;
+
     static readonly TimeSpan StateTimeout = TimeSpan.FromSeconds(3);
 
     readonly IEngineDirectory _directory;
@@ -45,7 +48,7 @@ sealed class EnginePool : IDisposable
                 Expect100ContinueTimeout = directory.HangDetectionTime + TimeSpan.FromSeconds(2),
                 // A redirect would take the caller's key to an address that no source has listed.
                 AllowAutoRedirect = false,
-                UseProxy = directory.HasStaticEngines,
+                Proxy = directory.Proxy,
                 // Tenant names aren't limited to ASCII.
                 RequestHeaderEncodingSelector = (_, _) => System.Text.Encoding.UTF8,
             }
@@ -76,7 +79,7 @@ sealed class EnginePool : IDisposable
         CancellationToken cancellationToken
     )
     {
-        var (failures, rejection, tried) = (0, (HttpResponseMessage?)null, new List<Engine>());
+        var (failures, moves, rejection, tried) = (0, 0, (HttpResponseMessage?)null, new List<Engine>());
         var key = body is { } json ? new Lazy<ulong>(() => RequestKey.Of(tenant, json.Span)) : null;
         while (Next(tried, rejection, key) is { } engine)
         {
@@ -103,7 +106,14 @@ sealed class EnginePool : IDisposable
             catch (Exception e) when (IsEngineFailure(e, cancellationToken))
             {
                 if (abandoned.IsCancellationRequested)
+                {
+                    // The request may be what freezes the engines.
+                    if (++moves > MovesMax)
+                        break;
+                    // The engine that responds now may be one that failed earlier.
+                    tried.RemoveAll(other => other != engine);
                     continue;
+                }
                 engine.RecordFailure(e.Message, _avoidFor);
                 // A request that crashed one engine may crash the next. Once its body has been sent, retry it only
                 // once.

@@ -100,7 +100,10 @@ static class DoctorCommand
             JsonFields.Text(f, "fix"),
             (string?)f!["processor"]
         ));
-        if (!isUrlGiven && health?["roads"] is null && names.Count > 0)
+        // A heartbeat stays live for some seconds after a crash, so a processor at the default URL must respond.
+        var isExpected =
+            isUrlGiven || (instances?["addresses"] as JsonArray ?? []).Any(a => $"{a}".TrimEnd('/') == Default);
+        if (!isExpected && health?["roads"] is null && names.Count > 0)
             return registered;
         List<Finding> direct =
         [

@@ -6,8 +6,8 @@ interface IEngineDirectory
     /// <summary>All engines, healthy or not.</summary>
     IReadOnlyList<Engine> Engines { get; }
 
-    /// <summary>Only then is an HTTP proxy used, because NO_PROXY can't list addresses that are found later.</summary>
-    bool HasStaticEngines { get; }
+    /// <summary>The HTTP proxy for requests to engines.</summary>
+    System.Net.IWebProxy Proxy { get; }
 
     /// <summary>The longest time that it takes to notice that an engine hangs.</summary>
     TimeSpan HangDetectionTime { get; }

@@ -19,7 +19,12 @@ sealed record FindingList(IReadOnlyList<FindingResponse> Findings, bool IsComple
 sealed record FindingResponse(string Host, string? Processor, string Finding, string Fix);
 
 /// <param name="Processors">The names of the registered processors.</param>
-sealed record InstanceHealth(IReadOnlyList<string> Processors, IReadOnlyList<FindingResponse> Findings);
+/// <param name="Addresses">Their addresses.</param>
+sealed record InstanceHealth(
+    IReadOnlyList<string> Processors,
+    IReadOnlyList<string> Addresses,
+    IReadOnlyList<FindingResponse> Findings
+);
 
 /// <summary>Runs the checks of <c>pipeline doctor</c> on this Ingest and on the processors' heartbeats.</summary>
 sealed class FindingsReader(
@@ -66,8 +71,10 @@ sealed class FindingsReader(
     {
         var instances = await store.ListAsync(cancellationToken);
         var findings = InstanceFindings.Of(instances, watch.Dependencies.Select(d => d.Name), engines.UsesRegistered);
+        var processors = instances.Select(i => i.Heartbeat).Where(h => !h.IsIngest).ToList();
         return new InstanceHealth(
-            [.. instances.Where(i => !i.Heartbeat.IsIngest).Select(i => i.Heartbeat.Name)],
+            [.. processors.Select(h => h.Name)],
+            [.. processors.Select(h => h.Address).OfType<string>()],
             [.. findings.Select(Describe)]
         );
     }

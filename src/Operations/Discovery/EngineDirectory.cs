@@ -13,8 +13,11 @@ enum EngineSource
 /// <param name="UnlistedAt">When the last source dropped it.</param>
 sealed record KnownEngine(Engine Engine, EngineSource? Source, DateTimeOffset? UnlistedAt = null)
 {
+    /// <summary>Whether its time as a fallback is over.</summary>
+    public bool IsExpired { get; init; }
+
     /// <summary>An engine that has left is still probed while requests wait for it, but it gets no new ones.</summary>
-    public bool IsOffered => Source is not null || Engine.Health <= EngineHealth.NotReady;
+    public bool IsOffered => Source is not null || (!IsExpired && Engine.Health <= EngineHealth.NotReady);
 }
 
 /// <summary>Merges the engines of all sources, and chooses one for each request.</summary>
@@ -40,17 +43,21 @@ sealed class EngineDirectory : IEngineDirectory
     public EngineDirectory(IEnumerable<string> staticEngines, DiscoveryOptions options, TimeProvider clock)
     {
         (_balancer, _clock) = (new Balancer(options.Strategy, Random.Shared), clock);
-        HangDetectionTime = options.ProbeTimeout + ProbeInterval;
+        // If the engine hangs during a probe, it hasn't been silent for long enough until the next one fails.
+        HangDetectionTime = 2 * (options.ProbeTimeout + ProbeInterval);
         DnsUrl = DiscoveryOptions.ParseUrl(options.Dns);
         Update(
             EngineSource.Static,
             [.. staticEngines.Select(e => new Uri(e.TrimEnd('/') + "/")).Where(url => url != DnsUrl)]
         );
         HasStaticEngines = Known.Count > 0;
+        Proxy = new StaticEngineProxy(_listed[EngineSource.Static], HttpClient.DefaultProxy);
         UsesRegistered = options.UseRegistered ?? (!HasStaticEngines && DnsUrl is null);
     }
 
     public bool HasStaticEngines { get; }
+
+    public System.Net.IWebProxy Proxy { get; }
 
     public Uri? DnsUrl { get; }
 
@@ -82,7 +89,8 @@ sealed class EngineDirectory : IEngineDirectory
                 .ToList();
             var unlisted = previous
                 .Values.Select(k => k.Source is null ? k : k with { Source = null, UnlistedAt = now })
-                .Where(k => k.Engine.Pending > 0 || (k.IsOffered && now - k.UnlistedAt < UnlistedKeptFor));
+                .Select(k => k with { IsExpired = now - k.UnlistedAt >= UnlistedKeptFor })
+                .Where(k => k.Engine.Pending > 0 || k.IsOffered);
             Known = [.. listed, .. unlisted];
             _hasSeenEngines |= listed.Count > 0;
         }

@@ -16,7 +16,7 @@ sealed partial class EngineProbeWorker(
 {
     readonly Dictionary<Engine, Task> _probes = [];
     readonly HttpClient _http = new(
-        new ConnectErrors(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = directory.HasStaticEngines })
+        new ConnectErrors(new SocketsHttpHandler { AllowAutoRedirect = false, Proxy = directory.Proxy })
     )
     {
         Timeout = options.ProbeTimeout,

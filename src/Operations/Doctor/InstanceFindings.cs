@@ -94,6 +94,7 @@ static class InstanceFindings
             "ingest",
             $"cannot use the analysis engine {engine.Name}, which registered "
                 + (engine.Address is null ? "no address" : $"the address {engine.Address} on another machine"),
-            "upgrade it if it is older, and let it listen on an address that Ingest can reach, or set its Pipeline:Discovery:Address"
+            "let it listen on an address that Ingest can reach, or set its Pipeline:Discovery:Address; "
+                + "if Ingest needs no engines, set Pipeline:Discovery:UseRegistered=false on Ingest"
         );
 }

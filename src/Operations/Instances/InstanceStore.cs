@@ -44,7 +44,8 @@ sealed class InstanceStore(NpgsqlDataSource database)
             var heartbeat = JsonSerializer.Deserialize<Heartbeat>(json, ApiJson.Options)!;
             if (isLive || !roles.IsSupersetOf(heartbeat.Roles))
                 instances.Add(new Instance(heartbeat, seenAt, isLive));
-            roles.UnionWith(heartbeat.Roles);
+            // The role analysis includes the role engine.
+            roles.UnionWith(heartbeat.IsEngine ? [.. heartbeat.Roles, "engine"] : heartbeat.Roles);
         }
         return instances;
     }

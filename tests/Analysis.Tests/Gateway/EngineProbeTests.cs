@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Threading.Channels;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -70,6 +71,32 @@ public sealed class EngineProbeTests
         await ProbeAsync(directory, engine, timeout);
         using var response = await request.WaitAsync(Long, Token);
         Assert.Equal(("result", 0), (await response!.Content.ReadAsStringAsync(Token), engine.Pending));
+    }
+
+    [Fact]
+    public async Task A_request_that_freezes_its_engines_moves_only_twice_and_may_return_to_an_earlier_one()
+    {
+        var received = Channel.CreateUnbounded<int>();
+        Task FreezeAsync(HttpContext http)
+        {
+            received.Writer.TryWrite(http.Connection.LocalPort);
+            return Task.Delay(Timeout.Infinite, http.RequestAborted);
+        }
+        await using WebApplication first = await StartAsync(FreezeAsync),
+            second = await StartAsync(FreezeAsync);
+        var directory = new EngineDirectory([first.Urls.Single(), second.Urls.Single()], new(), _clock);
+        using var pool = Pool(directory);
+
+        var request = pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Token);
+        List<int> ports = [];
+        while (ports.Count < 3)
+        {
+            ports.Add(await received.Reader.ReadAsync(Token).AsTask().WaitAsync(Long, Token));
+            await directory.Engines.Single(e => e.Address.Port == ports[^1]).AbandonRequestsAsync();
+        }
+
+        Assert.Null(await request.WaitAsync(Long, Token));
+        Assert.Equal((false, true), (ports[0] == ports[1], ports[0] == ports[2]));
     }
 
     [Fact]

@@ -91,6 +91,26 @@ public sealed class EngineDirectoryTests
     }
 
     [Fact]
+    public void Pending_requests_do_not_prolong_the_time_as_a_fallback()
+    {
+        var directory = new EngineDirectory([], new(), _clock);
+        directory.Update(EngineSource.Registered, [First]);
+        directory.Engines[0].BeginRequest();
+        directory.Update(EngineSource.Registered, []);
+        _clock.Advance(TimeSpan.FromSeconds(30));
+        directory.Update(EngineSource.Registered, []);
+        Assert.Single(directory.Known);
+        Assert.Null(directory.Choose(_ => true, null));
+    }
+
+    [Fact]
+    public void Only_static_engines_are_called_through_the_proxy()
+    {
+        var proxy = new StaticEngineProxy([First], new WebProxy("http://127.0.0.1:3"));
+        Assert.Equal((false, true), (proxy.IsBypassed(new(First, "health")), proxy.IsBypassed(Second)));
+    }
+
+    [Fact]
     public void An_engine_that_left_is_still_probed_while_requests_wait_for_it()
     {
         var directory = new EngineDirectory([], new(), _clock);

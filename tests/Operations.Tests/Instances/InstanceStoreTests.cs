@@ -14,17 +14,18 @@ public sealed class InstanceStoreTests
         var instances = new InstanceStore(store.Pool);
         await SaveAsync("expired", minutesAgo: 61, "schedules");
         await SaveAsync("replaced", minutesAgo: 1, "events-postgres");
+        await SaveAsync("replaced engine", minutesAgo: 1, "engine");
         await SaveAsync("crashed before", minutesAgo: 3, "events-postgres", "events-influx");
         await SaveAsync("crashed", minutesAgo: 2, "events-postgres", "events-influx");
         // These times are in the future, so the heartbeats stay live however slow the test is.
         await SaveAsync("live", minutesAgo: -31, "events-postgres");
-        await SaveAsync("live \0 too", minutesAgo: -30, "events-postgres");
+        await SaveAsync("live \0 too", minutesAgo: -30, "events-postgres", "analysis");
 
         Assert.Equal(
             [("live", true), ("live \0 too", true), ("crashed", false)],
             (await instances.ListAsync(Token)).Select(i => (i.Heartbeat.Name, i.IsLive))
         );
-        Assert.Equal(5, await store.CountAsync("control.instances"));
+        Assert.Equal(6, await store.CountAsync("control.instances"));
 
         async Task SaveAsync(string name, int minutesAgo, params string[] roles)
         {

@@ -45,7 +45,7 @@ export function Workers(): VNode {
           rows={engines}
           empty={
             <Empty title="Ingest knows no engine">
-              Add the address of each processor with the role analysis to Pipeline:Analysis:Engines.
+              To run analyses, start a processor with the role <code>engine</code> or <code>analysis</code>.
             </Empty>
           }
           footer={[...new Set(engines.flatMap(problemsOf))].map(problem => (
