@@ -22,18 +22,21 @@ static class IngestBenchmark
         var topic = await servers.NewTopicAsync("ingest");
         var database = await servers.NewDatabaseAsync();
         report.Line($"  input: {trace.Source}, {trace.Count} events, batches of {BatchEvents}");
-        HostProcess Start(Servers build) =>
+        HostProcess Start(Servers build, string store) =>
             HostProcess.Ours(
                 build,
                 "Ingest",
-                new() { ["Pipeline__Kafka__EventsTopic"] = topic, ["Pipeline__Postgres__ConnectionString"] = database }
+                new() { ["Pipeline__Kafka__EventsTopic"] = topic, ["Pipeline__Postgres__ConnectionString"] = store }
             );
-        await using var host = Start(servers);
+        await using var host = Start(servers, database);
         var ours = await host.ListeningAsync();
         if (servers.Before is { } before)
         {
-            await using (var earlier = Start(new Servers { Repository = before }))
+            // An earlier build exits if the database has a migration that it doesn't know.
+            var earlierDatabase = await servers.NewDatabaseAsync();
+            await using (var earlier = Start(new Servers { Repository = before }, earlierDatabase))
                 await CompareAsync(report, trace, [ours, await earlier.ListeningAsync()], quick);
+            await servers.DropDatabaseAsync(earlierDatabase);
             await servers.DropTopicAsync(topic);
             await servers.DropDatabaseAsync(database);
             return;
