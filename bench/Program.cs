@@ -1,8 +1,10 @@
 using Pipeline.Benchmarks;
+using Pipeline.Benchmarks.Advisor;
 
 // ./dev bench [ingest] [overload] [events-postgres] [events-influx] [after-kills] [failure-cost] [instrumentation]
 // [replay] [hand-over] [retry-load] [queries] [python] [python-in-host] [algorithms] [algorithm-page] [analysis]
-// [analysis-requests] [analysis-transport] [event-cost] [--quick] [--against FILE] [--save FILE] [--before FOLDER]
+// [analysis-requests] [analysis-transport] [event-cost] [bottlenecks] [auto-tuning] [snapshot-cost]
+// [--quick] [--against FILE] [--save FILE] [--before FOLDER]
 if (args is ["embedded-python", var mode])
     return EmbeddedPython.Run(mode);
 var options = args.Where(a => a.StartsWith("--", StringComparison.Ordinal)).ToHashSet();
@@ -31,6 +33,9 @@ var known = new Dictionary<string, Func<Servers, Report, bool, Task>>
     ["analysis"] = AnalysisBenchmark.RunAsync,
     ["analysis-requests"] = AnalysisRequestsBenchmark.RunAsync,
     ["analysis-transport"] = AnalysisTransportBenchmark.RunAsync,
+    ["bottlenecks"] = BottleneckBenchmark.RunAsync,
+    ["auto-tuning"] = TuningBenchmark.RunAsync,
+    ["snapshot-cost"] = SnapshotCostBenchmark.RunAsync,
 };
 if (names.Except(known.Keys).Any())
 {
