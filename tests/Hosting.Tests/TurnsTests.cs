@@ -17,6 +17,21 @@ public sealed class TurnsTests
     }
 
     [Fact]
+    public async Task A_changed_limit_applies_when_the_next_permit_is_returned()
+    {
+        var limit = 2;
+        var turns = new Turns(() => limit);
+        var (first, second) = (await turns.TakeAsync(alone: false, Stop), await turns.TakeAsync(alone: false, Stop));
+        limit = 1;
+        first.Dispose();
+        Task[] waiting = [.. Enumerable.Range(0, 3).Select(_ => turns.TakeAsync(alone: false, Stop))];
+        Assert.DoesNotContain(waiting, turn => turn.IsCompleted);
+        limit = 3;
+        second.Dispose();
+        await Task.WhenAll(waiting).WaitAsync(TimeSpan.FromSeconds(60), Stop);
+    }
+
+    [Fact]
     public async Task One_that_is_to_be_alone_waits_for_all_others_and_keeps_later_ones_waiting()
     {
         var turns = new Turns(10);

@@ -77,7 +77,8 @@ test('without snapshots, the page has no score and explains why it cannot save a
 
 test('a limited pipeline shows the cause, the change, the score, the forecasts and the steps', async ({ page }) => {
   const disk = left => [{ kind: 'disk_bytes', server: 'kafka', address: MARKUP, left: left * 2 ** 30 }];
-  for (const hours of [2, 3, 4, 5]) insert('snapshots', hours * 60, snapshot({ reserves: disk(50 + hours) }));
+  const tenants = { top: 'other', top_events: 900, all_events: 1000 };
+  for (const hours of [2, 3, 4, 5]) insert('snapshots', hours * 60, snapshot({ tenants, reserves: disk(50 + hours) }));
   insert(
     'snapshots',
     0,

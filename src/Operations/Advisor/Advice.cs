@@ -3,7 +3,7 @@ using Pipeline.Operations.Advisor.Tuning;
 namespace Pipeline.Operations.Advisor;
 
 /// <summary>What limits the pipeline at one moment, and how it is developing.</summary>
-/// <param name="State">limited, ok, or unknown if the snapshots don't tell yet.</param>
+/// <param name="State">limited, ok, or unknown if there isn't enough recent data.</param>
 /// <param name="Bottleneck">Set if the state is limited.</param>
 /// <param name="Headroom">Set if the state is ok and work is arriving.</param>
 /// <param name="Score">The percentage of the objectives with data that hold. Null if none has data.</param>

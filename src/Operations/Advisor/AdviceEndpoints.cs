@@ -49,7 +49,7 @@ static class AdviceEndpoints
             : new Problem(
                 409,
                 "no_snapshots",
-                "There are too few snapshots for a baseline. Let the pipeline handle events for five minutes, and try again."
+                "There are too few recent snapshots for a baseline. Let the pipeline handle events for five minutes, and try again."
             );
 
     static async Task<JsonHttpResult<DeletedBaseline>> DeleteBaselineAsync(

@@ -185,6 +185,24 @@ public sealed class BackupTests : IDisposable
         Assert.Equal(0, await other.CountAsync("control.instances"));
     }
 
+    [Fact]
+    public async Task The_baseline_is_restored_and_snapshots_do_not_block_a_restore()
+    {
+        await using var store = await Store.MigratedAsync();
+        await using var other = await Store.MigratedAsync();
+        foreach (var database in (Store[])[store, other])
+        {
+            await database.ExecuteAsync("INSERT INTO control.snapshots VALUES (now(), '1', 'p', '{}')");
+            await database.ExecuteAsync("INSERT INTO control.tuning_steps VALUES (now(), 'p', '{}')");
+        }
+        await store.ExecuteAsync("INSERT INTO control.baseline VALUES (true, now(), '[]')");
+        await BackUpAsync(store);
+
+        await RestoreAsync(other);
+
+        Assert.Equal((0, 1), (await other.CountAsync("control.snapshots"), await other.CountAsync("control.baseline")));
+    }
+
     async Task BackUpAsync(Store store)
     {
         await new Backup(store.Pool, Settings(store), _ => { }).WriteAsync(File, Stop);

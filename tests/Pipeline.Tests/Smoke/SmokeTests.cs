@@ -301,6 +301,25 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare) : IClassFixt
         Assert.StartsWith("stored\n", await pipeline.CommandAsync("trail", $"{twice["event_id"]}"));
     }
 
+    [Fact]
+    public async Task The_advisor_measures_a_stored_event()
+    {
+        await pipeline.SendAsync(Annotation("advised", "advice"));
+
+        await Until.DoneAsync(
+            "a snapshot has the event",
+            () => pipeline.GetAsync("ops/advice"),
+            advice =>
+                advice
+                    .GetProperty("objectives")
+                    .EnumerateArray()
+                    .Single(o => o.GetProperty("name").GetString() == "stored_within_60s")
+                    .GetProperty("actual")
+                    .ValueKind == JsonValueKind.Number
+        );
+        Assert.Matches(@"Score: \d+ of 100", await pipeline.CommandAsync("advise"));
+    }
+
     [Theory]
     [InlineData("{", 400)]
     [InlineData("""{"events":[{}]}""", 422)]

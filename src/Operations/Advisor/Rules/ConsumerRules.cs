@@ -32,9 +32,7 @@ sealed class ConsumerRules(Snapshot snapshot, ConsumerLoad load, IReadOnlyList<S
             : process.Found(
                 "consumer_stopped",
                 $"Some partitions of {Name} aren't being processed.",
-                [
-                    $"Of its partitions, {stopped} are stopped, {failing} keep failing and {paused} are paused by a traffic rule.",
-                ],
+                [$"Partitions: {stopped} stopped, {failing} failing, {paused} paused by a traffic rule."],
                 stopped + failing > 0
                     ? "Run pipeline doctor. It shows the error and the fix."
                     : "End the traffic rule when it is no longer needed. pipeline switch list shows it."
@@ -53,19 +51,19 @@ sealed class ConsumerRules(Snapshot snapshot, ConsumerLoad load, IReadOnlyList<S
             ?? LongLinger()
             ?? DistantServer()
             ?? process.Memory(Name)
-            ?? (load.ReadsEvents ? process.Tenant(Name) : null)
+            ?? (load.ReadsEvents ? process.Tenant(Name, load.Records + load.Lag - load.LagBefore) : null)
             ?? HotPartition()
             ?? process.Cpu(Name)
             ?? FewWorkers()
             ?? LongestWait();
-        return found with { Evidence = [DescribeLag(), .. found.Evidence] };
+        return found is null ? null : found with { Evidence = [DescribeLag(), .. found.Evidence] };
     }
 
     string DescribeLag()
     {
         var shrinksPerS = (load.LagBefore - load.Lag) / snapshot.Seconds;
         var outlook =
-            load.LagBefore == 0 ? ""
+            load.LagBefore == 0 || shrinksPerS == 0 ? ""
             : shrinksPerS > 0 ? $" At this rate, it catches up in {Duration(load.Lag / shrinksPerS)}."
             : $" The lag grows by {Rate(Math.Abs(shrinksPerS))} per second.";
         return $"{Name} is {load.Lag:N0} records behind and processes {Rate(load.Records / snapshot.Seconds)} per second.{outlook}";
@@ -87,7 +85,9 @@ sealed class ConsumerRules(Snapshot snapshot, ConsumerLoad load, IReadOnlyList<S
             return settings.BatchEventsMax < 1000 ? found.Set($"{Section}:BatchEventsMax", "5000") : null;
         // A hot partition isn't this fault, although the other partitions have small batches.
         var isSpread = load.LaggingPartitions * 2 > load.PartitionsIn("running");
-        return load.RecordsPerBatch < 100 && WorkerUse >= 0.5 && isSpread ? found : null;
+        // Behind a slow server, batches are small too if few records arrive. They then take all that is waiting.
+        var leavesRecords = load.LagBefore >= 10 * load.RecordsPerBatch * load.LaggingPartitions;
+        return load.RecordsPerBatch < 100 && WorkerUse >= 0.5 && isSpread && leavesRecords ? found : null;
     }
 
     Bottleneck? LongLinger() =>
@@ -144,8 +144,9 @@ sealed class ConsumerRules(Snapshot snapshot, ConsumerLoad load, IReadOnlyList<S
                 [
                     $"It has {Percent(share)} of the lag of all {partitions} partitions, and only one worker can process it.",
                 ],
-                "Spread its records over more keys. Events are keyed by user, so look for a tool that sends everyone's "
-                    + "events under one user id. More partitions or processors won't help."
+                "If it was paused or stopped, wait until it catches up. Otherwise, spread its records over more keys. "
+                    + (load.ReadsEvents ? "Look for a tool that sends everyone's events under one user id. " : "")
+                    + "More partitions or processors won't help."
             );
     }
 
@@ -170,22 +171,25 @@ sealed class ConsumerRules(Snapshot snapshot, ConsumerLoad load, IReadOnlyList<S
                 .Set($"{Section}:ConcurrentBatchesMax", "3")
             : null;
 
-    Bottleneck LongestWait()
+    Bottleneck? LongestWait()
     {
         var (server, share) = Waits().MaxBy(w => w.Share);
+        // After a failure, the workers were idle because they waited to retry.
+        if (server == Dependencies.Kafka && load.Failures > 0)
+            return null;
         var own = 1 - Waits().Sum(w => w.Share);
         if (own > share)
             return process.Found(
                 "cpu",
-                $"Its own computing limits {Name}.",
+                $"{Name} is CPU-bound.",
                 [$"It spends {Percent(own)} of its time outside calls to servers."],
                 $"Add a processor with the role {Name}, or give this one faster cores."
             );
-        var otherwise = CanUseMoreWorkers ? $" If neither is, raise {Section}:ConcurrentBatchesMax." : "";
+        var otherwise = CanUseMoreWorkers ? $" If neither is saturated, raise {Section}:ConcurrentBatchesMax." : "";
         return Waiting(
             server,
             share,
-            $"Check the CPU and the disks of {ServerName(server)}, and add to the one that is busy.{otherwise}"
+            $"Check the CPU and the disks of {ServerName(server)}, and add capacity where it is saturated.{otherwise}"
         );
     }
 

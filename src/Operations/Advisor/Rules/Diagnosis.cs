@@ -17,13 +17,24 @@ sealed record Diagnosis(string State, string Summary, Bottleneck? Bottleneck = n
         if (FindBottlenecks(current, history.LastWeek).FirstOrDefault(b => b is not null) is { } bottleneck)
             return new("limited", bottleneck.Summary, bottleneck);
         if (current.Exists(s => s.Consumers.Any(c => c.IsBacklog(c.Lag, s.Seconds))))
-            return new("unknown", "A backlog has just formed. If it lasts, the next snapshot will show the cause.");
-        if (EstimateHeadroom(current) is not { } headroom)
+            return new("unknown", "There is a backlog. If it lasts, the next snapshot will show the cause.");
+        if (current.Find(s => s.Ingest is { HasOldBacklog: true }) is { Ingest.OldestUnstoredS: var waitedS })
+            return new(
+                "unknown",
+                $"Events have waited {Duration(waitedS)}, but no processor reports a backlog. One may hang. Run pipeline doctor."
+            );
+        if (current.Find(IsStarting) is { } starting)
+            return new("unknown", $"The processor {starting.Name} is still starting or taking over partitions.");
+        if (EstimateHeadroom(current, history.LastWeek) is not { } headroom)
             return new("ok", "Nothing limits the pipeline. No work is arriving.");
+        var load = $"the current load of {Rate(headroom.EventsPerS)} events/s";
+        var outlook =
+            headroom.Factor >= 1.2 ? $"It can take at least {headroom.Factor:0.#} times {load}."
+            : current.Exists(HasSmallBatches) ? $"It keeps up with {load}, and can take more as its batches grow."
+            : $"It keeps up with {load}, but has little to spare.";
         return new(
             "ok",
-            $"Nothing limits the pipeline. It can take at least {headroom.Factor:0.#} times the current load of "
-                + $"{Rate(headroom.EventsPerS)} events/s. The busiest resource is {headroom.Resource}, at {Percent(headroom.Use)}.",
+            $"Nothing limits the pipeline. {outlook} The busiest resource is {headroom.Resource}, at {Percent(headroom.Use)}.",
             Headroom: headroom
         );
     }
@@ -63,18 +74,34 @@ sealed record Diagnosis(string State, string Summary, Bottleneck? Bottleneck = n
             )
             : null;
 
-    /// <summary>Assumes that use grows in step with the load. It grows more slowly, because batches get larger.</summary>
-    static Headroom? EstimateHeadroom(List<Snapshot> current)
-    {
-        var rate = current.Sum(s =>
-            s.Consumers.Sum(c => c.Consumer == ConsumerLoad.EventsPostgres ? c.Records : 0) / s.Seconds
+    /// <summary>Such a processor doesn't know its lag yet.</summary>
+    static bool IsStarting(Snapshot s) =>
+        s.Consumers.Any(c => c.PartitionsIn("acquiring") > 0)
+        || s.Consumers.Count == 0 && s.Roles.Contains(ConsumerLoad.EventsPostgres, StringComparison.Ordinal);
+
+    static bool HasSmallBatches(Snapshot s) =>
+        s.Consumers.Any(c =>
+            c is { ReadsEvents: true, Batches: > 0 } && c.RecordsPerBatch < s.Settings?.BatchEventsMax / 10
         );
-        if (current.TrueForAll(s => s.Events == 0 && s.Engine is not { Analyses: > 0 }))
+
+    /// <summary>
+    /// Assumes that use grows in step with the load. It grows far more slowly, because batches get larger. So the highest
+    /// rate that a processor has reached is often the better bound, unless there are analyses, which it doesn't cover.
+    /// </summary>
+    static Headroom? EstimateHeadroom(List<Snapshot> current, IReadOnlyList<Snapshot> lastWeek)
+    {
+        var (rate, hasAnalyses) = (current.Sum(StoredPerS), current.Exists(s => s.Engine is { Analyses: > 0 }));
+        if (!hasAnalyses && current.TrueForAll(s => s.Events == 0))
             return null;
         var (resource, use) = current.SelectMany(Uses).MaxBy(u => u.Use);
         use = Math.Clamp(use, 0.01, 1);
-        return new Headroom(Math.Floor(10 / use) / 10, resource, Math.Round(use, 3), Math.Round(rate, 2));
+        var reached = rate > 0 && !hasAnalyses ? Math.Min(100, lastWeek.Max(StoredPerS) / rate) : 0;
+        var factor = Math.Floor(Math.Max(10 / use, 10 * reached)) / 10;
+        return new Headroom(factor, resource, Math.Round(use, 3), Math.Round(rate, 2));
     }
+
+    static double StoredPerS(Snapshot s) =>
+        s.Consumers.Sum(c => c.Consumer == ConsumerLoad.EventsPostgres ? c.Records : 0) / s.Seconds;
 
     static IEnumerable<(string Resource, double Use)> Uses(Snapshot s)
     {

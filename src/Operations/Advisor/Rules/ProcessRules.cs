@@ -10,6 +10,9 @@ sealed class ProcessRules(Snapshot snapshot, IReadOnlyList<Snapshot> lastWeek)
     /// <summary>From this share on, a resource has nothing left to give.</summary>
     public const double Saturated = 0.88;
 
+    /// <summary>Fewer requests say more about their clients than about Ingest.</summary>
+    const int BatchesMin = 20;
+
     Resources Resources => snapshot.Resources;
 
     public Bottleneck? UnavailableServer() =>
@@ -25,7 +28,7 @@ sealed class ProcessRules(Snapshot snapshot, IReadOnlyList<Snapshot> lastWeek)
     /// <summary>Response times include the upload, so slow responses alone may be the clients' fault.</summary>
     public Bottleneck? SlowIngest()
     {
-        if (snapshot.Ingest is not { } ingest || ingest.Batches + ingest.OverloadedBatches == 0)
+        if (snapshot.Ingest is not { } ingest || ingest.Batches + ingest.OverloadedBatches < BatchesMin)
             return null;
         var rejected = (double)ingest.OverloadedBatches / (ingest.Batches + ingest.OverloadedBatches);
         var responseMs = 1000 * ingest.ResponseS / Math.Max(1, ingest.Batches);
@@ -40,7 +43,10 @@ sealed class ProcessRules(Snapshot snapshot, IReadOnlyList<Snapshot> lastWeek)
             rejected < 0.01 && responseMs < 200 ? null
             : roundTripMs >= 100 ? kafka
             : rejected < 0.01 ? Memory("Ingest") ?? Cpu("Ingest")
-            : Memory("Ingest") ?? Tenant("Ingest") ?? Cpu("Ingest") ?? kafka;
+            : Memory("Ingest")
+                ?? Tenant("Ingest", ingest.Events)
+                ?? Cpu("Ingest")
+                ?? (responseMs >= 200 ? kafka : null);
         var symptom =
             $"Ingest responds in {responseMs:N0} ms and rejects {Percent(rejected)} of the batches as overloaded.";
         return found is null ? null : found with { Evidence = [symptom, .. found.Evidence] };
@@ -53,7 +59,7 @@ sealed class ProcessRules(Snapshot snapshot, IReadOnlyList<Snapshot> lastWeek)
         var (use, waiting) = (engine.WorkerUse(snapshot.Seconds), engine.WaitS / snapshot.Seconds);
         if (use < Saturated || waiting < 0.5)
             return null;
-        var workers = Math.Min(256, Math.Max(2 * engine.Workers, (int)Resources.Cores));
+        var workers = Math.Min(2 * engine.Workers, (int)Resources.Cores);
         var found = Found(
             "python_workers",
             "The Python workers limit analyses.",
@@ -63,7 +69,9 @@ sealed class ProcessRules(Snapshot snapshot, IReadOnlyList<Snapshot> lastWeek)
             ],
             "Add an analysis process on another machine, or give this one more cores. More workers alone won't help."
         );
-        return CpuUse >= Saturated ? found : found.Set("Pipeline:Analysis:PythonWorkersMax", $"{workers}");
+        return CpuUse >= Saturated || workers <= engine.Workers
+            ? found
+            : found.Set("Pipeline:Analysis:PythonWorkersMax", $"{workers}", ", and allow memory for the new workers");
     }
 
     /// <summary>The garbage collector is always busy under load, so it counts only while memory is short.</summary>
@@ -74,7 +82,7 @@ sealed class ProcessRules(Snapshot snapshot, IReadOnlyList<Snapshot> lastWeek)
                 "memory",
                 $"Memory limits {subject}.",
                 [
-                    $"{Percent(Resources.MemoryUse)} of the available memory is in use. The process has {Bytes(Resources.MemoryBytes)}.",
+                    $"{Percent(Resources.MemoryUse)} of the available memory is in use. The process uses {Bytes(Resources.MemoryBytes)}.",
                     $"Garbage collection pauses the process {Percent(paused)} of the time.",
                 ],
                 "Raise the memory limit of the process, or give its machine more memory."
@@ -90,7 +98,7 @@ sealed class ProcessRules(Snapshot snapshot, IReadOnlyList<Snapshot> lastWeek)
             "cpu",
             $"CPU limits {subject}.",
             [
-                $"The cores that the process may use ({Resources.Cores:0.##}) are {Percent(CpuUse)} busy. It takes {Percent(own)} itself.",
+                $"The cores that the process may use ({Resources.Cores:0.##}) are {Percent(CpuUse)} busy. This process uses {Percent(own)}.",
             ],
             own >= 0.6
                 ? "Give the process more cores, or add another one on a different machine."
@@ -98,28 +106,27 @@ sealed class ProcessRules(Snapshot snapshot, IReadOnlyList<Snapshot> lastWeek)
         );
     }
 
-    /// <summary>A tenant that is always the largest is no flood, so the others' share must have halved.</summary>
-    public Bottleneck? Tenant(string subject)
+    /// <summary>
+    /// Being the largest tenant isn't a flood. It must also send twice as much as it ever did without a backlog.
+    /// </summary>
+    /// <param name="arrived">The events of all tenants that arrived during the interval.</param>
+    public Bottleneck? Tenant(string subject, long arrived)
     {
         if (snapshot.Tenants is not { } now)
             return null;
-        var calm = lastWeek
+        var peak = lastWeek
             .Where(s => s.Roles == snapshot.Roles && !s.IsBehind && s.Ingest is not { OverloadedBatches: > 0 })
-            .Select(s => s.Tenants)
-            .OfType<TenantLoad>()
-            .ToList();
+            .Max(s => s.Tenants?.AtMost(now.Top) / s.Seconds);
         var share = (double)now.TopEvents / now.AllEvents;
-        var usual = calm.Sum(t => t.Top == now.Top ? t.TopEvents : 0) / Math.Max(1.0, calm.Sum(t => t.AllEvents));
-        if (share is < 0.7 or 1 || 1 - share > (1 - usual) / 2)
+        var rate = share * arrived / snapshot.Seconds;
+        if (share is < 0.7 or 1 || peak is not { } usual || rate < 2 * usual)
             return null;
         return Found(
             "tenant",
             $"The tenant \"{now.Top}\" floods {subject}.",
             [
-                $"It sends {Percent(share)} of the events, {Rate(now.TopEvents / snapshot.Seconds)} per second.",
-                calm.Count == 0 ? "No earlier snapshot shows its usual share."
-                : usual < 0.5 ? "It usually sends less than half."
-                : $"It usually sends {Percent(usual)}.",
+                $"The tenant sends {Percent(share)} of the events, {Rate(rate)} per second.",
+                $"It usually sends no more than {Rate(usual)} per second.",
             ],
             "Slow this tenant down: limit the API keys with Pipeline:Limits:EventsPerSecond. If its events aren't "
                 + "needed, drop them with pipeline switch drop --tenant."

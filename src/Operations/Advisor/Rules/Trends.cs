@@ -23,9 +23,9 @@ static class Trends
         new("cpu_per_event", "CPU per event", "µs", s => (s.Resources.CpuS * 1e6, s.Events)),
         new("postgres_per_event", "time in PostgreSQL per event", "µs", s => WaitFor(Dependencies.Postgres, s)),
         new("influxdb_per_event", "time in InfluxDB per event", "µs", s => WaitFor(Dependencies.Influx, s)),
-        // Behind a backlog, the delay depends on its size and not on the code.
+        // Late events come from a backlog, an import or a redrive, and say nothing about the code.
         new("delay", "time until an event is stored", "ms", s =>
-            s is { Stored: { } e, IsBehind: false } ? (e.DelayS * 1e3, e.Events) : default
+            s is { Stored: { LaterThan10S: 0 } e, IsBehind: false } ? (e.DelayS * 1e3, e.Events) : default
         ),
         new("response_time", "response time", "ms", s => s.Ingest is { } i ? (i.ResponseS * 1e3, i.Batches) : default),
         new("memory", "memory", "MiB", s => (s.Resources.MemoryBytes / 1048576.0 * s.Seconds, s.Seconds)),
@@ -56,7 +56,7 @@ static class Trends
     public static List<Cost> CostsOf(IEnumerable<Snapshot> snapshots) =>
         [
             .. from s in snapshots
-            where s is { Events: > 0, IsFirst: false }
+            where s is { Events: > 0, IsFirst: false, RanReplay: false }
             group s by (s.Roles, Load: LoadLevel(s)) into level
             where level.Count() >= SnapshotsMin
             from metric in Metrics

@@ -10,6 +10,7 @@ namespace Pipeline.Operations.Advisor.Snapshots;
 /// <param name="Name">The machine's name and the process id.</param>
 /// <param name="Roles">Comma-separated, or <c>ingest</c>.</param>
 /// <param name="RoundTripsMs">The fastest of each server's last 10 probes, or null if all of them failed.</param>
+/// <param name="RanReplay">Whether a replay used the process's CPU too. Its records aren't counted.</param>
 sealed record Snapshot(
     string Name,
     string Version,
@@ -24,7 +25,8 @@ sealed record Snapshot(
     StoredEvents? Stored = null,
     IngestLoad? Ingest = null,
     EngineLoad? Engine = null,
-    TenantLoad? Tenants = null
+    TenantLoad? Tenants = null,
+    bool RanReplay = false
 )
 {
     public static readonly JsonSerializerOptions Json = new(ApiJson.Options)
@@ -156,7 +158,11 @@ sealed record EngineLoad(long Analyses, long Rejected, int Workers, double BusyS
 }
 
 /// <param name="Top">The tenant with the most events.</param>
-sealed record TenantLoad(string Top, long TopEvents, long AllEvents);
+sealed record TenantLoad(string Top, long TopEvents, long AllEvents)
+{
+    /// <summary>The most events that a tenant can have had.</summary>
+    public long AtMost(string tenant) => tenant == Top ? TopEvents : Math.Min(TopEvents, AllEvents - TopEvents);
+}
 
 /// <summary>Something that can run out.</summary>
 /// <param name="Kind">One of the constants, which names the unit.</param>

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Pipeline.Hosting.Health;
 
 namespace Pipeline.Operations.Advisor.Snapshots;
 
@@ -79,7 +80,10 @@ sealed class SnapshotTaker(
             Math.Max(0.001, Math.Round(uptime - (_before?.UptimeS ?? 0), 3)),
             uptime,
             _resources.Take(),
-            Of(Up).ToDictionary(s => s.Label, s => Of(RoundTrip, s.Label).Min(r => (double?)Round(r.Value * 1000))),
+            // The read replica is left out, because queries fall back to the primary.
+            Of(Up)
+                .Where(s => Dependencies.All.Contains(s.Label))
+                .ToDictionary(s => s.Label, s => Of(RoundTrip, s.Label).Min(r => (double?)Round(r.Value * 1000))),
             [.. Of(Workers).Select(s => DescribeConsumer(s.Label, (int)s.Value))],
             [.. host.ReadReserves()],
             host.Settings is { } s
@@ -88,7 +92,9 @@ sealed class SnapshotTaker(
             Of(Stored).Select(h => new StoredEvents(h.Count, Round(h.Value), h.Over10, h.Over60)).FirstOrDefault(),
             host.Settings is null ? DescribeIngest() : null,
             Of(PythonWorkers).Any() ? DescribeEngine() : null,
-            tenants.Take()
+            tenants.Take(),
+            // Only the consumers of replays have batches but no gauge of workers.
+            Of(Batches).Any(s => !Of(Workers, s.Label).Any())
         );
     }
 

@@ -22,6 +22,9 @@ sealed partial class AutoTuner(SnapshotHost host, AdvisorOptions options, ILogge
 
     const int LingerMsMin = 50;
 
+    /// <summary>On busier cores, more workers gain no more than the noise.</summary>
+    const double SpareCpuBelow = 0.75;
+
     /// <summary>Larger and more batches need more memory.</summary>
     const double MemoryUseMax = 0.8;
 
@@ -70,7 +73,7 @@ sealed partial class AutoTuner(SnapshotHost host, AdvisorOptions options, ILogge
             yield return new(BatchSize, size, Math.Min(size * 4, options.AutoTuneBatchEventsMax));
         if (settings.LingerShare(load, snapshot.Seconds) >= 0.25 && linger > LingerMsMin)
             yield return new(Linger, linger, Math.Max(linger / 4, LingerMsMin));
-        if (use >= ProcessRules.Saturated && cpu < ProcessRules.Saturated && workers < workersMax)
+        if (use >= ProcessRules.Saturated && cpu < SpareCpuBelow && workers < workersMax)
             yield return new(Concurrency, workers, Math.Min(workers * 2, workersMax));
         // Many workers on busy cores only compete with each other.
         if (

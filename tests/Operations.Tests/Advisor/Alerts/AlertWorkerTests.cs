@@ -136,17 +136,18 @@ public sealed class AlertWorkerTests
     }
 
     [Fact]
-    public async Task A_project_id_cannot_mention_a_Slack_channel()
+    public async Task A_tenant_or_project_id_cannot_mention_a_Slack_channel()
     {
         var (exitCode, output) = await Bash.RunAsync(
             """
             amtool template render --template.glob=ops/alertmanager/messages.tmpl \
-              --template.text='{{ template "pipeline.text" . }}' \
-              --template.data=<(echo '{"alerts": [{"annotations": {"description": "<!channel>", "runbook_url": ""}}]}')
+              --template.text='{{ template "pipeline.title" . }} {{ template "pipeline.text" . }}' \
+              --template.data=<(echo '{"alerts": [{"annotations": {"summary": "<!here>", "description": "<!channel>", "runbook_url": ""}}]}')
             """,
             Within
         );
         Assert.SkipWhen(exitCode == 127, "amtool is not installed: apt-get install prometheus-alertmanager");
+        Assert.Contains("‹!here>", output, StringComparison.Ordinal);
         Assert.Contains("‹!channel>", output, StringComparison.Ordinal);
     }
 
