@@ -42,6 +42,10 @@ sealed class TopicLogs(
         }
     }
 
+    /// <summary>Each consumer counts its own wait, although several may share the request.</summary>
+    Task<string> ITopicLogs.ReadIdAsync(string topic) =>
+        ServerWaits.TimeAsync(Dependencies.Kafka, () => ReadIdAsync(topic));
+
     async Task<string> AfterAsync(Task<string> running, string topic)
     {
         // Never within the caller's lock, even if what is under way has ended by now.

@@ -2,7 +2,6 @@ using Confluent.Kafka;
 using Npgsql;
 using Pipeline.Contracts.Events;
 using Pipeline.Hosting;
-using Pipeline.Hosting.Health;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Replays;
@@ -88,7 +87,7 @@ sealed class PostgresPartition(
     public async Task<long> ProcessAsync(RecordBatch records, CancellationToken stop)
     {
         // Asked after the last record was fetched: the same id now means that all of them came from this log.
-        var topicId = ServerWaits.TimeAsync(Dependencies.Kafka, () => logs.ReadIdAsync(partition.Topic));
+        var topicId = logs.ReadIdAsync(partition.Topic);
         if (records is { HasGaps: true, IsComplete: false })
             records = await ReadableAsync(records);
         if (await topicId != _log!.TopicId)
