@@ -99,8 +99,7 @@ static class AnalysisBenchmark
     {
         var script = Path.Combine(
             Environment.GetEnvironmentVariable("PIPELINE_REPO") ?? ".",
-            "tests",
-            "Benchmarks",
+            "bench",
             "analysis_peers.py"
         );
         using var python = Process.Start(
