@@ -81,12 +81,15 @@ sealed class BottleneckBenchmark(Servers servers, Report report, SlowNetwork net
         if (result.Advice.Bottleneck is { } found)
             foreach (var line in found.Evidence.Append(found.Change))
                 report.Line($"    {line}");
+        // The name and the reserves would put this machine's host name and folders into the repository.
         if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
             await File.WriteAllLinesAsync(
                 Path.Combine(servers.Repository, "tests", "Fixtures", "snapshots", $"{name}.ndjson"),
                 result
                     .Snapshots.TakeLast(run.Snapshots)
-                    .Select(s => JsonSerializer.Serialize(s with { Name = "node-1:4242" }, Snapshot.Json))
+                    .Select(s =>
+                        JsonSerializer.Serialize(s with { Name = "node-1:4242", Reserves = [] }, Snapshot.Json)
+                    )
             );
         return result;
     }
