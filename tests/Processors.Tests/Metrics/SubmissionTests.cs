@@ -139,6 +139,21 @@ public sealed class SubmissionTests
         Assert.Equal(2, (await store.Reader.ReadAsync(Day, Stop)).Values().TasksTimed);
     }
 
+    /// <summary>An erasure deletes the task times of whole UTC days, so it must recompute whole days.</summary>
+    [Theory]
+    [InlineData(-8)]
+    [InlineData(1)]
+    [InlineData(12)]
+    public async Task Erasing_an_hour_keeps_the_task_time_of_the_rest_of_the_day(int hour)
+    {
+        await using var store = await StoreAsync(Step(300, "ada", "start"), Step(301, "ada", "submit"));
+        var from = Morning.UtcDateTime.AddHours(hour);
+        await store.EraseAsync("ada", from, from.AddHours(1));
+        await store.FollowAsync();
+        var task = await TaskAsync(store);
+        Assert.Equal((70, 70), (task!.Current.AnnotatedS, Assert.Single(task.People).AnnotatedS));
+    }
+
     /// <summary>The delete is dated and received at minute 30, and the new task is dated at minute 20.</summary>
     [Theory]
     [InlineData(31, true, 1)]

@@ -174,12 +174,16 @@ sealed class AnnotationTaskErasure(NpgsqlConnection session, Guid salt)
                     request.UserId
                 )
                 .RunAsync(cancellationToken);
+        // Times are stored by whole days, so marks are needed from the lookback before the first day to the end of the
+        // last one. The pause before an erased event can start on the day before, in the previous bucket.
         const string Mark = """
             WITH gone AS (DELETE FROM task_times WHERE tenant = $1 AND user_id = $2
                 AND day >= date_trunc('day', $3, 'UTC') AND day <= $4 RETURNING project_id, day),
                 left_there AS (SELECT DISTINCT project_id, date_trunc('day', bucket + reach, 'UTC') AS day
                     FROM task_marks CROSS JOIN (VALUES (interval '0'), (interval '8 hours')) AS r (reach)
-                    WHERE tenant = $1 AND user_id = $2 AND bucket >= $3 - interval '24 hours' AND bucket < $4)
+                    WHERE tenant = $1 AND user_id = $2
+                        AND bucket >= date_trunc('day', $3 - interval '15 minutes', 'UTC') - interval '8 hours'
+                        AND bucket < date_trunc('day', $4, 'UTC') + interval '24 hours')
             INSERT INTO changed_task_days (tenant, user_id, project_id, day)
             SELECT $1, $2, project_id, day FROM left_there UNION SELECT $1, $2, project_id, day FROM gone
             WHERE EXISTS (SELECT FROM left_there)
