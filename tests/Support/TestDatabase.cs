@@ -77,10 +77,22 @@ public sealed class TestDatabase : IAsyncDisposable
 
     /// <summary>Ends every session of the processors, as a failing server or network would.</summary>
     /// <returns>How many there were.</returns>
-    public async Task<long> CutSessionsAsync() =>
-        await ValueAsync<long>(
-            "SELECT count(*) FILTER (WHERE pg_terminate_backend(pid)) FROM pg_stat_activity WHERE datname = current_database() AND application_name <> 'pipeline-tests'"
+    public async Task<long> CutSessionsAsync()
+    {
+        await using var connection = await _source.OpenConnectionAsync();
+        return await CutSessionsAsync(connection);
+    }
+
+    /// <summary>Uses an open connection to the same server, for when the server accepts no more.</summary>
+    public async Task<long> CutSessionsAsync(NpgsqlConnection connection)
+    {
+        await using var command = new NpgsqlCommand(
+            "SELECT count(*) FILTER (WHERE pg_terminate_backend(pid)) FROM pg_stat_activity WHERE datname = $1 AND application_name <> 'pipeline-tests'",
+            connection
         );
+        command.Parameters.Add(new NpgsqlParameter { Value = _name });
+        return (long)(await command.ExecuteScalarAsync())!;
+    }
 
     /// <summary>Takes a table away from everybody until the answer is disposed.</summary>
     public async Task<IAsyncDisposable> LockAsync(string table)

@@ -217,7 +217,8 @@ sealed class TooManyConnections() : Fault("too many connections", 25)
         for (var round = 0; round < RoundsMax; round++)
         {
             while (await TryTakeAsync(run)) { }
-            clear = await run.Database.CutSessionsAsync() > 0 ? 0 : clear + 1;
+            // The test's own pool may have no idle connection, and it can't open one now.
+            clear = await run.Database.CutSessionsAsync(_taken[0]) > 0 ? 0 : clear + 1;
             if (clear == LooksClear)
             {
                 run.Struck();
