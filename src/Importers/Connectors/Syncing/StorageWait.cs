@@ -15,8 +15,10 @@ sealed class StorageWait(IEventsTopic topic, NpgsqlDataSource database, TimeProv
 {
     static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(0.5);
 
-    /// <summary>Longer than the pauses of the worker that derives the states.</summary>
-    static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(30);
+    /// <summary>
+    /// On a busy machine, the task follower pauses for 20 seconds, and the steps before and after can take as long.
+    /// </summary>
+    static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(90);
 
     /// <param name="report">Receives the progress when it changes.</param>
     /// <returns>False if the processors have stopped making progress.</returns>
