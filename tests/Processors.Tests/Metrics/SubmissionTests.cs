@@ -141,6 +141,7 @@ public sealed class SubmissionTests
 
     /// <summary>An erasure deletes the task times of whole UTC days, so it must recompute whole days.</summary>
     [Theory]
+    [InlineData(-15)]
     [InlineData(-8)]
     [InlineData(1)]
     [InlineData(12)]
@@ -152,6 +153,29 @@ public sealed class SubmissionTests
         await store.FollowAsync();
         var task = await TaskAsync(store);
         Assert.Equal((70, 70), (task!.Current.AnnotatedS, Assert.Single(task.People).AnnotatedS));
+    }
+
+    /// <summary>The task starts at 23:59. An event without a task extends its time past midnight.</summary>
+    [Theory]
+    [InlineData(0, 10)]
+    [InlineData(12, 70)]
+    public async Task Erasing_an_hour_recomputes_a_task_that_began_on_the_day_before(int hour, int seconds)
+    {
+        var midnight = Morning.AddHours(-8);
+        var withoutTask = JsonNode.Parse(Step(-480, "ada", "create").Bytes)!;
+        withoutTask["event_type"] = "annotation";
+        withoutTask["data"] = JsonNode.Parse(
+            """{"type":"create","annotationType":"box","duration":0,"success":true}"""
+        );
+        await using var store = await StoreAsync(
+            Step(-481, "ada", "start"),
+            new TraceEvent(withoutTask.ToJsonString(), midnight)
+        );
+        Assert.Equal(70, (await TaskAsync(store))!.Current.AnnotatedS);
+        await store.EraseAsync("ada", midnight.UtcDateTime.AddHours(hour), midnight.UtcDateTime.AddHours(hour + 1));
+        await store.FollowAsync();
+        var task = await TaskAsync(store);
+        Assert.Equal((seconds, seconds), (task!.Current.AnnotatedS, Assert.Single(task.People).AnnotatedS));
     }
 
     /// <summary>The delete is dated and received at minute 30, and the new task is dated at minute 20.</summary>

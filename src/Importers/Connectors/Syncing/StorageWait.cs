@@ -16,7 +16,7 @@ sealed class StorageWait(IEventsTopic topic, NpgsqlDataSource database, TimeProv
     static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(0.5);
 
     /// <summary>
-    /// On a busy machine, the task follower pauses for 20 seconds, and the steps before and after can take as long.
+    /// Covers <c>TaskFollowerWorker.PauseMax</c>, and the work before and after that pause on a busy machine.
     /// </summary>
     static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(90);
 

@@ -174,8 +174,8 @@ sealed class AnnotationTaskErasure(NpgsqlConnection session, Guid salt)
                     request.UserId
                 )
                 .RunAsync(cancellationToken);
-        // Times are stored by whole days, so marks are needed from the lookback before the first day to the end of the
-        // last one. The pause before an erased event can start on the day before, in the previous bucket.
+        // Times are stored by whole days, so this reads task_marks from the lookback before the first day to the end of
+        // the last one. The pause before an erased event can start in the previous bucket, and so on the day before.
         const string Mark = """
             WITH gone AS (DELETE FROM task_times WHERE tenant = $1 AND user_id = $2
                 AND day >= date_trunc('day', $3, 'UTC') AND day <= $4 RETURNING project_id, day),
