@@ -24,7 +24,7 @@ sealed class ArrivalAges(Servers servers, Trace trace, string topic, NpgsqlDataS
         Func<Task>? meanwhile = null
     )
     {
-        var before = await PostgresBenchmark.PassedAsync(store);
+        var before = await Progress.StoredAsync(store);
         var count = (int)(perSecond * time.TotalSeconds);
         var sentAt = new long[count];
         var sent = 0;
@@ -39,7 +39,7 @@ sealed class ArrivalAges(Servers servers, Trace trace, string topic, NpgsqlDataS
         while (seen < count)
         {
             await Task.Delay(Step);
-            var stored = await PostgresBenchmark.PassedAsync(store) - before;
+            var stored = await Progress.StoredAsync(store) - before;
             // All that came is stored: the next one has not been sent.
             if (stored == seen && stored < Volatile.Read(ref sent))
                 pause = Max(pause, Stopwatch.GetElapsedTime(movedAt));

@@ -125,7 +125,7 @@ sealed class ObservedConsumer(
         var seed = 100 + _portions++;
         await Task.Run(() => trace.Publish(servers.Kafka, topic, Portion, seed, traceparent: isTraced ? Parent : null));
         var progress = new Progress();
-        while (await PostgresBenchmark.PassedAsync(_store) is var stored && stored < (long)Portion * _portions)
+        while (await Progress.StoredAsync(_store) is var stored && stored < (long)Portion * _portions)
         {
             progress.Note(stored);
             if (!progress.Alive)

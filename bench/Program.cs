@@ -1,10 +1,11 @@
 using Pipeline.Benchmarks;
 using Pipeline.Benchmarks.Advisor;
+using Pipeline.Benchmarks.Postgres;
 
 // ./dev bench [ingest] [overload] [events-postgres] [events-influx] [after-kills] [failure-cost] [instrumentation]
 // [replay] [hand-over] [retry-load] [queries] [python] [python-in-host] [algorithms] [algorithm-page] [analysis]
 // [analysis-requests] [analysis-transport] [event-cost] [bottlenecks] [auto-tuning] [snapshot-cost]
-// [--quick] [--against FILE] [--save FILE] [--before FOLDER]
+// [events-postgres-growth] [--quick] [--against FILE] [--save FILE] [--before FOLDER]
 if (args is ["embedded-python", var mode])
     return EmbeddedPython.Run(mode);
 var options = args.Where(a => a.StartsWith("--", StringComparison.Ordinal)).ToHashSet();
@@ -17,6 +18,7 @@ var known = new Dictionary<string, Func<Servers, Report, bool, Task>>
     ["ingest"] = IngestBenchmark.RunAsync,
     ["overload"] = OverloadBenchmark.RunAsync,
     ["events-postgres"] = PostgresBenchmark.RunAsync,
+    ["events-postgres-growth"] = PostgresBenchmark.GrowthAsync,
     ["events-influx"] = InfluxBenchmark.RunAsync,
     ["event-cost"] = EventCostBenchmark.RunAsync,
     ["after-kills"] = AfterKillsBenchmark.RunAsync,

@@ -34,7 +34,7 @@ static class ReplayBenchmark
         var replays = new ReplayStore(store);
 
         // 1. Beside nothing else.
-        var replay = await RunAloneAsync(report, host, store, count, () => PostgresBenchmark.PassedAsync(store), "");
+        var replay = await RunAloneAsync(report, host, store, count, () => Progress.StoredAsync(store), "");
 
         // 2. While events arrive, with and without one.
         await MakeLogFilesAsync(store);
@@ -97,8 +97,7 @@ static class ReplayBenchmark
                 host,
                 store,
                 count,
-                async () =>
-                    Math.Min(await PostgresBenchmark.PassedAsync(store), await InfluxBenchmark.WrittenAsync(http)),
+                async () => Math.Min(await Progress.StoredAsync(store), await InfluxBenchmark.WrittenAsync(http)),
                 " and events-influx"
             );
         }

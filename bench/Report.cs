@@ -34,6 +34,15 @@ sealed class Report
         );
     }
 
+    /// <summary>The median and the range of a ratio that was measured several times.</summary>
+    public void Ratio(string name, IReadOnlyList<double> values) =>
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"  ratio {name, -38} {_ratios[name] = Median(values), 14:N2} ×   from {values.Min():N2} to {values.Max():N2}"
+            )
+        );
+
     public void Save(string path) => File.WriteAllText(path, JsonSerializer.Serialize(_ratios, Indented));
 
     public void Against(string path)

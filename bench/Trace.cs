@@ -42,12 +42,12 @@ sealed class Trace
     public byte[] User(int index) => _events[index % Count].User;
 
     /// <summary>The event with a fresh id, which depends on the seed and the index alone.</summary>
-    public byte[] Event(int index, int seed, bool sameObjects = false)
+    public byte[] Event(int index, int seed)
     {
         var template = _events[index % Count];
         var bytes = (byte[])template.Bytes.Clone();
         IdOf(index, seed).TryFormat(bytes.AsSpan(template.IdAt, 36), out _);
-        if (index >= Count && !sameObjects)
+        if (index >= Count)
             Rename(bytes.AsSpan(template.ObjectAt, template.ObjectLength), index / Count);
         return bytes;
     }
@@ -96,7 +96,6 @@ sealed class Trace
         int count,
         int seed,
         bool header = true,
-        bool sameObjects = false,
         Func<int, byte[]?>? traceparent = null
     )
     {
@@ -117,7 +116,7 @@ sealed class Trace
                 producer,
                 topic,
                 User(i),
-                Event(i, seed, sameObjects),
+                Event(i, seed),
                 header ? bytes : null,
                 null,
                 traceparent?.Invoke(i)

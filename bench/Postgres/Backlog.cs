@@ -1,0 +1,55 @@
+using Pipeline.Cli.Demo.Simulation;
+using Pipeline.Contracts;
+
+namespace Pipeline.Benchmarks.Postgres;
+
+/// <summary>A topic that already holds its events. Each run reads it from the start, with a new consumer group.</summary>
+sealed record Backlog(string Name, string Topic, int Count)
+{
+    const int BatchEvents = 100;
+
+    /// <summary>The trace, repeated with new event ids and new objects.</summary>
+    public static async Task<Backlog> OfTraceAsync(Servers servers, int count)
+    {
+        var (trace, topic) = (new Trace(servers.Repository), await servers.NewTopicAsync("trace"));
+        trace.Publish(servers.Kafka, topic, count, seed: 3);
+        return new Backlog(trace.Source, topic, count);
+    }
+
+    /// <summary>The first events of 100 simulated people, as Ingest would have written them.</summary>
+    public static async Task<Backlog> OfTeamAsync(Servers servers, int count)
+    {
+        var topic = await servers.NewTopicAsync("team");
+        var options = new SimulationOptions
+        {
+            Users = 100,
+            Days = 14 + (count / 25_000),
+            Until = new DateTimeOffset(2026, 6, 15, 0, 0, 0, TimeSpan.Zero),
+        };
+        using var producer = RawProducer.Build(servers.Kafka);
+        var sent = 0;
+        foreach (var e in new SimulatedWork(options).Events().Take(count))
+        {
+            var batchId = Trace.IdOf(sent / BatchEvents, seed: 1).ToString();
+            var header = new IngestHeader(
+                e.ArrivedAtMs,
+                Topics.DefaultTenant,
+                batchId,
+                sent++ % BatchEvents,
+                e.SentAtMs,
+                "bench",
+                "1.0.0"
+            );
+            RawProducer.Produce(
+                producer,
+                topic,
+                SimulatedWork.UserId(e.User),
+                e.Bytes.ToArray(),
+                header.Encode(),
+                null
+            );
+        }
+        producer.Flush(TimeSpan.FromMinutes(2));
+        return new Backlog("simulated team", topic, sent);
+    }
+}

@@ -1,0 +1,43 @@
+using System.Diagnostics;
+using Npgsql;
+
+namespace Pipeline.Benchmarks;
+
+/// <summary>A rate from a counter that is looked at now and then: from the first movement to the last.</summary>
+sealed class Progress
+{
+    readonly Stopwatch _clock = Stopwatch.StartNew();
+    TimeSpan _first,
+        _last;
+    long _atFirst = -1,
+        _atLast;
+
+    public void Note(long count)
+    {
+        if (count <= _atLast)
+            return;
+        if (_atFirst < 0)
+            (_first, _atFirst) = (_clock.Elapsed, count);
+        (_last, _atLast) = (_clock.Elapsed, count);
+    }
+
+    /// <summary>The offsets that events-postgres has passed, or 0 while it has not created its schema.</summary>
+    public static async Task<long> StoredAsync(NpgsqlDataSource store)
+    {
+        try
+        {
+            await using var command = store.CreateCommand(
+                "SELECT sum(next_offset - first_offset)::bigint FROM pipeline.offsets"
+            );
+            return await command.ExecuteScalarAsync() as long? ?? 0;
+        }
+        catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.UndefinedTable)
+        {
+            return 0;
+        }
+    }
+
+    public bool Alive => _clock.Elapsed - _last < TimeSpan.FromSeconds(45);
+
+    public double Rate => (_atLast - _atFirst) / (_last - _first).TotalSeconds;
+}
