@@ -156,8 +156,9 @@ public sealed class KafkaOptions : IValidatableObject
             // The client looks again soon whether its queue has room; its default of a second leaves the consumer idle
             // meanwhile.
             FetchQueueBackoffMs = 5,
-            MaxPartitionFetchBytes = 1024 * 1024,
-            FetchMaxBytes = 4 * 1024 * 1024,
+            // Pausing a partition discards what was fetched for it, so one fetch should fit into its queue, decompressed.
+            // The client limits a whole fetch to its own queue's size. A larger record is still fetched.
+            MaxPartitionFetchBytes = 256 * 1024,
             FetchMinBytes = linger > TimeSpan.Zero ? 128 * 1024 : 1,
             FetchWaitMaxMs = linger > TimeSpan.Zero ? (int)Math.Ceiling(Math.Min(linger.TotalMilliseconds, 50)) : 50,
             // A topic made anew is noticed soon, and a new partition is consumed soon.

@@ -87,7 +87,10 @@ sealed class RequestsPartition(
             // A stop waits only for the current jobs. The next consumer reads the rest.
             if (from > 0 && stopping.Refusing.IsCancellationRequested)
                 return batch.Records[from].Offset.Value;
-            var records = batch.Records.Skip(from).Take(BatchSize).ToList();
+            var records = Enumerable
+                .Range(from, Math.Min(BatchSize, batch.Records.Count - from))
+                .Select(i => batch.Records[i])
+                .ToList();
             using var trace = MessageTraces.Process(_partition!.Traced(records.Count), records.TracesOf());
             var requests = await reading.TogetherAsync(_partition!.ToString(), () => records.ConvertAll(Read), stop);
             if (await handler.ExecuteAsync(requests, Count, stop) is { } resumeAt)

@@ -13,7 +13,8 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
     const int RecordOverheadBytes = 700;
 
     readonly Lock _sync = new();
-    readonly Queue<ConsumeResult<byte[], byte[]>> _records = new();
+    readonly Queue<QueuedRecord> _records = new();
+    readonly QueuedRecord.Writer _writer = new();
     TaskCompletionSource _changed = NewSignal();
     long _bytes;
     long _position;
@@ -60,8 +61,9 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
             }
             else if (record.Offset >= _end)
             {
-                _records.Enqueue(record);
-                _bytes += Size(record);
+                var queued = _writer.Add(record);
+                _records.Enqueue(queued);
+                _bytes += Size(queued);
                 _end = record.Offset + 1;
             }
             _changed.TrySetResult();
@@ -94,7 +96,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
         get
         {
             lock (_sync)
-                return _records.TryPeek(out var oldest) ? oldest.Message.Timestamp.UnixTimestampMs : null;
+                return _records.TryPeek(out var oldest) ? oldest.Timestamp.UnixTimestampMs : null;
         }
     }
 
@@ -179,7 +181,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
 
     RecordBatch Dequeue(int batchRecordsMax, long batchBytesMax, long before)
     {
-        var records = new List<ConsumeResult<byte[], byte[]>>(Math.Min(_records.Count, batchRecordsMax));
+        var records = new List<QueuedRecord>(Math.Min(_records.Count, batchRecordsMax));
         long bytes = 0,
             from = _position;
         while (
@@ -196,10 +198,10 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
         // Offsets after the last record belong to this batch only when no record waits that may be in it.
         _position =
             _records.TryPeek(out var next) && next.Offset < before ? records[^1].Offset + 1 : Math.Min(_end, before);
-        return new RecordBatch(records, from, _position);
+        return new RecordBatch(new QueuedRecord.Reader(records), from, _position);
     }
 
-    static long Size(ConsumeResult<byte[], byte[]> record) => RecordOverheadBytes + (record.Message.Value?.Length ?? 0);
+    static long Size(in QueuedRecord record) => RecordOverheadBytes + record.ValueBytes;
 
     static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

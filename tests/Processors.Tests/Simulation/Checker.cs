@@ -40,10 +40,7 @@ sealed class Checker(World world)
         {
             if (!_stored.Add(stored.EventId) || !row.Rows.TryAdd(stored.Offset, stored))
                 Violated(Invariant.StoredOnce, $"{row} offset {stored.Offset}: id {stored.EventId} is stored already");
-            if (
-                stored.Offset >= row.Log.End
-                || !ReferenceEquals(row.Log.Entries[(int)stored.Offset].Message?.Value, stored.Value)
-            )
+            if (stored.Offset >= row.Log.End || !IsAt(row, stored.Offset, stored.Value))
                 Violated(Invariant.RowIsItsRecord, $"{row} offset {stored.Offset}: the row is another record's");
         }
     }
@@ -161,6 +158,10 @@ sealed class Checker(World world)
                 row.ReadsAlone = false;
     }
 
+    /// <summary>Compares the bytes, because a partition's queue copies its records.</summary>
+    static bool IsAt(LogRow row, long offset, byte[] value) =>
+        row.Log.Entries[(int)offset].Message?.Value is { } logged && logged.SequenceEqual(value);
+
     /// <summary>An owner is being counted as vanished.</summary>
     public void Vanished(LogRow row)
     {
@@ -168,8 +169,7 @@ sealed class Checker(World world)
         if (row.Trying is not { } trying || row.Owner is not { } owner)
             return;
         var displaced = owner is { WasStopped: false, Actor.Ended: false };
-        var endedByAnother =
-            owner.KilledBy is { } record && !ReferenceEquals(record, row.Log.Entries[(int)trying].Message?.Value);
+        var endedByAnother = owner.KilledBy is { } record && !IsAt(row, trying, record);
         if (displaced || endedByAnother)
             row.WronglyCounted++;
     }
@@ -181,12 +181,7 @@ sealed class Checker(World world)
     {
         world.Met(Transition.KilledByRecord);
         foreach (var row in world.Store.Logs)
-            if (
-                row.Owner == process
-                && row.ReadsAlone
-                && row.Trying is { } trying
-                && !ReferenceEquals(row.Log.Entries[(int)trying].Message?.Value, record)
-            )
+            if (row.Owner == process && row.ReadsAlone && row.Trying is { } trying && !IsAt(row, trying, record))
                 Violated(
                     Invariant.InnocentsLive,
                     $"{row} offset {trying} is being read alone while a record of another partition ends the process"
