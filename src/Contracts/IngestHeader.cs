@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
@@ -113,10 +114,12 @@ public sealed record IngestHeader(
     {
         header = null;
         Span<Range> parts = stackalloc Range[Fields + 1];
-        var text = value.Length <= 8192 && Ascii.IsValid(value) ? Encoding.ASCII.GetString(value) : "";
+        Span<char> characters = stackalloc char[Math.Min(value.Length, 8192)];
+        ReadOnlySpan<char> text = characters;
         if (
-            text.AsSpan().Split(parts, ';') != Fields
-            || text[parts[0]] != "1"
+            Ascii.ToUtf16(value, characters, out _) != OperationStatus.Done
+            || text.Split(parts, ';') != Fields
+            || text[parts[0]] is not "1"
             || !TryNumber(text[parts[1]], ReceivedAtMsMax, out var receivedAt)
             || receivedAt is null
             || !TryNumber(text[parts[4]], int.MaxValue, out var position)
@@ -151,7 +154,7 @@ public sealed record IngestHeader(
     /// <summary>
     /// Null for an empty field. No white space and no plus sign: nothing that <see cref="Template"/> does not write.
     /// </summary>
-    static bool TryNumber(string text, long absoluteMax, out long? value)
+    static bool TryNumber(ReadOnlySpan<char> text, long absoluteMax, out long? value)
     {
         value = null;
         if (text.Length == 0)
@@ -171,18 +174,16 @@ public sealed record IngestHeader(
     /// Bounded, without control characters, and every percent sign begins an escape of UTF-8: one that does not stays
     /// in the decoded text.
     /// </summary>
-    static bool IsText(string text)
+    static bool IsText(ReadOnlySpan<char> text)
     {
-        if (text.Length == 0)
-            return true;
-        var decoded = Unescape(text)!;
+        var decoded = text.Contains('%') ? Unescape(text) : text;
         return decoded.Length <= TextLengthMax
-            && decoded.AsSpan().IndexOfAnyInRange('\0', '\x1F') < 0
+            && decoded.IndexOfAnyInRange('\0', '\x1F') < 0
             && !decoded.Contains('\x7F')
-            && decoded.AsSpan().Count('%') == text.AsSpan().Count("%25");
+            && decoded.Count('%') == text.Count("%25");
     }
 
     static string Escape(string? text) => text is null ? "" : Uri.EscapeDataString(text);
 
-    static string? Unescape(string text) => text.Length == 0 ? null : Uri.UnescapeDataString(text);
+    static string? Unescape(ReadOnlySpan<char> text) => text.Length == 0 ? null : Uri.UnescapeDataString(text);
 }

@@ -23,8 +23,8 @@ struct SlotBits
     /// <param name="first">Counted from the first bit. Both ends are included.</param>
     public void Set(int first, int last)
     {
-        for (var i = first; i <= last; i++)
-            _words[i >> 6] |= 1UL << (63 - (i & 63));
+        for (var i = first; i <= last; i = (i | 63) + 1)
+            _words[i >> 6] |= (ulong.MaxValue >> (i & 63)) & (ulong.MaxValue << (63 - (Math.Min(last, i | 63) & 63)));
     }
 
     /// <summary>Writes the first slot to the highest bit of the first byte.</summary>

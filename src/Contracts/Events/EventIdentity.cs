@@ -13,11 +13,19 @@ public static class EventIdentity
 {
     public const int DigestBytes = 16;
 
+    /// <summary>Setting up OpenSSL's state for each call takes longer than hashing an event.</summary>
+    [ThreadStatic]
+    static IncrementalHash? _sha256;
+
+    static IncrementalHash Sha256 => _sha256 ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+
     /// <summary>The first 16 bytes of SHA-256 over the event's own bytes.</summary>
     public static void Digest(ReadOnlySpan<byte> value, Span<byte> digest)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(value, hash);
+        var sha = Sha256;
+        sha.AppendData(value);
+        sha.GetHashAndReset(hash);
         hash[..DigestBytes].CopyTo(digest);
     }
 
@@ -68,7 +76,7 @@ public static class EventIdentity
         prefix[0] = kind;
         BinaryPrimitives.WriteInt32BigEndian(prefix[1..], nameBytes.Length);
         BinaryPrimitives.WriteInt32BigEndian(prefix[5..], number);
-        using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var sha = Sha256;
         sha.AppendData(prefix);
         sha.AppendData(nameBytes);
         sha.AppendData(value);

@@ -81,6 +81,9 @@ sealed class InfluxPartition(
             Counts += new PartitionCounts(DeadLetters: 1);
         }
         CountUntrusted(records);
+        // Otherwise every partition would keep the records of its last batch alive.
+        _points.Clear();
+        _untimed.Clear();
         return records.Next;
     }
 

@@ -94,6 +94,12 @@ sealed class LineProtocol
 
     public void Float(double value)
     {
+        // Most values are whole numbers, which give the same text in a fraction of the time.
+        if (double.IsPositive(value) && value < 1e15 && double.IsInteger(value))
+        {
+            Integer((long)value);
+            return;
+        }
         Utf8Formatter.TryFormat(value, _buffer.GetSpan(32), out var written);
         _buffer.Advance(written);
     }
@@ -106,6 +112,11 @@ sealed class LineProtocol
 
     public void Integer(Int128 value)
     {
+        if (value == (long)value)
+        {
+            Integer((long)value);
+            return;
+        }
         value.TryFormat(
             _buffer.GetSpan(48),
             out var written,

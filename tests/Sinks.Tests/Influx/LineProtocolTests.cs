@@ -44,6 +44,7 @@ public sealed class LineProtocolTests
 
     [Theory]
     [InlineData(0, "0")]
+    [InlineData(999_999_999_999_999, "999999999999999")]
     [InlineData(1.5, "1.5")]
     [InlineData(-1e-300, "-1E-300")]
     [InlineData(1e21, "1E+21")]

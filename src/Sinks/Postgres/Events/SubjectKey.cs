@@ -1,5 +1,5 @@
-using System.Security.Cryptography;
 using System.Text;
+using Pipeline.Contracts.Events;
 
 namespace Pipeline.Sinks.Postgres.Events;
 
@@ -33,8 +33,8 @@ readonly record struct SubjectKey(string Tenant, string ProjectId, string Id) : 
         length += Encoding.UTF8.GetBytes(projectId, text[length..]);
         text[length++] = 0;
         length += Encoding.UTF8.GetBytes(id, text[length..]);
-        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(text[..length], hash);
-        return new Guid(hash[..16], bigEndian: true);
+        Span<byte> hash = stackalloc byte[EventIdentity.DigestBytes];
+        EventIdentity.Digest(text[..length], hash);
+        return new Guid(hash, bigEndian: true);
     }
 }
