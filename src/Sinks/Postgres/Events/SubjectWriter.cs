@@ -22,7 +22,7 @@ sealed class SubjectWriter<TState>(SubjectTable<TState> table)
 
     /// <returns>The statement that is left to run; null for none.</returns>
     /// <exception cref="FencedException">
-    /// Another log entered one of them at this moment; the batch is tried again and then finds it.
+    /// Another partition inserted one of a small batch's objects or tasks at this moment. The next attempt finds it.
     /// </exception>
     public async Task<Merge?> ApplyAsync(
         NpgsqlTransaction transaction,
@@ -35,29 +35,64 @@ sealed class SubjectWriter<TState>(SubjectTable<TState> table)
         var events = InKeyOrder(rows);
         if (events.Length == 0)
             return null;
-        var session = transaction.Connection!;
         var states = Fold(events, []);
-        if (!_expectNew || states.Count < AllNewMin || !await TryEnterNewAsync(transaction, buffer, states, stop))
-        {
-            var known = await SubjectStatements.ReadAsync(table, session, [.. states.Select(s => s.Key)], stop);
-            if (states.Count >= AllNewMin)
-                _expectNew = known.Count == 0;
-            foreach (var (key, state) in known)
-                table.Credit(state, key, buckets, -1);
-            if (known.Count > 0)
-                states = Fold(events, known);
-            await WriteAsync(session, buffer, states, known, stop);
-            Credit(states, buckets);
-            return known.Count == 0 ? null : new Merge(new NpgsqlBatchCommand(table.Update), known.Count);
-        }
-        Credit(states, buckets);
-        return null;
-    }
-
-    void Credit(List<(SubjectKey Key, TState State)> states, ActivityBuckets buckets)
-    {
+        var known = await EnterAsync(transaction, buffer, states, mayRetry: rows.Count >= AllNewMin, stop);
+        foreach (var (key, state) in known)
+            table.Credit(state, key, buckets, -1);
+        if (known.Count > 0)
+            states = Fold(events, known);
         foreach (var (key, state) in states)
             table.Credit(state, key, buckets, 1);
+        if (known.Count == 0)
+            return null;
+        var changed = states.Where(s => known.ContainsKey(s.Key));
+        await SubjectStatements.CopyAsync(table, transaction.Connection!, buffer, table.CopyKnown, changed, stop);
+        return new Merge(new NpgsqlBatchCommand(table.Update), known.Count);
+    }
+
+    /// <summary>Locks the states that are known, and inserts the others.</summary>
+    /// <param name="mayRetry">
+    /// Whether a conflict repeats only this step. That takes a savepoint, which costs a transaction id, so a small batch
+    /// is repeated whole instead.
+    /// </param>
+    /// <returns>The known states, as they are stored.</returns>
+    async Task<Dictionary<SubjectKey, TState>> EnterAsync(
+        NpgsqlTransaction transaction,
+        CopyBuffer buffer,
+        List<(SubjectKey Key, TState State)> states,
+        bool mayRetry,
+        CancellationToken stop
+    )
+    {
+        const string savepoint = "subjects";
+        var session = transaction.Connection!;
+        if (mayRetry)
+            await transaction.SaveAsync(savepoint, stop);
+        for (var looksFirst = !_expectNew || states.Count < AllNewMin; ; looksFirst = true)
+        {
+            var known = looksFirst
+                ? await SubjectStatements.ReadAsync(table, session, [.. states.Select(s => s.Key)], stop)
+                : [];
+            if (states.Count >= AllNewMin)
+                _expectNew = known.Count == 0;
+            try
+            {
+                var fresh = states.Where(s => !known.ContainsKey(s.Key));
+                if (known.Count < states.Count)
+                    await SubjectStatements.CopyAsync(table, session, buffer, table.CopyNew, fresh, stop);
+                return known;
+            }
+            catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UniqueViolation)
+            {
+                if (!mayRetry)
+                    throw new FencedException(
+                        "another partition inserted the same object or task concurrently; the batch will be retried",
+                        e
+                    );
+                // This also releases the row locks, so the next attempt takes them in key order again.
+                await transaction.RollbackAsync(savepoint, stop);
+            }
+        }
     }
 
     (SubjectKey Key, EventRow Row)[] InKeyOrder(List<EventRow> rows)
@@ -88,65 +123,6 @@ sealed class SubjectWriter<TState>(SubjectTable<TState> table)
             table.Add(states[^1].State, row);
         }
         return states;
-    }
-
-    async Task<bool> TryEnterNewAsync(
-        NpgsqlTransaction transaction,
-        CopyBuffer buffer,
-        List<(SubjectKey Key, TState State)> states,
-        CancellationToken stop
-    )
-    {
-        const string savepoint = "subjects";
-        await transaction.SaveAsync(savepoint, stop);
-        try
-        {
-            await SubjectStatements.CopyAsync(table, transaction.Connection!, buffer, table.CopyNew, states, stop);
-            return true;
-        }
-        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UniqueViolation)
-        {
-            await transaction.RollbackAsync(savepoint, stop);
-            return false;
-        }
-    }
-
-    async Task WriteAsync(
-        NpgsqlConnection session,
-        CopyBuffer buffer,
-        List<(SubjectKey Key, TState State)> states,
-        Dictionary<SubjectKey, TState> known,
-        CancellationToken stop
-    )
-    {
-        try
-        {
-            if (known.Count < states.Count)
-                await SubjectStatements.CopyAsync(
-                    table,
-                    session,
-                    buffer,
-                    table.CopyNew,
-                    states.Where(s => !known.ContainsKey(s.Key)),
-                    stop
-                );
-        }
-        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UniqueViolation)
-        {
-            throw new FencedException(
-                "another partition inserted the same object or task concurrently; the batch will be retried",
-                e
-            );
-        }
-        if (known.Count > 0)
-            await SubjectStatements.CopyAsync(
-                table,
-                session,
-                buffer,
-                table.CopyKnown,
-                states.Where(s => known.ContainsKey(s.Key)),
-                stop
-            );
     }
 }
 
