@@ -78,7 +78,7 @@ public sealed class ConflictTests
         await pipeline.StoredToTheEndAsync();
 
         var stored = (
-            await pipeline.Database.RowsAsync("SELECT value FROM rev_1.events", r =>
+            await pipeline.Database.RowsAsync("SELECT value FROM rev_1.unpacked_events", r =>
                 RawEvent.Read(r.GetFieldValue<byte[]>(0))
             )
         ).ToDictionary(e => e.Id!, e => (int)e.DurationMs!.Value);

@@ -83,6 +83,63 @@ public sealed class FormatTests
         await pipeline.Watch.AssertAlwaysZeroAsync();
     }
 
+    [Theory]
+    [Slow]
+    [InlineData("format-1")]
+    [InlineData("format-2")]
+    public async Task A_database_is_migrated_in_place_while_events_arrive(string format)
+    {
+        await using var pipeline = await PipelineUnderTest.CreateAsync(2, isEmpty: true);
+        await RestoreAsync(pipeline.Database, TestServers.Fixture($"{format}/postgres.dump"));
+        const string earlier = """
+            SELECT md5(string_agg(concat(log_id, "offset", event_id, occurred_at, header, value), '' ORDER BY log_id, "offset"))
+            FROM pipeline.events WHERE tenant <> 'arriving'
+            """;
+        var before = await pipeline.Database.ValueAsync<string>(earlier);
+        var sent = new List<byte[]>();
+
+        var starting = pipeline.StartProcessorsAsync(("Pipeline__Kafka__EventTopics__0__Tenant", "arriving"));
+        foreach (var lines in File.ReadLines(TestServers.Fixture("activity-2000.ndjson")).Chunk(20))
+        {
+            var values = lines.Select(System.Text.Encoding.UTF8.GetBytes).ToList();
+            await pipeline.Topic.PublishAsync(values.Select(v => new TopicRecord(v[..20], v)));
+            sent.AddRange(values);
+            // The last events arrive after the migration.
+            if (sent.Count == 1900)
+            {
+                await starting;
+                await Until.DoneAsync(
+                    "the schema is migrated",
+                    () => pipeline.Database.ValueAsync<bool>("SELECT to_regclass('rev_1.unpacked_events') IS NOT NULL"),
+                    isMigrated => isMigrated
+                );
+            }
+        }
+        await Until.DoneAsync(
+            "the new events are stored",
+            () => pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.events WHERE tenant = 'arriving'"),
+            stored => stored == sent.Count
+        );
+
+        Assert.Equal(before, await pipeline.Database.ValueAsync<string>(earlier));
+        var stored = await pipeline.Database.RowsAsync(
+            "SELECT value FROM pipeline.events WHERE tenant = 'arriving'",
+            r => r.GetFieldValue<byte[]>(0)
+        );
+        Assert.Equal(sent.Select(Convert.ToHexString).Order(), stored.Select(Convert.ToHexString).Order());
+        var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
+        using var answers = JsonDocument.Parse(
+            await File.ReadAllBytesAsync(TestServers.Fixture($"{format}/answers.json"))
+        );
+        foreach (var answer in answers.RootElement.GetProperty("answers").EnumerateObject())
+        {
+            var now = await StatisticsApiTests.AskAsync(ingest, answer.Name["/api/v1/".Length..]);
+            var differences = Differences(answer.Name, answer.Value, now);
+            Assert.DoesNotContain(differences, d => format != "format-1" || !Corrected.ContainsKey(d.Field));
+        }
+        await pipeline.Watch.AssertAlwaysZeroAsync();
+    }
+
     /// <summary>Of its logs Kafka has nothing: all that a replay reads are rows.</summary>
     [Fact]
     [Slow]

@@ -23,8 +23,11 @@ sealed record StoredEvent(int LogId, EventRow Row, TaskPart? Task)
 /// </summary>
 static class StoredEvents
 {
-    const string Columns =
-        "e.log_id, e.\"offset\", e.event_id, e.occurred_at, e.received_at, e.logged_at, e.tenant, e.tool, e.value, e.user_id, e.project_id, e.grown_us";
+    /// <summary>The columns that <see cref="Read"/> expects first. The value follows them.</summary>
+    public const string Attributes =
+        "e.log_id, e.\"offset\", e.event_id, e.occurred_at, e.received_at, e.logged_at, e.tenant, e.tool, e.user_id, e.project_id, e.grown_us";
+
+    const string Columns = $"{Attributes}, e.value";
 
     /// <summary>
     /// All events of the user. Table events has no index by user, because it would slow down every write and erasures
@@ -32,7 +35,7 @@ static class StoredEvents
     /// </summary>
     public static NpgsqlCommand OfUser(NpgsqlConnection session, ErasureRequest request) =>
         session.Command(
-            $"SELECT {Columns} FROM events e WHERE e.tenant = $1 AND e.user_id = $2",
+            $"SELECT {Columns} FROM unpacked_events e WHERE e.tenant = $1 AND e.user_id = $2",
             request.Tenant,
             request.UserId
         );
@@ -40,7 +43,7 @@ static class StoredEvents
     /// <summary>The annotation and task events of all users in these projects.</summary>
     public static NpgsqlCommand OfProjects(NpgsqlConnection session, string tenant, string[] projects) =>
         session.Command(
-            $"SELECT {Columns} FROM events e WHERE e.tenant = $1 AND e.project_id = ANY ($2) AND e.event_type IN (1, 2)",
+            $"SELECT {Columns} FROM unpacked_events e WHERE e.tenant = $1 AND e.project_id = ANY ($2) AND e.event_type IN (1, 2)",
             tenant,
             projects
         );
@@ -54,7 +57,7 @@ static class StoredEvents
     ) =>
         session.Command(
             $"""
-            SELECT {Columns} FROM unnest($1::int[], $2::bigint[]) AS h (log_id, head) JOIN events e
+            SELECT {Columns} FROM unnest($1::int[], $2::bigint[]) AS h (log_id, head) JOIN unpacked_events e
                 ON e.log_id = h.log_id AND e."offset" >= h.head
             WHERE e.tenant = $3 AND (e.user_id = $4 OR e.project_id = ANY ($5) AND e.event_type IN (1, 2))
             """,
@@ -65,26 +68,9 @@ static class StoredEvents
             projects
         );
 
-    /// <summary>A partition's events about annotation tasks, in the offset range [from, to).</summary>
-    public static NpgsqlCommand OfTasks(NpgsqlConnection session, int logId, long from, long to) =>
-        session.Command(
-            $"""
-            SELECT {Columns} FROM events e WHERE e.log_id = $1 AND e."offset" >= $2 AND e."offset" < $3
-                AND (e.event_type = 2 OR e.event_type <= 4 AND (position('task'::bytea IN e.value) > 0
-                    OR position('\\u'::bytea IN e.value) > 0))
-            """,
-            logId,
-            from,
-            to
-        );
-
-    /// <param name="skipUnreadable">
-    /// Whether to skip an event that this version can't parse, instead of throwing.
-    /// </param>
     public static async IAsyncEnumerable<StoredEvent> ReadAsync(
         NpgsqlCommand command,
-        [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken,
-        bool skipUnreadable = false
+        [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         await using var _ = command;
@@ -92,15 +78,16 @@ static class StoredEvents
         while (await reader.ReadAsync(cancellationToken))
             if (Read(reader, out var fault) is { } stored)
                 yield return stored;
-            else if (!skipUnreadable)
+            else
                 throw new InvalidOperationException(
                     $"This version can't parse the stored event at offset {reader.GetInt64(1)} of log_id {reader.GetInt32(0)}: {fault.Code}."
                 );
     }
 
-    static StoredEvent? Read(NpgsqlDataReader reader, out EventFault fault)
+    /// <returns>Null if this version can't parse the event.</returns>
+    public static StoredEvent? Read(NpgsqlDataReader reader, out EventFault fault)
     {
-        var value = reader.GetFieldValue<byte[]>(8);
+        var value = reader.GetFieldValue<byte[]>(11);
         ParsedEvent parsed = default;
         fault = EventParser.Parse(value, ref parsed);
         if (fault.Exists)
@@ -119,14 +106,13 @@ static class StoredEvents
                 null
             )
             {
-                UserId = reader.GetString(9),
-                ProjectId = reader.GetString(10),
-                GrownUs = reader.IsDBNull(11) ? null : reader.GetInt64(11),
+                UserId = reader.GetString(8),
+                ProjectId = reader.GetString(9),
+                GrownUs = reader.IsDBNull(10) ? null : reader.GetInt64(10),
             },
             Encoding.UTF8.GetString
         );
-        // Callers hold many events at a time, and don't need their bytes.
-        row.Value = [];
+        row.DropValue();
         return new StoredEvent(reader.GetInt32(0), row, TaskPart.Read(parsed, parsed.Text(value)));
     }
 

@@ -142,7 +142,7 @@ sealed class Tombstones
             && Assignees.MayBeIn(row.Value)
             && Assignees.Remove(row.Value, IsErased(row.Tenant, row.ReceivedAtUs, row.OccurredAtUs)) is { } value
         )
-            (row.Value, row.IsRedacted) = (value, true);
+            row.Redact(value);
     }
 
     /// <inheritdoc cref="Redact(EventRow)"/>

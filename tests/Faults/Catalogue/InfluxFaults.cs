@@ -27,7 +27,7 @@ abstract class InfluxFault(string name, int usualSeconds) : Fault(name, usualSec
         await FenceLog.CheckNotHeldUpAsync(run, findings, run.HealingAtUtc);
         if (!LosesPoints)
         {
-            var rows = await run.Database.RowsAsync("SELECT event_id, value FROM rev_1.events", r =>
+            var rows = await run.Database.RowsAsync("SELECT event_id, value FROM rev_1.unpacked_events", r =>
                 RawEvent.Read(r.GetFieldValue<byte[]>(1)) with
                 {
                     Id = r.GetGuid(0).ToString(),

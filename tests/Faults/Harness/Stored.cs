@@ -17,7 +17,7 @@ sealed record Stored(
     public static async Task<Stored> ReadAsync(TestDatabase database)
     {
         // Times and tools are those of the rows: a clock that is wrong moves both alike.
-        var rows = await database.RowsAsync("SELECT event_id, value, occurred_at, tool FROM rev_1.events", r =>
+        var rows = await database.RowsAsync("SELECT event_id, value, occurred_at, tool FROM rev_1.unpacked_events", r =>
             (
                 r.GetGuid(0),
                 RawEvent.Read(r.GetFieldValue<byte[]>(1)) with

@@ -141,7 +141,7 @@ public sealed class ErasureTests
         return e.Tenant == "default" ? json.RootElement.GetProperty("user_id").GetString()! : "";
     }
 
-    /// <summary>Searches every text and binary column of every table.</summary>
+    /// <summary>Searches every text and binary column of every table, and the events that are stored packed.</summary>
     static async Task AssertNothingNamesAsync(MetricsStore store, string user)
     {
         var columns = await store.Database.RowsAsync(
@@ -149,7 +149,7 @@ public sealed class ErasureTests
             SELECT c.table_schema || '.' || c.table_name, c.column_name, c.data_type, EXISTS (SELECT FROM information_schema.columns t
                 WHERE (t.table_schema, t.table_name, t.column_name) = (c.table_schema, c.table_name, 'tenant'))
             FROM information_schema.columns c JOIN information_schema.tables b USING (table_schema, table_name)
-            WHERE b.table_type = 'BASE TABLE' AND (c.table_schema = 'control' OR c.table_schema LIKE 'rev\_%') AND c.data_type IN ('text', 'bytea', 'jsonb')
+            WHERE (b.table_type = 'BASE TABLE' OR b.table_name = 'unpacked_events') AND (c.table_schema = 'control' OR c.table_schema LIKE 'rev\_%') AND c.data_type IN ('text', 'bytea', 'jsonb')
             """,
             r => (Table: r.GetString(0), Column: r.GetString(1), Type: r.GetString(2), HasTenant: r.GetBoolean(3))
         );

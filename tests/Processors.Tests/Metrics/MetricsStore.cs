@@ -94,7 +94,7 @@ sealed class MetricsStore : IAsyncDisposable
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
-    public static async Task<MetricsStore> CreateAsync() => new(await Store.MigratedAsync());
+    public static async Task<MetricsStore> CreateAsync(string? server = null) => new(await Store.MigratedAsync(server));
 
     /// <summary>Writes the events in this order, each partition in batches of up to this many.</summary>
     /// <param name="partitionOf">Maps an event's index to its partition.</param>

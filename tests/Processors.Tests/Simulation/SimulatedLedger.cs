@@ -60,7 +60,12 @@ sealed partial class SimulatedSession
             )
                 ids.MarkKnown(
                     first,
-                    new KnownEvent(entry.First.Digest, entry.Log.LogId, entry.First.Offset, DateTime.UnixEpoch)
+                    new KnownEvent(
+                        entry.First.Digest.ToArray(),
+                        entry.Log.LogId,
+                        entry.First.Offset,
+                        DateTime.UnixEpoch
+                    )
                     {
                         Value = null,
                     }

@@ -35,8 +35,6 @@ static class Rows
             value
                 ?? new JsonObject { ["id"] = (id ?? Id((int)offset)).ToString(), ["content"] = content }.ToJsonString()
         );
-        var digest = new byte[EventIdentity.DigestBytes];
-        EventIdentity.Digest(bytes, digest);
         return new EventRow
         {
             Offset = offset,
@@ -59,7 +57,6 @@ static class Rows
             RecordKey = [3],
             OtherHeaders = [new("empty", null)],
             Value = bytes,
-            Digest = digest,
         };
     }
 

@@ -154,7 +154,7 @@ sealed class AnnotationTaskErasure(NpgsqlConnection session, Guid salt)
             tasks.Add(task);
             changes.UnionWith(mark.Changed.Select(us => (task, TaskStepRows.Us(mark.Bucket) + us)));
         }
-        await TaskStepRows.AddMarksAsync(session, kept, cancellationToken);
+        await TaskMarkRows.AddAsync(session, kept, cancellationToken);
         changes.ExceptWith(kept.Where(e => e.IsChange).Select(e => (e.Task, e.OccurredAtUs)));
         await TaskStepRows.AddErasedChangesAsync(session, changes, salt, cancellationToken);
         await ResetTimesAsync(request, begin, cancellationToken);

@@ -157,8 +157,9 @@ sealed class PostgresErasure(
         session
             .Command(
                 """
-                SELECT count(*) FROM events WHERE tenant = $1 AND EXISTS (SELECT FROM unnest($2::bytea[]) AS id
-                    WHERE position(id IN value) > 0) AND received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5
+                SELECT count(*) FROM (SELECT value FROM unpacked_events
+                    WHERE tenant = $1 AND received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5 OFFSET 0) AS e
+                WHERE EXISTS (SELECT FROM unnest($2::bytea[]) AS id WHERE position(id IN value) > 0)
                 """,
                 request.Tenant,
                 request.QuotedUserIds,

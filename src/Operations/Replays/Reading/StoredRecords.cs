@@ -28,21 +28,22 @@ sealed class StoredRecords(NpgsqlDataSource database, DeadLetterCipher? cipher =
             ORDER BY "offset" LIMIT $5) AS first WHERE header IS NOT NULL)
         """;
 
+    const string Size = "500 + coalesce(octet_length(value), 0)";
+
     /// <summary>
     /// As many records as fit into the byte limit, and at least one. Sizes are read without the values.
     /// </summary>
     const string Next = $"""
         SELECT "offset", logged_at, received_at, header, attempt_sent_at_ms, key, header_names, header_values, value,
             grown_us, event_id, tenant, headers_trusted, sealed_by
-        FROM (SELECT *, sum(size) OVER (ORDER BY "offset") AS bytes FROM (
+        FROM (SELECT *, {Size} AS size, sum({Size}) OVER (ORDER BY "offset") AS bytes FROM (
             (SELECT "offset", logged_at, received_at, header, attempt_sent_at_ms, NULL::bytea AS key,
                 NULL::text[] AS header_names, NULL::bytea[] AS header_values, value, grown_us, event_id, tenant,
-                true AS headers_trusted, NULL::text AS sealed_by,
-                500 + octet_length(value) AS size
+                true AS headers_trusted, NULL::text AS sealed_by
             FROM pipeline.events WHERE log_id = {LogId} AND "offset" >= $3 AND "offset" < $4 ORDER BY "offset" LIMIT $5)
             UNION ALL
             (SELECT "offset", logged_at, logged_at, NULL, NULL, key, header_names, header_values, value, NULL, NULL,
-                tenant, coalesce(headers_trusted, {HeadersStored}), sealed_by, 500 + coalesce(octet_length(value), 0)
+                tenant, coalesce(headers_trusted, {HeadersStored}), sealed_by
             FROM pipeline.dead_letters WHERE {OfPartition} AND "offset" >= $3 AND "offset" < $4
             ORDER BY "offset" LIMIT $5)
             ORDER BY 1 LIMIT $5) AS due) AS sized

@@ -13,11 +13,12 @@ sealed record TaskPart(string TaskId, TaskAction Action, string? Assignee, bool 
     public static TaskPart? Read(in ParsedEvent parsed, ReadOnlySpan<byte> text)
     {
         var action = TaskActions.Of(parsed, text);
-        return IdOf(parsed.Type == EventType.TaskStatus ? parsed[DataField.TaskId] : parsed.TaskId, text) is { } task
+        return TaskIdOf(parsed, text, Encoding.UTF8.GetString) is { } task
             ? new TaskPart(
                 task,
                 action,
-                action == TaskAction.Assign && IdOf(parsed[DataField.Assignee], text) is { } assignee
+                action == TaskAction.Assign
+                && IdOf(parsed[DataField.Assignee], text, Encoding.UTF8.GetString) is { } assignee
                     ? IdText.Normal(assignee)
                     : null,
                 action == TaskAction.Create && parsed[DataField.Reset].Kind == JsonTokenType.True
@@ -25,15 +26,18 @@ sealed record TaskPart(string TaskId, TaskAction Action, string? Assignee, bool 
             : null;
     }
 
+    public static string? TaskIdOf(in ParsedEvent parsed, ReadOnlySpan<byte> text, TextOf textOf) =>
+        IdOf(parsed.Type == EventType.TaskStatus ? parsed[DataField.TaskId] : parsed.TaskId, text, textOf);
+
     /// <returns>Null for anything that is no id.</returns>
-    static string? IdOf(Token token, ReadOnlySpan<byte> body)
+    static string? IdOf(Token token, ReadOnlySpan<byte> body, TextOf textOf)
     {
         Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
         return
             token.Kind == JsonTokenType.String
             && !JsonStrings.CheckKey(token, body, "").Exists
             && JsonStrings.TryDecodeKey(token, body, scratch, out var text)
-            ? Encoding.UTF8.GetString(text)
+            ? textOf(text)
             : null;
     }
 }
@@ -88,13 +92,7 @@ sealed record FollowedEvent(
                 row.TakesTime ? rules.BeginUs(row) : null,
                 task.Action,
                 task.Assignee,
-                row.Type == EventType.Annotation
-                    && row.Action
-                        is EventAction.Create
-                            or EventAction.Complete
-                            or EventAction.Update
-                            or EventAction.Modify
-                            or EventAction.Delete
+                row.IsChange
             )
             {
                 SubmissionId = row.SubmissionId,

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Npgsql;
 using NpgsqlTypes;
 using Pipeline.Contracts.Events;
-using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
@@ -47,11 +46,11 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
         """;
 
     /// <summary>
-    /// A log that was set back since is read again from there. Followers of earlier releases don't set <c>rules</c>, so
-    /// they fail here instead of skipping the actions that they don't know.
+    /// A log that was set back since is read again from there. Followers of earlier releases set other <c>rules</c> or
+    /// none, so they fail here instead of skipping the actions and rows that they don't know.
     /// </summary>
     const string Advance = """
-        INSERT INTO followed_logs AS f (log_id, next_offset, rules) VALUES ($1, $2, 2) ON CONFLICT (log_id) DO UPDATE SET next_offset = CASE WHEN f.next_offset < $3 THEN f.next_offset ELSE excluded.next_offset END
+        INSERT INTO followed_logs AS f (log_id, next_offset, rules) VALUES ($1, $2, 3) ON CONFLICT (log_id) DO UPDATE SET next_offset = CASE WHEN f.next_offset < $3 THEN f.next_offset ELSE excluded.next_offset END
         """;
 
     /// <summary>Everything is read; said now and then only, so that a quiet store is not written to.</summary>
@@ -103,6 +102,8 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
             {
                 var end = Math.Min(next + StepOffsets, to);
                 await FollowAsync(logId, next, end, stop);
+                if (end - next >= StepOffsets / 5)
+                    await TaskTableStatistics.RefreshAsync(session, stop);
                 (offsets, next) = (offsets + end - next, end);
             }
         var isCaughtUp = steps < stepsMax;
@@ -131,25 +132,13 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
         InTransactionAsync(
             async () =>
             {
-                var rules = await StoredRules.ReadAsync(session, stop);
                 await using (var version = session.Command(Tombstones.ReadVersion))
                     await _tombstones.RefreshAsync(session, (long)(await version.ExecuteScalarAsync(stop))!, stop);
-                var events = new List<FollowedEvent>();
-                await foreach (
-                    var stored in StoredEvents.ReadAsync(
-                        StoredEvents.OfTasks(session, logId, from, to),
-                        stop,
-                        skipUnreadable: true
-                    )
-                )
-                    if (FollowedEvent.Of(stored, rules.Of(stored)) is { } followed)
-                        events.Add(
-                            IsErased(followed.Assignee, stored.Row) ? followed with { Assignee = null } : followed
-                        );
+                var events = await FollowedEventReader.ReadAsync(session, logId, from, to, _tombstones, stop);
                 if (events.Count > 0)
                 {
                     await TaskStepRows.AddAsync(session, events, stop);
-                    await TaskStepRows.AddMarksAsync(session, events, stop);
+                    await TaskMarkRows.AddAsync(session, events, stop);
                     // A look or a click changes no state.
                     var whole = await TaskStateRows.ReplaceAsync(
                         session,
@@ -177,10 +166,6 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
             FollowPoint.InsideEvents,
             stop
         );
-
-    /// <summary>Somebody else's event may give a task to a person who was erased since.</summary>
-    bool IsErased(string? assignee, EventRow row) =>
-        assignee is not null && _tombstones.Covers(row.Tenant, assignee, row.ReceivedAtUs, row.OccurredAtUs);
 
     async Task<bool> InTransactionAsync(Func<Task<bool>> work, FollowPoint point, CancellationToken stop)
     {

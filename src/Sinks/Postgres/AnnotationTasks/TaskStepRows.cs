@@ -16,17 +16,6 @@ static class TaskStepRows
         SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::text[], $6::uuid[], $7::timestamptz[], $8::smallint[], $9::text[], $10::text[], $11::boolean[], $12::timestamptz[]) ON CONFLICT DO NOTHING
         """;
 
-    /// <summary>Within a bucket slots begin at multiples of 10 s.</summary>
-    const string AddMarks = """
-        INSERT INTO task_marks AS m (tenant, user_id, project_id, task_id, bucket, begun, changed)
-        SELECT tenant, user_id, project_id, task_id, bucket, coalesce(array_agg(us) FILTER (WHERE NOT is_change), '{}'), coalesce(array_agg(us) FILTER (WHERE is_change), '{}')
-        FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::timestamptz[], $6::int[], $7::boolean[]) AS e (tenant, user_id, project_id, task_id, bucket, us, is_change)
-        GROUP BY 1, 2, 3, 4, 5
-        ON CONFLICT (tenant, user_id, project_id, bucket, task_id) DO UPDATE SET
-            begun = ARRAY(SELECT max(us) FROM unnest(m.begun || excluded.begun) AS us GROUP BY us / 10000000 ORDER BY 1),
-            changed = ARRAY(SELECT DISTINCT us FROM unnest(m.changed || excluded.changed) AS us ORDER BY 1)
-        """;
-
     /// <summary>
     /// Tells an erased person from others within a task, by a random number that is given for {0} and kept nowhere.
     /// </summary>
@@ -71,36 +60,6 @@ static class TaskStepRows
                 (steps.Select(s => s.Resets).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Boolean),
                 Times(steps.Select(s => s.ReceivedAtUs)),
             ]
-        );
-        await add.ExecuteNonQueryAsync(stop);
-    }
-
-    /// <summary>When events began, and when they changed objects.</summary>
-    public static async Task AddMarksAsync(
-        NpgsqlConnection session,
-        IReadOnlyCollection<FollowedEvent> events,
-        CancellationToken stop
-    )
-    {
-        var marks = events
-            .Where(e => e.BegunUs is not null)
-            .Select(e => (Event: e, Us: e.BegunUs!.Value, IsChange: false))
-            .Concat(events.Where(e => e.IsChange).Select(e => (Event: e, Us: e.OccurredAtUs, IsChange: true)))
-            .ToList();
-        if (marks.Count == 0)
-            return;
-        await using var add = session.Command(
-            AddMarks,
-            Texts(marks.Select(m => m.Event.Task.Tenant)),
-            Texts(marks.Select(m => m.Event.UserId)),
-            Texts(marks.Select(m => m.Event.Task.ProjectId)),
-            Texts(marks.Select(m => m.Event.Task.TaskId)),
-            Times(marks.Select(m => ActivityBuckets.BucketOf(m.Us))),
-            (
-                marks.Select(m => (int)(m.Us - ActivityBuckets.BucketOf(m.Us))).ToArray(),
-                NpgsqlDbType.Array | NpgsqlDbType.Integer
-            ),
-            (marks.Select(m => m.IsChange).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Boolean)
         );
         await add.ExecuteNonQueryAsync(stop);
     }

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Pipeline.Contracts.Events;
 using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.Days;
@@ -8,7 +9,7 @@ namespace Pipeline.Sinks.Postgres.Events;
 /// Folds events into the rows of table <c>activity</c>: sums, counts, histograms, least and greatest only, so that the
 /// order of events and the way they were cut into batches never matters.
 /// </summary>
-sealed class ActivityBuckets
+sealed class ActivityBuckets(int capacity = 0)
 {
     public const long BucketUs = 15 * 60 * Rfc3339.MicrosecondsPerSecond;
     const double FpsMax = 1e6;
@@ -76,7 +77,7 @@ sealed class ActivityBuckets
             (FirstUs, LastUs) = (Math.Min(FirstUs, bucketUs + BucketUs - 1), Math.Max(LastUs, bucketUs));
     }
 
-    readonly Dictionary<Key, Sums> _buckets = [];
+    readonly Dictionary<Key, Sums> _buckets = new(capacity);
 
     public int Count => _buckets.Count;
 
@@ -229,9 +230,8 @@ sealed class ActivityBuckets
 
     public Sums Of(Key key)
     {
-        if (!_buckets.TryGetValue(key, out var sums))
-            _buckets.Add(key, sums = new Sums());
-        return sums;
+        ref var sums = ref CollectionsMarshal.GetValueRefOrAddDefault(_buckets, key, out _);
+        return sums ??= new Sums();
     }
 
     /// <summary>
@@ -239,12 +239,13 @@ sealed class ActivityBuckets
     /// </summary>
     public List<KeyValuePair<Key, Sums>> InKeyOrder()
     {
-        var list = _buckets.Where(b => b.Value.Exists).ToList();
+        var list = _buckets.ToList();
+        list.RemoveAll(b => !b.Value.Exists);
         list.Sort((a, b) => Compare(a.Key, b.Key));
         return list;
     }
 
-    static int Compare(Key a, Key b)
+    static int Compare(in Key a, in Key b)
     {
         int c;
         return (c = string.CompareOrdinal(a.Tenant, b.Tenant)) != 0 ? c
@@ -257,39 +258,4 @@ sealed class ActivityBuckets
     }
 
     public static long FloorTo(long value, long step) => value - (((value % step) + step) % step);
-}
-
-/// <summary>The bins of one histogram's values in a batch, as <see cref="LogLinearHistogram"/> stores them.</summary>
-struct Bins
-{
-    List<ushort>? _bins;
-
-    public void Add(long value) => (_bins ??= []).Add((ushort)LogLinearHistogram.BinOf(value));
-
-    /// <returns>Null over nothing.</returns>
-    public readonly byte[]? Entries()
-    {
-        if (_bins is null)
-            return null;
-        _bins.Sort();
-        var entries = new List<(ushort Bin, uint Count)>();
-        foreach (var bin in _bins)
-            if (entries.Count > 0 && entries[^1].Bin == bin)
-                entries[^1] = (bin, entries[^1].Count + 1);
-            else
-                entries.Add((bin, 1));
-        var bytes = new byte[entries.Count * LogLinearHistogram.EntryBytes];
-        for (var i = 0; i < entries.Count; i++)
-        {
-            System.Buffers.Binary.BinaryPrimitives.WriteUInt16BigEndian(
-                bytes.AsSpan(i * LogLinearHistogram.EntryBytes),
-                entries[i].Bin
-            );
-            System.Buffers.Binary.BinaryPrimitives.WriteUInt32BigEndian(
-                bytes.AsSpan((i * LogLinearHistogram.EntryBytes) + 2),
-                entries[i].Count
-            );
-        }
-        return bytes;
-    }
 }

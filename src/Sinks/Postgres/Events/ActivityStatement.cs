@@ -10,6 +10,12 @@ namespace Pipeline.Sinks.Postgres.Events;
 /// </summary>
 static class ActivityStatement
 {
+    /// <summary>
+    /// A row is remembered only if it is at most this much older than the batch's newest row of the same user and project.
+    /// A backlog has many older ones, which rarely get more events and would push out the rows that do.
+    /// </summary>
+    const long OpenUs = 4 * ActivityBuckets.BucketUs;
+
     static readonly string[] Keys =
     [
         "tenant",
@@ -63,16 +69,25 @@ static class ActivityStatement
         CancellationToken stop
     )
     {
+        var rows = buckets.InKeyOrder();
         List<(ActivityBuckets.Key Key, ActivityBuckets.Sums Sums, long? Since)> known = [],
-            fresh = [];
-        foreach (var (key, sums) in buckets.InKeyOrder())
+            fresh = new(rows.Count);
+        ActivityBuckets.Key newest = default;
+        for (var i = rows.Count - 1; i >= 0; i--)
+        {
+            var (key, sums) = rows[i];
+            if ((key.Tenant, key.UserId, key.ProjectId) != (newest.Tenant, newest.UserId, newest.ProjectId))
+                newest = key;
             if (recent.Find(key) is { } begun)
-                known.Add((key, sums, begun));
-            else
             {
-                recent.Note(key, since);
-                fresh.Add((key, sums, since));
+                known.Add((key, sums, begun));
+                continue;
             }
+            fresh.Add((key, sums, since));
+            if (newest.BucketUs - key.BucketUs <= OpenUs)
+                recent.Note(key, since);
+        }
+        fresh.Reverse();
         await CopyAsync(session, buffer, CopyNew, logId, fresh, stop);
         await CopyAsync(session, buffer, CopyKnown, logId, known, stop);
         return known.Count == 0 ? null : new Merge(new NpgsqlBatchCommand(Update), known.Count);
@@ -124,10 +139,7 @@ static class ActivityStatement
         buffer.Text(key.ProjectId);
         buffer.Time(key.BucketUs);
         buffer.Int(logId);
-        if (since is { } offset)
-            buffer.BigInt(offset);
-        else
-            buffer.Null();
+        buffer.BigInt(since);
         buffer.SmallInt((short)key.Type);
         buffer.Text(key.Tool);
         buffer.Text(key.AnnotationType);

@@ -8,7 +8,7 @@ namespace Pipeline.Sinks.Postgres.Events;
 sealed class BatchTables
 {
     /// <summary>Deleted rows leave four bytes behind, which each batch reads past.</summary>
-    const int EventsMax = 10_000;
+    const int RowsMax = 10_000;
 
     /// <summary>They live as long as the session.</summary>
     public static readonly string Make = $"""
@@ -26,14 +26,14 @@ sealed class BatchTables
     public const string Renew =
         "VACUUM (FREEZE) pg_temp.batch_ids, pg_temp.batch_activity, pg_temp.batch_objects, pg_temp.batch_tasks";
 
-    int _events;
+    int _rows;
 
     /// <summary>Whether so much went through them that they are to be renewed.</summary>
-    public bool AreLong => _events >= EventsMax;
+    public bool AreLong => _rows >= RowsMax;
 
-    public void Note(int events) => _events += events;
+    public void Note(int rows) => _rows += rows;
 
-    public void Renewed() => _events = 0;
+    public void Renewed() => _rows = 0;
 
     /// <summary>The rows of one of them, which is empty afterwards; for <c>WITH</c>.</summary>
     public static string Take(string table) => $"DELETE FROM pg_temp.batch_{table} RETURNING *";

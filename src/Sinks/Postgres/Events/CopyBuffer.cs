@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using System.Text;
+using System.Text.Unicode;
 using Npgsql;
 
 namespace Pipeline.Sinks.Postgres.Events;
@@ -71,6 +71,22 @@ sealed class CopyBuffer
 
     public void BigInt(long value) => BinaryPrimitives.WriteInt64BigEndian(Value(8), value);
 
+    public void BigInt(long? value)
+    {
+        if (value is { } number)
+            BigInt(number);
+        else
+            Null();
+    }
+
+    public void Boolean(bool? value)
+    {
+        if (value is { } truth)
+            Value(1)[0] = truth ? (byte)1 : (byte)0;
+        else
+            Null();
+    }
+
     /// <summary>A timestamptz from unix microseconds.</summary>
     public void Time(long unixUs) => BigInt(unixUs - EpochUs);
 
@@ -133,8 +149,11 @@ sealed class CopyBuffer
         if (value is null)
             Null();
         else
-            value.CopyTo(Value(value.Length));
+            Bytes(value);
     }
+
+    /// <summary>A bytea, or a text that is already UTF-8.</summary>
+    public void Bytes(ReadOnlySpan<byte> value) => value.CopyTo(Value(value.Length));
 
     public void Text(string? value)
     {
@@ -143,8 +162,9 @@ sealed class CopyBuffer
             Null();
             return;
         }
-        Reserve(4 + Encoding.UTF8.GetMaxByteCount(value.Length));
-        var written = Encoding.UTF8.GetBytes(value, _bytes.AsSpan(_length + 4));
+        // A UTF-16 character takes at most three bytes.
+        Reserve(4 + (3 * value.Length));
+        Utf8.FromUtf16(value, _bytes.AsSpan(_length + 4), out _, out var written);
         BinaryPrimitives.WriteInt32BigEndian(_bytes.AsSpan(_length), written);
         _length += 4 + written;
     }

@@ -73,13 +73,11 @@ sealed class Duplicates
         }
         foreach (var row in _repeats)
         {
-            var (digest, value) = _known.TryGetValue(row.Key, out var known)
-                ? (known.Digest, known.Value)
-                : (
-                    _firsts[row.Key].Digest,
-                    _firsts[row.Key] is { IsErased: false, IsRedacted: false } first ? first.Value : null
-                );
-            (SaysTheSame(row, digest, value) ? repeated : conflicting).Add(row);
+            var first = _firsts[row.Key];
+            var isSame = _known.TryGetValue(row.Key, out var known)
+                ? SaysTheSame(row, known.Digest, known.Value)
+                : SaysTheSame(row, first.Digest, first.IsErased || first.IsRedacted ? null : first.Value);
+            (isSame ? repeated : conflicting).Add(row);
         }
         // A replay knows the ids of erased events from the start. That doesn't make their records duplicates.
         dropped.AddRange(repeated.Where(r => r.IsErased));
@@ -92,12 +90,12 @@ sealed class Duplicates
     /// row is gone, if a tombstone covers the event (a dead letter would keep erased data), or if the event was
     /// imported (the other tool's id alone identifies it).
     /// </summary>
-    static bool SaysTheSame(EventRow row, byte[] digest, byte[]? value) =>
+    static bool SaysTheSame(EventRow row, ReadOnlySpan<byte> digest, byte[]? value) =>
         row.IsErased
         || Same(digest, row.Digest)
         || value is null
         || EventIdentity.IsOfSource(row.EventId)
         || JsonContent.Same(value, row.Value);
 
-    static bool Same(byte[] a, byte[] b) => a.AsSpan().SequenceEqual(b);
+    static bool Same(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b) => a.SequenceEqual(b);
 }

@@ -31,7 +31,7 @@ sealed class EventLedger
 
     const string StoredValues = """
         SELECT e.log_id, e."offset", e.value FROM unnest($1::int[], $2::bigint[], $3::timestamptz[]) AS k (log_id, "offset", logged_at)
-        JOIN events e ON e.log_id = k.log_id AND e."offset" = k."offset" AND e.logged_at = k.logged_at
+        JOIN unpacked_events e ON e.log_id = k.log_id AND e."offset" = k."offset" AND e.logged_at = k.logged_at
         """;
 
     bool _expectNew = true;
@@ -43,6 +43,7 @@ sealed class EventLedger
     public async Task EnterAsync(
         NpgsqlTransaction transaction,
         CopyBuffer buffer,
+        BatchTables tables,
         Fence fence,
         Duplicates duplicates,
         CancellationToken stop
@@ -54,6 +55,7 @@ sealed class EventLedger
         )
             return;
         var session = transaction.Connection!;
+        tables.Note(duplicates.Firsts.Count);
         await CopyAsync(session, buffer, CopyAny, fence, duplicates.Firsts, stop);
         await using var insert = session.Command(InsertAny);
         var fresh = await insert.ExecuteNonQueryAsync(stop);
@@ -131,7 +133,7 @@ sealed class EventLedger
             buffer.Time(row.LoggedAtUs);
             buffer.Int(fence.LogId);
             buffer.Text(row.Tenant);
-            buffer.Bytea(row.IsErased || row.IsRedacted ? [] : row.Digest);
+            buffer.Bytes(row.IsErased || row.IsRedacted ? [] : row.Digest);
             await buffer.EndRowAsync(stop);
         }
         await buffer.CompleteAsync(stop);

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Ids;
+using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.TrafficRules;
 
 namespace Pipeline.Sinks.Postgres.Events;
@@ -34,7 +35,7 @@ readonly record struct EventOccasion(
 }
 
 /// <summary>
-/// The text of UTF-8 bytes; a reader may give one string for equal ones. Ids of objects and tasks do not go through it:
+/// The text of UTF-8 bytes; a reader may give one string for equal ones. Ids of objects do not go through it:
 /// they would drive out those that come again.
 /// </summary>
 delegate string TextOf(ReadOnlySpan<byte> utf8);
@@ -50,8 +51,6 @@ static class EventReading
     /// <param name="value">The event's bytes, which <paramref name="parsed"/> was read from.</param>
     public static EventRow Row(in ParsedEvent parsed, byte[] value, in EventOccasion occasion, TextOf textOf)
     {
-        var digest = new byte[EventIdentity.DigestBytes];
-        EventIdentity.Digest(value, digest);
         var text = parsed.Text(value);
         var totalUs = TotalUs(parsed, text, occasion.EventId);
         var row = new EventRow
@@ -92,6 +91,7 @@ static class EventReading
                 parsed.Type == EventType.TaskStatus
                     ? Text(parsed[DataField.TaskId], text, Encoding.UTF8.GetString)
                     : null,
+            AnnotationTaskId = TaskPart.TaskIdOf(parsed, text, textOf),
             SubmissionId = parsed.Type == EventType.TaskStatus ? TaskActions.SubmissionIdOf(parsed, text) : null,
             Fps =
                 parsed.Type == EventType.Performance && parsed[DataField.Fps] is { Kind: JsonTokenType.Number } fps
@@ -100,7 +100,6 @@ static class EventReading
             Header = occasion.Header,
             Notes = parsed.Notes,
             Value = value,
-            Digest = digest,
         };
         if (occasion.GrownUs is { } grown)
             row.Grow(grown);

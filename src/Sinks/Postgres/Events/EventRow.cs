@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Pipeline.Contracts;
 using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Ids;
@@ -8,6 +9,9 @@ namespace Pipeline.Sinks.Postgres.Events;
 /// <summary>One valid event on its way into PostgreSQL. Times are unix microseconds.</summary>
 sealed class EventRow
 {
+    byte[] _value = [];
+    DigestBytes _digest;
+
     public required long Offset { get; init; }
     public required Guid EventId { get; init; }
     public required EventType Type { get; init; }
@@ -57,6 +61,9 @@ sealed class EventRow
     /// <summary><c>data.taskId</c> of a task_status event.</summary>
     public string? TaskId { get; init; }
 
+    /// <summary>The annotation task that an event of any type belongs to.</summary>
+    public string? AnnotationTaskId { get; init; }
+
     /// <summary><c>data.submissionId</c> of a task_status event.</summary>
     public string? SubmissionId { get; init; }
 
@@ -91,9 +98,15 @@ sealed class EventRow
     /// <summary>What of it was read otherwise than it was written; null for nothing.</summary>
     public IReadOnlyList<ReadingNote>? Notes { get; set; }
 
-    /// <summary>The event's bytes; empty where only its figures are needed.</summary>
-    public required byte[] Value { get; set; }
-    public required byte[] Digest { get; init; }
+    /// <summary>The event's bytes; empty after <see cref="DropValue"/>.</summary>
+    public required byte[] Value
+    {
+        get => _value;
+        init => EventIdentity.Digest(_value = value, _digest);
+    }
+
+    /// <summary>Of the bytes as they were sent.</summary>
+    public ReadOnlySpan<byte> Digest => _digest;
 
     /// <summary>
     /// The record's value if the event came in an envelope, otherwise null. Only a dead letter keeps the envelope.
@@ -104,6 +117,16 @@ sealed class EventRow
     /// Whether it takes somebody's time: not a task that is made or given to somebody, and not what no person did.
     /// </summary>
     public bool TakesTime => Action != EventAction.Prepare && !SourceIds.IsNobody(UserId);
+
+    /// <summary>Whether it added, changed or deleted an object.</summary>
+    public bool IsChange =>
+        Type == EventType.Annotation
+        && Action
+            is EventAction.Create
+                or EventAction.Complete
+                or EventAction.Update
+                or EventAction.Modify
+                or EventAction.Delete;
 
     /// <summary>Counts what the total grew by; nothing says that no time is known.</summary>
     public void Grow(long us) => (GrownUs, DurationMs) = (us, us > 0 ? us / 1000.0 : double.NaN);
@@ -121,7 +144,12 @@ sealed class EventRow
     public bool IsErased { get; set; }
 
     /// <summary>An erased assignee was removed from <see cref="Value"/>. The ledger gets an empty digest.</summary>
-    public bool IsRedacted { get; set; }
+    public bool IsRedacted { get; private set; }
+
+    public void Redact(byte[] value) => (_value, IsRedacted) = (value, true);
+
+    /// <summary>For callers that hold many events and don't need their bytes.</summary>
+    public void DropValue() => _value = [];
 
     /// <summary>In a replay: the live revision stored another copy of this event, so this one is a duplicate.</summary>
     public bool IsLaterCopy { get; set; }
@@ -146,6 +174,12 @@ sealed class EventRow
             Redriven = Redriven,
             LoggedAtUs = Redriven is null ? LoggedAtUs : ReceivedAtUs,
         };
+
+    [InlineArray(EventIdentity.DigestBytes)]
+    struct DigestBytes
+    {
+        byte _first;
+    }
 }
 
 readonly record struct LedgerKey(Guid EventId, string Tenant)

@@ -21,66 +21,14 @@ static class EventStatements
         {BatchTables.Make}
         """;
 
-    const string CopyRows = """
-        COPY events ("offset", logged_at, occurred_at, received_at, event_id, log_id, event_type, tenant, user_id, project_id, tool, header, value, attempt_sent_at_ms, grown_us)
-        FROM STDIN (FORMAT binary)
-        """;
-
     public static DateTime Time(long unixUs) => DateTime.UnixEpoch.AddTicks(unixUs * 10);
-
-    public static async Task CopyRowsAsync(
-        NpgsqlConnection session,
-        CopyBuffer buffer,
-        Fence fence,
-        List<EventRow> rows,
-        Action? halfway,
-        CancellationToken stop
-    )
-    {
-        if (rows.Count == 0)
-            return;
-        await buffer.StartAsync(session, CopyRows, stop);
-        for (var i = 0; i < rows.Count; i++)
-        {
-            var row = rows[i];
-            if (halfway is not null && i == rows.Count / 2)
-            {
-                await buffer.FlushAsync(stop);
-                halfway();
-            }
-            buffer.Row(15);
-            buffer.BigInt(row.Offset);
-            buffer.Time(row.LoggedAtUs);
-            buffer.Time(row.OccurredAtUs);
-            buffer.Time(row.ReceivedAtUs);
-            buffer.Uuid(row.EventId);
-            buffer.Int(fence.LogId);
-            buffer.SmallInt((short)row.Type);
-            buffer.Text(row.Tenant);
-            buffer.Text(row.UserId);
-            buffer.Text(row.ProjectId);
-            buffer.Text(row.Tool);
-            buffer.Bytea(row.Header);
-            buffer.Bytea(row.Value);
-            if (row.AttemptSentAtMs is { } sentAtMs)
-                buffer.BigInt(sentAtMs);
-            else
-                buffer.Null();
-            if (row.GrownUs is { } grownUs)
-                buffer.BigInt(grownUs);
-            else
-                buffer.Null();
-            await buffer.EndRowAsync(stop);
-        }
-        await buffer.CompleteAsync(stop);
-    }
 
     /// <summary>The fence: raises under an old epoch or offset.</summary>
     /// <returns>
-    /// The version of the tombstones, before which time whoever changes something notes the day, and the rules to count
-    /// by; all read behind the fence.
+    /// The version of the tombstones, before which time whoever changes something notes the day, the rules to count
+    /// by, and whether events may be packed; all read behind the fence.
     /// </returns>
-    public static async Task<(long Tombstones, DateTime NotedBefore, CountingRules Rules)> AdvanceAsync(
+    public static async Task<(long Tombstones, DateTime NotedBefore, CountingRules Rules, bool MayPack)> AdvanceAsync(
         NpgsqlConnection session,
         Fence fence,
         long next,
@@ -92,7 +40,7 @@ static class EventStatements
             BatchCommands =
             {
                 SqlCommands.InBatch(
-                    "SELECT * FROM advance_fenced($1, $2, $3, $4)",
+                    $"SELECT *, {EventTable.MayPack} FROM advance_partition($1, $2, $3, $4)",
                     fence.LogId,
                     fence.Epoch,
                     fence.NextOffset,
@@ -103,10 +51,14 @@ static class EventStatements
         };
         await using var reader = await commands.ExecuteReaderAsync(stop);
         await reader.ReadAsync(stop);
-        var (notedBefore, rules) = (reader.GetDateTime(0), new CountingRules(reader.GetInt32(1)));
+        var (notedBefore, rules, mayPack) = (
+            reader.GetDateTime(0),
+            new CountingRules(reader.GetInt32(1)),
+            reader.GetBoolean(2)
+        );
         await reader.NextResultAsync(stop);
         await reader.ReadAsync(stop);
-        return (reader.GetInt64(0), notedBefore, rules);
+        return (reader.GetInt64(0), notedBefore, rules, mayPack);
     }
 
     /// <summary>

@@ -161,11 +161,13 @@ sealed class PostgresEventStore(
 
         CountingRules _rules;
 
+        bool _mayPack;
+
         public async Task AdvanceAsync(Fence fence, long next, CancellationToken stop)
         {
             var advanced = EventStatements.AdvanceAsync(_connection, fence, next, stop);
             await OfRevisionAsync(advanced);
-            (_tombstones, _notedBefore, _rules) = await advanced;
+            (_tombstones, _notedBefore, _rules, _mayPack) = await advanced;
         }
 
         public async Task IsolateAsync(EventBatch batch, CancellationToken stop)
@@ -191,8 +193,7 @@ sealed class PostgresEventStore(
 
         public async Task EnterIdsAsync(Fence fence, Duplicates ids, CancellationToken stop)
         {
-            writers.Tables.Note(ids.Firsts.Count);
-            await writers.Ledger.EnterAsync(transaction, writers.Buffer, fence, ids, stop);
+            await writers.Ledger.EnterAsync(transaction, writers.Buffer, writers.Tables, fence, ids, stop);
             armed?.Invoke(ArmedPoint.AfterLedger);
         }
 
@@ -203,11 +204,13 @@ sealed class PostgresEventStore(
         {
             try
             {
-                await EventStatements.CopyRowsAsync(
+                await EventTable.CopyAsync(
                     _connection,
                     writers.Buffer,
-                    fence,
+                    fence.LogId,
                     rows,
+                    _rules,
+                    _mayPack,
                     armed is null ? null : () => armed(ArmedPoint.InsideCopy),
                     stop
                 );
@@ -225,7 +228,7 @@ sealed class PostgresEventStore(
         {
             if (rows.Count == 0)
                 return;
-            var buckets = new ActivityBuckets();
+            var buckets = new ActivityBuckets(rows.Count);
             foreach (var row in rows)
                 buckets.Add(row, _rules);
             if (await writers.Objects.ApplyAsync(transaction, writers.Buffer, rows, buckets, stop) is { } objects)
@@ -245,6 +248,7 @@ sealed class PostgresEventStore(
                 { } activity
             )
                 _merges.Add(activity);
+            writers.Tables.Note(_merges.Sum(m => m.Rows));
             _notes.AddRange(ReadingStatements.Add(fence, rows));
             if (RedactedEvents.Record(rows) is { } redacted)
                 _notes.Add(redacted);

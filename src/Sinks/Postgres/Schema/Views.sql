@@ -6,7 +6,10 @@
 CREATE VIEW offsets      AS SELECT * FROM {revision}.offsets;
 CREATE VIEW outcomes     AS SELECT * FROM {revision}.outcomes;
 CREATE VIEW event_ledger AS SELECT * FROM {revision}.event_ledger;
-CREATE VIEW events       AS SELECT * FROM {revision}.events;
+CREATE VIEW events       AS
+SELECT "offset", logged_at, occurred_at, received_at, event_id, log_id, event_type, tenant, user_id, project_id, tool, header, value,
+       attempt_sent_at_ms, grown_us
+FROM {revision}.unpacked_events;
 CREATE VIEW activity     AS SELECT * FROM {revision}.activity;
 CREATE VIEW activity_days AS SELECT * FROM {revision}.activity_days;
 CREATE VIEW changed_days AS SELECT * FROM {revision}.changed_days;

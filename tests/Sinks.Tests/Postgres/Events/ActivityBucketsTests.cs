@@ -138,7 +138,6 @@ public sealed class ActivityBucketsTests
                 ProjectId = row.ProjectId,
                 DurationMs = row.DurationMs,
                 Value = [],
-                Digest = [],
             },
             new CountingRules(CountingRules.DurationMsGreatest, tasksOccupyDuration)
         );

@@ -31,6 +31,32 @@ public sealed class ActivityRowsTests
     }
 
     [Fact]
+    public async Task Only_the_newest_rows_of_a_user_are_added_to_later()
+    {
+        await using var store = await Store.MigratedAsync();
+        var writer = await store.OwnerAsync();
+        const long earlier = Monday - (2 * 3600 * 1_000_000L);
+        for (var first = 0; first < 6; first += 3)
+            await writer.WriteAsync(
+                Batch(
+                    first,
+                    first + 3,
+                    Row(first),
+                    Row(first + 1, occurredAtUs: earlier),
+                    Row(first + 2, user: "other", occurredAtUs: earlier)
+                ),
+                Stop
+            );
+        Assert.Equal(
+            ["other 2", "u 1", "u 1", "u 2"],
+            await store.Database.RowsAsync(
+                "SELECT user_id || ' ' || events FROM pipeline.activity ORDER BY user_id, bucket",
+                r => r.GetString(0)
+            )
+        );
+    }
+
+    [Fact]
     public async Task What_a_failed_batch_wrote_is_not_remembered()
     {
         await using var store = await Store.MigratedAsync();

@@ -37,7 +37,7 @@ public sealed class DuplicatesTests
         EventRow again = Row(7, Id(3)),
             third = Row(8, Id(3), "third");
         var duplicates = new Duplicates([same, spaced, other, gone, erased, fresh, again, third]);
-        duplicates.MarkKnown(same, Known(same.Digest, 1));
+        duplicates.MarkKnown(same, Known(same.Digest.ToArray(), 1));
         duplicates.MarkKnown(spaced, Known([1], 2));
         duplicates.MarkKnown(other, Known([1], 3));
         duplicates.MarkKnown(gone, Known([1], 4));

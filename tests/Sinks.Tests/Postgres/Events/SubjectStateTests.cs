@@ -114,7 +114,6 @@ public sealed class SubjectStateTests
                     TaskId = "t",
                     Source = (ObjectSource)random.Next(4),
                     Value = [],
-                    Digest = [],
                 }),
         ];
 }

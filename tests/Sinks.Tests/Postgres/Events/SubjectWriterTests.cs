@@ -36,6 +36,36 @@ public sealed class SubjectWriterTests
     }
 
     [Fact]
+    public async Task A_large_batch_that_loses_the_race_for_an_object_is_not_repeated()
+    {
+        await using var store = await Store.MigratedAsync();
+        using var mayCommit = new ManualResetEventSlim();
+        var inserted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var first = await store.OwnerAsync(0, armed: point =>
+        {
+            if (point == ArmedPoint.BeforeCommit && inserted.TrySetResult())
+                mayCommit.Wait(Stop);
+        });
+        var second = await store.OwnerAsync(1);
+        // Few objects, so that the second writer looks for them first and finds none.
+        var objects = Enumerable.Range(0, Large).Select(i => i % 10);
+
+        var winning = Task.Run(() => first.WriteAsync(Of(0, objects, EventAction.Complete), Stop), Stop);
+        await inserted.Task;
+        var losing = second.WriteAsync(Of(0, objects, EventAction.Save, log: 1), Stop);
+        await Until.TrueAsync("the second writer waits for the first", TimeSpan.FromSeconds(30), async () =>
+            await store.CountAsync(
+                "pg_stat_activity WHERE datname = current_database() AND wait_event = 'transactionid'"
+            ) > 0
+        );
+        mayCommit.Set();
+        await Task.WhenAll(winning, losing);
+
+        Assert.Equal("10 10 0 0 10 0", await FiguresAsync(store));
+        await store.AssertConservedAsync();
+    }
+
+    [Fact]
     public async Task Logs_that_enter_the_same_objects_at_once_count_each_once()
     {
         await using var store = await Store.MigratedAsync();
@@ -103,7 +133,6 @@ public sealed class SubjectWriterTests
                         ObjectId = $"object-{o}",
                         Source = source,
                         Value = [1],
-                        Digest = [2],
                     }
             )
         );

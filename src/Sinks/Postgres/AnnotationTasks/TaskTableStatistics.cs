@@ -1,0 +1,25 @@
+using Npgsql;
+
+namespace Pipeline.Sinks.Postgres.AnnotationTasks;
+
+/// <summary>
+/// Analyzes the task tables while a backlog fills them faster than autovacuum notices. Without statistics, PostgreSQL may
+/// look a task up in an index by project, and then reads the whole project for each task.
+/// </summary>
+static class TaskTableStatistics
+{
+    /// <summary>The tables that have grown fourfold since they were last analyzed.</summary>
+    const string Outdated = """
+        SELECT relname::text FROM pg_class
+        WHERE relnamespace = current_schema()::text::regnamespace
+            AND relname IN ('task_steps', 'task_marks', 'task_states', 'task_moves', 'task_outcomes', 'task_times')
+            AND pg_relation_size(oid) / current_setting('block_size')::int > 4 * greatest(relpages, 2)
+        """;
+
+    /// <param name="session">Outside a transaction. Its search_path must be the revision.</param>
+    public static async Task RefreshAsync(NpgsqlConnection session, CancellationToken cancellationToken)
+    {
+        foreach (var table in await session.Command(Outdated).ToListAsync<string>(cancellationToken))
+            await session.Command($"ANALYZE (SKIP_LOCKED) {table}").RunAsync(cancellationToken);
+    }
+}

@@ -1,0 +1,30 @@
+using System.Buffers.Binary;
+using Pipeline.Metrics;
+
+namespace Pipeline.Sinks.Postgres.Events;
+
+/// <summary>The bins of one histogram's values in a batch, as <see cref="LogLinearHistogram"/> stores them.</summary>
+struct Bins
+{
+    List<ushort>? _bins;
+
+    public void Add(long value) => (_bins ??= []).Add((ushort)LogLinearHistogram.BinOf(value));
+
+    /// <returns>Null over nothing.</returns>
+    public readonly byte[]? Entries()
+    {
+        if (_bins is null)
+            return null;
+        _bins.Sort();
+        var bytes = new byte[_bins.Count * LogLinearHistogram.EntryBytes];
+        var length = 0;
+        for (int first = 0, next = 0; first < _bins.Count; first = next, length += LogLinearHistogram.EntryBytes)
+        {
+            while (next < _bins.Count && _bins[next] == _bins[first])
+                next++;
+            BinaryPrimitives.WriteUInt16BigEndian(bytes.AsSpan(length), _bins[first]);
+            BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(length + 2), (uint)(next - first));
+        }
+        return length == bytes.Length ? bytes : bytes[..length];
+    }
+}

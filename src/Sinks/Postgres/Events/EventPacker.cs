@@ -1,0 +1,110 @@
+using System.Buffers.Text;
+using System.Text.Unicode;
+using Pipeline.Contracts.Events;
+using Pipeline.Sinks.Redaction;
+
+namespace Pipeline.Sinks.Postgres.Events;
+
+/// <summary>
+/// Shortens an event's JSON to a format string for PostgreSQL's <c>format()</c>. Parts that the row has as columns, and
+/// the most common field names, become placeholders. The view <c>unpacked_events</c> fills them in again.
+/// </summary>
+/// <remarks>
+/// The parts and their order are a stored format: they must stay equal to the arguments in that view. A part is replaced
+/// only where the bytes match exactly, so JSON in another layout is packed less, but always restored exactly.
+/// </remarks>
+ref struct EventPacker
+{
+    /// <summary>Packing saves about 250 bytes, whatever the size. Larger events are stored as they are.</summary>
+    const int ValueBytesMax = 2000;
+
+    /// <summary>Enough for an event that consists of percent signs, which are doubled.</summary>
+    public const int BufferBytes = 2 * ValueBytesMax;
+
+    /// <summary>Enough for the longest part, which has two ids.</summary>
+    const int PartBytesMax = (2 * 4 * EventLimits.KeyCharactersMax) + 64;
+
+    readonly Span<byte> _packed;
+    ReadOnlySpan<byte> _rest;
+    int _length,
+        _part,
+        _lastUsedPart;
+
+    EventPacker(ReadOnlySpan<byte> value, Span<byte> packed)
+    {
+        _rest = value;
+        _packed = packed;
+    }
+
+    /// <param name="buffer">Of <see cref="BufferBytes"/>.</param>
+    /// <returns>The length of the packed event, or 0 if it must be stored as it is.</returns>
+    public static int Pack(EventRow row, Span<byte> buffer)
+    {
+        var value = row.Value.AsSpan();
+        // An erasure searches for assignees in column value, and rewrites it. A text column takes only UTF-8 without NUL.
+        if (
+            value.Length > ValueBytesMax
+            || Assignees.MayBeIn(row.Value)
+            || value.Contains((byte)0)
+            || !Utf8.IsValid(value)
+        )
+            return 0;
+        Span<byte> part = stackalloc byte[PartBytesMax];
+        scoped var packer = new EventPacker(value, buffer);
+        packer.Replace("{\"event_id\":\""u8);
+        row.EventId.TryFormat(part, out var length);
+        packer.Replace(part[..length]);
+        Utf8.TryWrite(part, $"\",\"event_type\":\"{row.Type.Name()}\",\"timestamp\":\"", out length);
+        packer.Replace(part[..length]);
+        EventStatements.Time(row.OccurredAtUs).TryFormat(part, out _, "O");
+        packer.Replace(part[.."2026-01-01T00:00:00.000".Length]);
+        Utf8.TryWrite(part, $"Z\",\"user_id\":\"{row.UserId}\",\"project_id\":\"{row.ProjectId}", out length);
+        packer.Replace(part[..length]);
+        Utf8.TryWrite(part, $"\",\"task_id\":\"{row.AnnotationTaskId}", out length);
+        packer.Replace(part[..length]);
+        packer.Replace("\",\"session_id\":\""u8);
+        Utf8.TryWrite(part, $"\",\"tool\":\"{row.Tool}\",\"data\":{{\"", out length);
+        packer.Replace(part[..length]);
+        packer.Replace("\",\"annotationType\":\""u8);
+        packer.Replace("\",\"duration\":"u8);
+        packer.Replace(",\"success\":true"u8);
+        packer.Replace(",\"objectId\":\""u8);
+        packer.Escape(packer._rest);
+        return packer._length;
+    }
+
+    /// <summary>Replaces the next part, if it occurs after the previous one.</summary>
+    /// <param name="part">Empty if it didn't fit into its buffer.</param>
+    void Replace(scoped ReadOnlySpan<byte> part)
+    {
+        _part++;
+        if (part.IsEmpty || _rest.IndexOf(part) is not (>= 0 and var at))
+            return;
+        Escape(_rest[..at]);
+        _rest = _rest[(at + part.Length)..];
+        _packed[_length++] = (byte)'%';
+        // A placeholder without a position takes the argument after the last one that was used.
+        if (_part != _lastUsedPart + 1)
+        {
+            Utf8Formatter.TryFormat(_part, _packed[_length..], out var digits);
+            _length += digits;
+            _packed[_length++] = (byte)'$';
+        }
+        _packed[_length++] = (byte)'s';
+        _lastUsedPart = _part;
+    }
+
+    void Escape(ReadOnlySpan<byte> text)
+    {
+        while (!text.IsEmpty)
+        {
+            var percent = text.IndexOf((byte)'%');
+            var count = percent < 0 ? text.Length : percent + 1;
+            text[..count].CopyTo(_packed[_length..]);
+            _length += count;
+            text = text[count..];
+            if (percent >= 0)
+                _packed[_length++] = (byte)'%';
+        }
+    }
+}
