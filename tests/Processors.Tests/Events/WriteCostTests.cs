@@ -1,0 +1,86 @@
+using Pipeline.Oracle;
+using Pipeline.Processors.Tests.Metrics;
+using Pipeline.Support;
+
+namespace Pipeline.Processors.Tests.Events;
+
+/// <summary>
+/// Guards the cost of storing an event with counts, which don't depend on the machine. Each limit is about a tenth above
+/// the measured value. Unoptimized code allocates most, so measure with <c>DOTNET_TC_CallCounting=0</c>. If a change
+/// needs more, run <c>./dev bench events-postgres --before</c> before you raise a limit.
+/// </summary>
+[Collection(nameof(WriteCostTests))]
+[CollectionDefinition(nameof(WriteCostTests), DisableParallelization = true)]
+public sealed class WriteCostTests
+{
+    const int BatchEvents = 2000;
+
+    sealed record Cost(double AllocatedBytes, double WalBytes, double Statements);
+
+    [Fact]
+    [Slow]
+    public async Task Storing_and_following_events_stay_within_their_budgets()
+    {
+        // On a shared server, other tests would add to the WAL.
+        await using var server = await OwnPostgres.StartAsync(
+            "shared_preload_libraries=pg_stat_statements",
+            "autovacuum=off",
+            "full_page_writes=off"
+        );
+        await using var store = await MetricsStore.CreateAsync(server.Uri());
+        await store.Database.RowsAsync("CREATE EXTENSION pg_stat_statements", _ => 0);
+        var writer = await store.OwnerAsync(partition: 0);
+        var trace = TeamQuarter.Of(seed: 1).DistinctBy(e => Convert.ToHexString(e.Bytes)).ToList();
+        var events = trace[BatchEvents..];
+        await MetricsStore.WriteAsync(writer, 0, trace[..BatchEvents], () => BatchEvents);
+        await store.FollowAsync();
+
+        var storing = await MeasureAsync(() => MetricsStore.WriteAsync(writer, 0, events, () => BatchEvents));
+        var following = await MeasureAsync(() => store.FollowAsync());
+
+        Assert.Multiple(
+            () => AssertWithin("Storing", storing, new Cost(AllocatedBytes: 3500, WalBytes: 890, Statements: 0.0125)),
+            () =>
+                AssertWithin(
+                    "Following tasks",
+                    following,
+                    new Cost(AllocatedBytes: 4700, WalBytes: 940, Statements: 0.062)
+                )
+        );
+
+        // Without autovacuum, only the follower can have analyzed the table.
+        Assert.True(
+            await store.Database.ValueAsync<bool>("SELECT EXISTS (SELECT FROM pg_stats WHERE tablename = 'task_steps')")
+        );
+
+        async Task<Cost> MeasureAsync(Func<Task> work)
+        {
+            var before = await TotalsAsync(store.Database);
+            await work();
+            var after = await TotalsAsync(store.Database);
+            return new Cost(
+                (after.AllocatedBytes - before.AllocatedBytes) / events.Count,
+                (after.WalBytes - before.WalBytes) / events.Count,
+                (after.Statements - before.Statements) / events.Count
+            );
+        }
+    }
+
+    static async Task<Cost> TotalsAsync(TestDatabase database) =>
+        new(
+            GC.GetTotalAllocatedBytes(precise: true),
+            await database.ValueAsync<double>("SELECT (pg_current_wal_insert_lsn() - '0/0')::float8"),
+            await database.ValueAsync<double>(
+                // The test's own queries don't count.
+                "SELECT sum(calls)::float8 FROM pg_stat_statements WHERE query !~ '::float8'"
+            )
+        );
+
+    static void AssertWithin(string work, Cost cost, Cost limit) =>
+        Assert.True(
+            cost.AllocatedBytes <= limit.AllocatedBytes
+                && cost.WalBytes <= limit.WalBytes
+                && cost.Statements <= limit.Statements,
+            $"{work} costs {cost} per event. The limit is {limit}."
+        );
+}
