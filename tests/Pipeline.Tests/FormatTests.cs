@@ -110,7 +110,10 @@ public sealed class FormatTests
                 await starting;
                 await Until.DoneAsync(
                     "the schema is migrated",
-                    () => pipeline.Database.ValueAsync<bool>("SELECT to_regclass('rev_1.unpacked_events') IS NOT NULL"),
+                    () =>
+                        pipeline.Database.ValueAsync<bool>(
+                            "SELECT to_regclass(revision || '.unpacked_events') IS NOT NULL FROM control.live"
+                        ),
                     isMigrated => isMigrated
                 );
             }

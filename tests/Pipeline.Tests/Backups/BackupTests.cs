@@ -143,7 +143,7 @@ public sealed class BackupTests
         using var folder = new BackupFolder(pipeline);
         await FormatTests.RestoreAsync(pipeline.Database, TestServers.Fixture("format-1/postgres.dump"));
         const string stored =
-            "SELECT md5(string_agg(event_id::text || md5(value), '' ORDER BY event_id)) FROM rev_1.unpacked_events";
+            "SELECT md5(string_agg(event_id::text || md5(value), '' ORDER BY event_id)) FROM rev_1.events";
         var before = await pipeline.Database.ValueAsync<string>(stored);
         var file = await folder.BackUpAsync();
         await folder.LoseDatabaseAsync();

@@ -77,7 +77,7 @@ public sealed class PackedEventsTests
     {
         T Pick<T>(params T[] values) => values[random.Next(values.Length)];
         var e = JsonNode.Parse(Usual)!.AsObject();
-        e["event_id"] = new Guid(random.GetItems<byte>([0x1A, 0xB2, 0xC3, 0x4D], 16)).ToString();
+        e["event_id"] = new Guid(random.GetHexString(32)).ToString();
         e["event_type"] = Pick("annotation", "performance", "backend_computation");
         e["timestamp"] = Received
             .AddTicks(-random.NextInt64(TimeSpan.TicksPerDay * 9000))

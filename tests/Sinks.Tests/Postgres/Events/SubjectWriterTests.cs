@@ -39,26 +39,24 @@ public sealed class SubjectWriterTests
     public async Task A_large_batch_that_loses_the_race_for_an_object_is_not_repeated()
     {
         await using var store = await Store.MigratedAsync();
-        using var mayCommit = new ManualResetEventSlim();
-        var inserted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var first = await store.OwnerAsync(0, armed: point =>
-        {
-            if (point == ArmedPoint.BeforeCommit && inserted.TrySetResult())
-                mayCommit.Wait(Stop);
-        });
-        var second = await store.OwnerAsync(1);
+        var (first, second) = (await store.OwnerAsync(0), await store.OwnerAsync(1));
         // Few objects, so that the second writer looks for them first and finds none.
         var objects = Enumerable.Range(0, Large).Select(i => i % 10);
+        Task WaitsForAsync(string what) =>
+            Until.TrueAsync($"a writer waits for a {what}", TimeSpan.FromSeconds(30), async () =>
+                await store.CountAsync($"pg_stat_activity WHERE datname = current_database() AND wait_event = '{what}'")
+                > 0
+            );
 
-        var winning = Task.Run(() => first.WriteAsync(Of(0, objects, EventAction.Complete), Stop), Stop);
-        await inserted.Task;
-        var losing = second.WriteAsync(Of(0, objects, EventAction.Save, log: 1), Stop);
-        await Until.TrueAsync("the second writer waits for the first", TimeSpan.FromSeconds(30), async () =>
-            await store.CountAsync(
-                "pg_stat_activity WHERE datname = current_database() AND wait_event = 'transactionid'"
-            ) > 0
-        );
-        mayCommit.Set();
+        Task winning,
+            losing;
+        await using (await store.Database.LockAsync("rev_1.outcomes"))
+        {
+            winning = first.WriteAsync(Of(0, objects, EventAction.Complete), Stop);
+            await WaitsForAsync("relation");
+            losing = second.WriteAsync(Of(0, objects, EventAction.Save, log: 1), Stop);
+            await WaitsForAsync("transactionid");
+        }
         await Task.WhenAll(winning, losing);
 
         Assert.Equal("10 10 0 0 10 0", await FiguresAsync(store));
