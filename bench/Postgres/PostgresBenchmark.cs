@@ -7,9 +7,11 @@ static class PostgresBenchmark
 {
     public static async Task RunAsync(Servers servers, Report report, bool quick)
     {
-        foreach (var publish in new[] { Backlog.OfTraceAsync, Backlog.OfTeamAsync })
+        foreach (var isTrace in (bool[])[true, false])
         {
-            var backlog = await publish(servers, quick ? 200_000 : 1_000_000);
+            var backlog = isTrace
+                ? await Backlog.OfTraceAsync(servers, quick ? 200_000 : 1_000_000)
+                : await Backlog.OfTeamAsync(servers, quick ? 200_000 : 500_000);
             report.Line($"  input: {backlog.Name}, {backlog.Count:N0} events");
             await CompareAsync(servers, report, backlog, rounds: quick ? 3 : 5);
             await servers.DropTopicAsync(backlog.Topic);

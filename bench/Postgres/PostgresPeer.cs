@@ -43,10 +43,12 @@ sealed record PostgresPeer(string Name, string Configuration, string Table, int 
             }
         )!;
         var progress = new Progress();
-        for (long stored = 0; stored < Events; )
+        // Telegraf's configuration rejects events without a duration or a result, which are a third of a team's.
+        var events = Math.Min(Events, backlog.Count / 2);
+        for (long stored = 0; stored < events; )
         {
             if (!progress.Alive)
-                throw new InvalidOperationException($"{Name} stopped at {stored} of {Events}:\n{peer.LastLines}");
+                throw new InvalidOperationException($"{Name} stopped at {stored} of {events}:\n{peer.LastLines}");
             await Task.Delay(100);
             progress.Note(stored = await database.CountAsync($"SELECT count(*) FROM {Table}"));
         }
