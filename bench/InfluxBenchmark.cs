@@ -21,7 +21,7 @@ static class InfluxBenchmark
         }
         var trace = new Trace(servers.Repository, InOneMonth);
         int count = Math.Min(trace.Count, quick ? 40_000 : int.MaxValue) * (quick ? 1 : 4);
-        report.Line($"  input: {trace.Source}, {count} events with fresh ids, all in June 2026");
+        report.Line($"  input: {trace.Description}, {count} events with fresh ids, all in June 2026");
         var topic = await servers.NewTopicAsync("influx");
         trace.Publish(servers.Kafka, topic, count, seed: 6, header: false);
         List<double> ours = [],

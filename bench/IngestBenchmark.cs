@@ -8,8 +8,8 @@ using Pipeline.Contracts;
 namespace Pipeline.Benchmarks;
 
 /// <summary>
-/// HTTP → Kafka: batches of 100 real events, acks=all, lz4, 12 partitions. Ours, Confluent.Kafka alone, and Redpanda
-/// Connect.
+/// HTTP → Kafka: batches of 100 events of the commit trace, acks=all, lz4, 12 partitions. Ours, Confluent.Kafka alone,
+/// and Redpanda Connect.
 /// </summary>
 static class IngestBenchmark
 {
@@ -21,7 +21,7 @@ static class IngestBenchmark
         var trace = new Trace(servers.Repository);
         var topic = await servers.NewTopicAsync("ingest");
         var database = await servers.NewDatabaseAsync();
-        report.Line($"  input: {trace.Source}, {trace.Count} events, batches of {BatchEvents}");
+        report.Line($"  input: {trace.Description}, {trace.Count} events, batches of {BatchEvents}");
         HostProcess Start(Servers build, string store) =>
             HostProcess.Ours(
                 build,

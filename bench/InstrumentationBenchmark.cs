@@ -28,7 +28,7 @@ static class InstrumentationBenchmark
         ];
         // Two processes of one build differ by themselves.
         var processes = quick ? 1 : 2;
-        report.Line($"  input: {trace.Source}; {processes} processes of each kind, {Turns} turns of each");
+        report.Line($"  input: {trace.Description}; {processes} processes of each kind, {Turns} turns of each");
         await MeasureAsync("ingest", report, processes, kinds, kind =>
             ObservedIngest.StartAsync(servers, trace, kind.Settings)
         );

@@ -8,9 +8,9 @@ using Pipeline.Contracts;
 namespace Pipeline.Benchmarks;
 
 /// <summary>
-/// Real events: the whole trace where it is, else the excerpt in tests/Fixtures. Events made of it have ids of their
-/// own, and each repetition of the trace names objects of its own: it names nearly every object once, and with the same
-/// ones again each event of a repetition would change an object that is stored.
+/// Events made from public commit logs, not from annotation work: the file in <c>PIPELINE_TRACE</c>, or else the
+/// excerpt in tests/Fixtures. Each repetition gets new event ids and object ids. The trace names nearly every object
+/// once, so with the same ids every repeated event would change a stored object.
 /// </summary>
 sealed class Trace
 {
@@ -36,6 +36,8 @@ sealed class Trace
     }
 
     public string Source { get; }
+
+    public string Description => $"{Source} (made from public commit logs, not annotation work)";
 
     public int Count => _events.Count;
 

@@ -8,12 +8,14 @@ sealed record Backlog(string Name, string Topic, int Count)
 {
     const int BatchEvents = 100;
 
+    public string Description { get; init; } = Name;
+
     /// <summary>The trace, repeated with new event ids and new objects.</summary>
     public static async Task<Backlog> OfTraceAsync(Servers servers, int count)
     {
         var (trace, topic) = (new Trace(servers.Repository), await servers.NewTopicAsync("trace"));
         trace.Publish(servers.Kafka, topic, count, seed: 3);
-        return new Backlog(trace.Source, topic, count);
+        return new Backlog(trace.Source, topic, count) { Description = trace.Description };
     }
 
     /// <summary>The first events of 100 simulated people, as Ingest would have written them.</summary>

@@ -12,7 +12,7 @@ static class PostgresBenchmark
             var backlog = isTrace
                 ? await Backlog.OfTraceAsync(servers, quick ? 200_000 : 1_000_000)
                 : await Backlog.OfTeamAsync(servers, quick ? 200_000 : 500_000);
-            report.Line($"  input: {backlog.Name}, {backlog.Count:N0} events");
+            report.Line($"  input: {backlog.Description}, {backlog.Count:N0} events");
             await CompareAsync(servers, report, backlog, rounds: quick ? 3 : 5);
             await servers.DropTopicAsync(backlog.Topic);
         }

@@ -1,0 +1,139 @@
+using System.Globalization;
+using Pipeline.Reporting.Plans;
+
+namespace Pipeline.Benchmarks;
+
+/// <summary>
+/// Forecasts finished projects on each of their days, and compares the results with the true finish dates.
+/// docs/forecasts.md describes the method. Needs no server.
+/// </summary>
+static class ForecastBenchmark
+{
+    const string FolderVariable = "PIPELINE_FORECAST_PROJECTS";
+    const string TimeColumn = "completed_at";
+
+    /// <summary>The share of the rows that is the plan's total, so that a few stragglers don't set the date.</summary>
+    const int TotalPercent = 95;
+
+    public static async Task RunAsync(Report report)
+    {
+        var folder = Environment.GetEnvironmentVariable(FolderVariable);
+        var files = Directory.Exists(folder) ? Directory.GetFiles(folder, "*.csv") : [];
+        if (files.Length == 0)
+        {
+            report.Line($"  skipped: set {FolderVariable} to a folder with CSV files (docs/forecasts.md)");
+            return;
+        }
+        report.Line("  Days left, errors and widths of ranges are a project's medians, in days.");
+        Print(report, "", ["", "", "", "Pipeline", "", "", "baseline", "", ""]);
+        string[] scores = ["error", "% within", "width"];
+        Print(report, "project", ["days", "forecasts", "days left", .. scores, .. scores]);
+        var rows = new List<double[]>();
+        foreach (var file in files.Order(StringComparer.Ordinal))
+        {
+            var name = Path.GetFileNameWithoutExtension(file);
+            if (Backtest(await ReadDaysAsync(file)) is not { } row)
+            {
+                report.Line($"  {name} has too little history for a forecast");
+                continue;
+            }
+            rows.Add(row);
+            Print(report, name, row.Select(value => $"{value:N0}"));
+        }
+        if (rows.Count > 0)
+            Print(report, "mean of the projects", rows[0].Select((_, i) => $"{rows.Average(r => r[i]):N1}"));
+    }
+
+    /// <returns>The UTC day number of each submission, in ascending order.</returns>
+    static async Task<int[]> ReadDaysAsync(string file)
+    {
+        var lines = await File.ReadAllLinesAsync(file);
+        var column = Array.IndexOf(lines.FirstOrDefault("").Split(','), TimeColumn);
+        if (column < 0)
+            throw new InvalidDataException($"{file} has no column {TimeColumn}. See docs/forecasts.md.");
+        return
+        [
+            .. lines
+                .Skip(1)
+                .Where(line => line.Length > 0)
+                .Select(line => DateTimeOffset.Parse(line.Split(',')[column], CultureInfo.InvariantCulture))
+                .Select(time => DateOnly.FromDateTime(time.UtcDateTime).DayNumber)
+                .Order(),
+        ];
+    }
+
+    /// <returns>The project's row of the table, or null if it never had a forecast.</returns>
+    static double[]? Backtest(int[] submissionDays)
+    {
+        var total = submissionDays.Length * TotalPercent / 100;
+        if (total == 0)
+            return null;
+        var (first, finish) = (submissionDays[0], submissionDays[total - 1]);
+        var perDay = new long[finish - first + 1];
+        foreach (var day in submissionDays.Take(total))
+            perDay[day - first]++;
+
+        var (forecasts, baselines, daysLeft) = (new List<Estimate>(), new List<Estimate>(), new List<double>());
+        for (var today = first + 1; today <= finish; today++)
+        {
+            var past = perDay[..(today - first)];
+            if (Predict(past, total, today) is not { } forecast)
+                continue;
+            forecasts.Add(forecast);
+            baselines.Add(Extrapolate(past, total, today));
+            daysLeft.Add(finish - today + 1);
+        }
+        if (forecasts.Count == 0)
+            return null;
+        return
+        [
+            perDay.Length,
+            forecasts.Count,
+            Report.Median(daysLeft),
+            .. Score(forecasts, finish),
+            .. Score(baselines, finish),
+        ];
+    }
+
+    /// <summary>The product's forecast at the start of a day.</summary>
+    static Estimate? Predict(long[] past, int total, int today)
+    {
+        var history = new ProjectHistory(
+            Id: "project",
+            Name: null,
+            Plan: new(total),
+            ReportsCreation: false,
+            NeedsReview: false,
+            KnownTasks: past.Sum(),
+            Submitted: past.Sum(),
+            Done: [past.Sum()],
+            Finished: [.. past, 0],
+            FirstDay: 0
+        );
+        var forecast = new ProjectOutlook(history, DateOnly.FromDayNumber(today)).Progress().Forecast;
+        return forecast is { FinishP10: { } start, FinishP50: { } expected, FinishP90: { } end }
+            ? new Estimate(start.DayNumber, expected.DayNumber, end.DayNumber)
+            : null;
+    }
+
+    /// <summary>The baseline: the mean pace so far continues, and the range is half to twice the time left.</summary>
+    static Estimate Extrapolate(long[] past, int total, int today)
+    {
+        var days = (total - past.Sum()) / past.Average();
+        int Finish(double factor) => today + (int)Math.Ceiling(factor * days) - 1;
+        return new Estimate(Finish(0.5), Finish(1), Finish(2));
+    }
+
+    static double[] Score(List<Estimate> estimates, int finish) =>
+        [
+            Report.Median(estimates.ConvertAll(e => (double)Math.Abs(e.Expected - finish))),
+            100.0 * estimates.Count(e => e.Start <= finish && finish <= e.End) / estimates.Count,
+            Report.Median(estimates.ConvertAll(e => e.End - e.Start + 1.0)),
+        ];
+
+    static void Print(Report report, string name, IEnumerable<string> cells) =>
+        report.Line($"  {name, -26}{string.Concat(cells.Select(cell => cell.PadLeft(10)))}");
+
+    /// <summary>A finish date and its range, as day numbers.</summary>
+    sealed record Estimate(int Start, int Expected, int End);
+}
