@@ -66,7 +66,7 @@ metadata:
     app.kubernetes.io/name: pipeline
     app.kubernetes.io/instance: "pipeline"
 data:
-  image: "pipeline:0.1.0"
+  image: "pipeline:0.3.0"
 ---
 apiVersion: v1
 kind: Service
@@ -107,7 +107,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: pipeline-processors-a1087074b1
+  name: pipeline-processors-8e082e2c1e
   labels:
     app.kubernetes.io/name: pipeline
     app.kubernetes.io/instance: "pipeline"
@@ -119,7 +119,7 @@ spec:
     app.kubernetes.io/name: pipeline
     app.kubernetes.io/instance: "pipeline"
     pipeline/host: processors
-    pipeline/image: a1087074b1
+    pipeline/image: 8e082e2c1e
   ports:
     - { name: http, port: 8080, targetPort: 8080 }
 ---
@@ -169,7 +169,7 @@ spec:
         app.kubernetes.io/name: pipeline
         pipeline/deployment: ingest
         pipeline/host: ingest
-        pipeline/image: a1087074b1
+        pipeline/image: 8e082e2c1e
       annotations:
         kubectl.kubernetes.io/default-container: pipeline
     spec:
@@ -222,7 +222,7 @@ spec:
               echo "Waiting until all processors run $OWN_IMAGE."
               # Twice, so that one lost DNS response can't end the wait.
               until upgraded && upgraded; do sleep 1; done
-          image: "pipeline:0.1.0"
+          image: "pipeline:0.3.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:
@@ -235,17 +235,17 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
           env:
-            - { name: OWN_IMAGE, value: "pipeline:0.1.0" }
+            - { name: OWN_IMAGE, value: "pipeline:0.3.0" }
             - name: CURRENT_IMAGE
               valueFrom:
                 configMapKeyRef: { name: pipeline-image, key: image }
             - { name: ALL_PROCESSORS, value: pipeline-processors }
-            - { name: UPGRADED_PROCESSORS, value: pipeline-processors-a1087074b1 }
+            - { name: UPGRADED_PROCESSORS, value: pipeline-processors-8e082e2c1e }
             - { name: INGEST_SERVICE, value: pipeline-ingest }
       containers:
         - name: pipeline
           args: [ingest]
-          image: "pipeline:0.1.0"
+          image: "pipeline:0.3.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:
@@ -338,7 +338,7 @@ spec:
         pipeline/deployment: analysis
         pipeline/engine: "true"
         pipeline/host: processors
-        pipeline/image: a1087074b1
+        pipeline/image: 8e082e2c1e
       annotations:
         kubectl.kubernetes.io/default-container: pipeline
     spec:
@@ -368,7 +368,7 @@ spec:
       containers:
         - name: pipeline
           args: [processors]
-          image: "pipeline:0.1.0"
+          image: "pipeline:0.3.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:
@@ -459,7 +459,7 @@ spec:
         app.kubernetes.io/name: pipeline
         pipeline/deployment: processors
         pipeline/host: processors
-        pipeline/image: a1087074b1
+        pipeline/image: 8e082e2c1e
       annotations:
         kubectl.kubernetes.io/default-container: pipeline
     spec:
@@ -489,7 +489,7 @@ spec:
       containers:
         - name: pipeline
           args: [processors]
-          image: "pipeline:0.1.0"
+          image: "pipeline:0.3.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:

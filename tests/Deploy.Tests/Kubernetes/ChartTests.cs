@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Pipeline.Deploy.Tests.Packages;
 using Pipeline.Support;
 
 namespace Pipeline.Deploy.Tests.Kubernetes;
@@ -220,9 +221,18 @@ public sealed class ChartTests
     }
 
     [Fact]
+    public async Task The_default_image_has_the_version_of_the_build()
+    {
+        var objects = await Chart.ObjectsAsync("minimal");
+        Assert.Equal($"pipeline:{VersionTests.Version}", (string?)objects["ConfigMap/pipeline-image"]["data"]!["image"]);
+    }
+
+    [Fact]
     public async Task The_plain_manifests_are_the_rendered_chart()
     {
-        var (exitCode, output) = await Chart.RenderAsync("minimal", "", "--no-hooks");
+        // The same run may not have written a new version to Chart.yaml yet.
+        var version = VersionTests.Version;
+        var (exitCode, output) = await Chart.RenderAsync("minimal", "", $"--no-hooks --set-string image.tag={version}");
         Assert.True(exitCode == 0, output);
         var lines = output
             .Split('\n')
@@ -238,11 +248,7 @@ public sealed class ChartTests
         if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
             await File.WriteAllTextAsync(file, expected);
         Assert.Equal(expected, await File.ReadAllTextAsync(file));
-        var version = Regex.Match(
-            await File.ReadAllTextAsync($"{TestServers.Repository}/Directory.Build.props"),
-            "<VersionPrefix>(.*?)<"
-        );
-        Assert.Contains($"image: \"pipeline:{version.Groups[1]}\"", expected, StringComparison.Ordinal);
+        Assert.Contains($"image: \"pipeline:{version}\"", expected, StringComparison.Ordinal);
     }
 
     static async Task PassAsync(string command)
