@@ -60,26 +60,55 @@ public sealed class FormatTests
         await pipeline.Watch.AssertAlwaysZeroAsync();
     }
 
-    [Fact]
-    public async Task A_database_of_format_2_gives_the_answers_that_its_release_gave()
+    [Theory]
+    [InlineData("format-2")]
+    [InlineData("format-3")]
+    public async Task A_database_gives_the_answers_that_its_release_gave(string format)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
-        await RestoreAsync(pipeline.Database, TestServers.Fixture("format-2/postgres.dump"));
-        using var recorded = JsonDocument.Parse(
-            await File.ReadAllBytesAsync(TestServers.Fixture("format-2/answers.json"))
-        );
-        // Only migrate: running processors would apply retention, so the result would depend on today's date.
-        var (exitCode, output) = await pipeline.CommandAsync("Processors", ["--migrate"]);
-        Assert.True(exitCode == 0, output);
-        var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
+        var ingest = await OpenAsync(pipeline, format);
 
-        var differences = new List<string>();
-        foreach (var answer in recorded.RootElement.GetProperty("answers").EnumerateObject())
+        await AssertRecordedAsync(ingest, format);
+        await pipeline.Watch.AssertAlwaysZeroAsync();
+    }
+
+    [Fact]
+    [Slow]
+    public async Task Importing_the_files_of_format_3_again_adds_nothing()
+    {
+        await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
+        var ingest = await OpenAsync(pipeline, "format-3");
+        const string counts = """
+            SELECT concat_ws(' ', (SELECT count(*) FROM pipeline.events), (SELECT count(*) FROM pipeline.dead_letters),
+                (SELECT count(*) FROM control.imported_rows))
+            """;
+        var before = await pipeline.Database.ValueAsync<string>(counts);
+        await pipeline.StartProcessorsAsync();
+
+        foreach (var file in (string[])["format-3/hours.csv", "label-studio/04-drafts/export.json"])
         {
-            var now = await StatisticsApiTests.AskAsync(ingest, answer.Name["/api/v1/".Length..]);
-            differences.AddRange(Differences(answer.Name, answer.Value, now).Select(d => d.Text));
+            using var body = new ByteArrayContent(await File.ReadAllBytesAsync(TestServers.Fixture(file)));
+            using var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/sources"), body);
+            var report = JsonElement.Parse(await response.Content.ReadAsStringAsync());
+            Assert.True(response.IsSuccessStatusCode, $"{report}");
+            Assert.Equal(0, report.GetProperty("refused").GetInt32());
+            Assert.NotEqual(0, report.GetProperty("accepted").GetInt32());
         }
-        Assert.True(differences.Count == 0, string.Join('\n', differences));
+        // The database also has the offsets of the topic that filled it.
+        var sent = (await pipeline.Topic.EndsAsync()).Values.Sum();
+        await Until.DoneAsync(
+            "the imported events are processed",
+            () =>
+                pipeline.Database.ValueAsync<long>(
+                    "SELECT coalesce(sum(next_offset), 0)::bigint FROM pipeline.offsets WHERE topic = $1",
+                    pipeline.Topic.Name
+                ),
+            processed => processed >= sent
+        );
+        await pipeline.TasksFollowedAsync();
+
+        Assert.Equal(before, await pipeline.Database.ValueAsync<string>(counts));
+        await AssertRecordedAsync(ingest, "format-3");
         await pipeline.Watch.AssertAlwaysZeroAsync();
     }
 
@@ -87,6 +116,7 @@ public sealed class FormatTests
     [Slow]
     [InlineData("format-1")]
     [InlineData("format-2")]
+    [InlineData("format-3")]
     public async Task A_database_is_migrated_in_place_while_events_arrive(string format)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2, isEmpty: true);
@@ -131,15 +161,10 @@ public sealed class FormatTests
         );
         Assert.Equal(sent.Select(Convert.ToHexString).Order(), stored.Select(Convert.ToHexString).Order());
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
-        using var answers = JsonDocument.Parse(
-            await File.ReadAllBytesAsync(TestServers.Fixture($"{format}/answers.json"))
-        );
-        foreach (var answer in answers.RootElement.GetProperty("answers").EnumerateObject())
-        {
-            var now = await StatisticsApiTests.AskAsync(ingest, answer.Name["/api/v1/".Length..]);
-            var differences = Differences(answer.Name, answer.Value, now);
-            Assert.DoesNotContain(differences, d => format != "format-1" || !Corrected.ContainsKey(d.Field));
-        }
+        // The later formats' responses report whether the task metrics are up to date.
+        if (format != "format-1")
+            await pipeline.TasksFollowedAsync();
+        await AssertRecordedAsync(ingest, format);
         await pipeline.Watch.AssertAlwaysZeroAsync();
     }
 
@@ -183,6 +208,34 @@ public sealed class FormatTests
             )
         );
         await pipeline.Watch.AssertAlwaysZeroAsync();
+    }
+
+    /// <summary>Restores and migrates a database, and starts Ingest on it.</summary>
+    static async Task<HostProcess> OpenAsync(PipelineUnderTest pipeline, string format)
+    {
+        await RestoreAsync(pipeline.Database, TestServers.Fixture($"{format}/postgres.dump"));
+        // Only migrate: running processors would apply retention, so the result would depend on today's date.
+        var (exitCode, output) = await pipeline.CommandAsync("Processors", ["--migrate"]);
+        Assert.True(exitCode == 0, output);
+        return await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
+    }
+
+    static async Task AssertRecordedAsync(HostProcess ingest, string format)
+    {
+        using var recorded = JsonDocument.Parse(
+            await File.ReadAllBytesAsync(TestServers.Fixture($"{format}/answers.json"))
+        );
+        var differences = new List<string>();
+        foreach (var answer in recorded.RootElement.GetProperty("answers").EnumerateObject())
+        {
+            var now = await StatisticsApiTests.AskAsync(ingest, answer.Name["/api/v1/".Length..]);
+            differences.AddRange(
+                Differences(answer.Name, answer.Value, now)
+                    .Where(d => format != "format-1" || !Corrected.ContainsKey(d.Field))
+                    .Select(d => d.Text)
+            );
+        }
+        Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
 
     static async Task AssertAnswersAsync(PipelineUnderTest pipeline, HostProcess ingest, JsonDocument told)
