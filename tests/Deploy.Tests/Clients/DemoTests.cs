@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.IO.Compression;
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
@@ -27,14 +28,7 @@ public sealed class DemoTests
         server.Start();
         var taken = ((IPEndPoint)server.LocalEndpoint).Port;
         using var folder = new OutsideFolder();
-        // Another test project packs the tool too, so this one has its own intermediate folders.
-        await folder.RunAsync(
-            """
-            dotnet pack "$REPO/src/Cli" --no-build -c Release -o packages --disable-build-servers \
-                -p:PublishDir="$PWD/publish/" -p:NuspecOutputPath="$PWD/nuspec/"
-            NUGET_PACKAGES=$PWD/.cache dotnet tool install --tool-path tool --source packages Pipeline.Cli
-            """
-        );
+        await InstallToolAsync(folder);
         await File.WriteAllTextAsync($"{folder.Path}/postgres", production.Uri + "\r\n");
         var start = new ProcessStartInfo(
             "bash",
@@ -86,6 +80,26 @@ public sealed class DemoTests
         );
         Assert.Equal("public", await production.ValueAsync<string>(SelectSchemas));
         Assert.Equal(42, await production.ValueAsync<int>("SELECT total FROM invoices"));
+    }
+
+    /// <summary>Packing takes long, so this also checks the package and the tool's other commands.</summary>
+    static async Task InstallToolAsync(OutsideFolder folder)
+    {
+        var output = await folder.RunAsync(
+            """
+            dotnet pack "$REPO/src/Cli" --no-build -c Release -o packages --disable-build-servers -m:1 \
+                -p:PublishDir="$PWD/publish/" -p:NuspecOutputPath="$PWD/nuspec/"
+            NUGET_PACKAGES=$PWD/.cache dotnet tool install --tool-path tool --source packages Pipeline.Cli
+            tool/pipeline process --help
+            tool/pipeline completion zsh
+            """
+        );
+        Assert.Contains("Pipeline:Postgres", output, StringComparison.Ordinal);
+        Assert.EndsWith("compdef _pipeline pipeline\n", output, StringComparison.Ordinal);
+        await using var package = await ZipFile.OpenReadAsync(Directory.GetFiles($"{folder.Path}/packages").Single());
+        Assert.NotNull(package.GetEntry("README.md"));
+        using var manifest = new StreamReader(await package.GetEntry("Pipeline.Cli.nuspec")!.OpenAsync());
+        Assert.Contains(">MIT</license>", await manifest.ReadToEndAsync(), StringComparison.Ordinal);
     }
 
     static async Task AssertTeamAsync(Uri console)

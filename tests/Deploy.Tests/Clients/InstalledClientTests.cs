@@ -21,11 +21,11 @@ public sealed class InstalledClientTests(RunningPipeline running) : IClassFixtur
             $"""
             cp "$REPO"/examples/dotnet/*.* .
             dotnet pack "$REPO/src/Contracts" --no-build -c Release -o packages --disable-build-servers
-            export NUGET_PACKAGES=$PWD/.cache INGEST_URL={ingest}
+            export NUGET_PACKAGES=$PWD/.cache INGEST_URL={ingest} RunAnalyzers=false
             dotnet run --disable-build-servers
             sed -n '/^```csharp/,/^```$/p' .cache/pipeline.contracts/*/README.md |
                 sed -e '/^```/d' -e 's/localhost:8080/{ingest.Authority}/' -e 's/"ada"/"eve"/' >Program.cs
-            dotnet run --disable-build-servers
+            dotnet run --no-restore --disable-build-servers
             """
         );
 
