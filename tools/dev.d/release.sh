@@ -73,6 +73,7 @@ release_check_tools() {
       chart) helm=$(helm_path) || missing+=("chart: install Helm (https://helm.sh), or install micromamba") ;;
       images)
         [[ ${image##*/} != *[:@]* ]] || die "PIPELINE_IMAGE is '$image', but it must be a name without a tag. The tag is the version"
+        toolbox_engine images dotnet
         docker_answers || missing+=("images: install Docker and start it, so that 'docker info' succeeds")
         ;;
     esac
@@ -83,6 +84,22 @@ release_check_tools() {
 }
 
 docker_answers() { timeout 30 docker info >/dev/null 2>&1 9>&-; }
+
+# toolbox_engine ARGUMENT…: starts the toolbox's container engine, unless another one runs or DOCKER_HOST names another
+# one. It has no registry, so the arguments tell its script which images to build.
+toolbox_engine() {
+  local containers=$PIPELINE_TOOLBOX/containers/containers variables
+  [ -x "$containers" ] && is_root || return 0
+  case ${DOCKER_HOST:-} in
+    '') ! docker_answers || return 0 ;;
+    "unix://$(dirname "${CONTAINERS_CONF:-}")/docker.sock") ;;
+    *) return 0 ;;
+  esac
+  say "using the toolbox's container engine, with stand-ins for the official images (the first run builds them) …"
+  variables=$("$containers" up 9>&-) || die "the toolbox's container engine did not start; see above"
+  "$containers" "$@" 9>&- || die "the toolbox could not build its images; see above"
+  eval "$variables"
+}
 
 # release_copy_sources FOLDER: updates a copy of the files that Git tracks, including uncommitted changes. Building there
 # keeps stray files out of the release and leaves the checkout's bin and obj alone. Only changed files get a new
