@@ -9,23 +9,31 @@ static class Builds
     /// <summary>The working tree with a higher version and one more migration, which creates <c>control.next_release</c>.</summary>
     public const string NextVersion = "77.0.0";
 
-    /// <summary>The release that wrote <c>tests/Fixtures/format-2</c>.</summary>
-    public const string Format2Tag = "format-2";
+    /// <summary>The fixture with a database that the previous release wrote.</summary>
+    public const string PreviousFormat = "format-3";
 
-    /// <summary>The images' repository. Its tags are the two versions, <c>VERSION-slim</c> and <see cref="Format2Tag"/>.</summary>
+    /// <summary>The images' repository. Its tags are the three versions and <c>VERSION-slim</c>. The next one has no Python.</summary>
     public const string Image = "pipeline-test";
 
     /// <summary>The output of <c>./dev release</c> for the working tree.</summary>
     public static string Current => Folder("current");
 
-    public static string CurrentArchive => Directory.GetFiles(Current, "pipeline-*-linux-*.tar.gz").Single();
+    public static string CurrentArchive => Archive("current");
 
-    public static string CurrentVersion => Path.GetFileName(CurrentArchive).Split("-linux-")[0]["pipeline-".Length..];
+    public static string CurrentVersion => VersionOf(CurrentArchive);
 
-    public static string NextArchive => Directory.GetFiles(Folder("next"), "pipeline-*-linux-*.tar.gz").Single();
+    public static string NextArchive => Archive("next");
 
-    /// <summary>A folder with that release's <c>pipeline.dll</c>, which needs the ASP.NET Core runtime.</summary>
-    public static string Format2Program => Folder(Format2Tag);
+    /// <summary>The previous release, as its own <c>./dev release</c> builds it.</summary>
+    public static string PreviousArchive => Archive("previous");
+
+    public static string PreviousVersion => VersionOf(PreviousArchive);
+
+    public static string PreviousChart => $"{Folder("previous")}/pipeline-{PreviousVersion}.tgz";
+
+    static string Archive(string build) => Directory.GetFiles(Folder(build), "pipeline-*-linux-*.tar.gz").Single();
+
+    static string VersionOf(string archive) => Path.GetFileName(archive).Split("-linux-")[0]["pipeline-".Length..];
 
     static string Folder(string name)
     {

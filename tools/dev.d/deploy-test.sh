@@ -1,69 +1,92 @@
 # shellcheck shell=bash
-# What ./dev test --deploy installs. tests/Deploy.Tests/Builds.cs describes the builds and repeats these names.
+# What ./dev test --deploy and --compose install. tests/Deploy.Tests/Builds.cs describes the builds and repeats these names.
 
 TEST_IMAGE=pipeline-test
 NEXT_VERSION=77.0.0
-FORMAT_2_COMMIT=c51b9c463e76b29279df48b449e18c846a7b3aff
+# Release 0.2.0, from which every upgrade test starts. Its files and images carry the version 0.1.0.
+PREVIOUS_COMMIT=055ef9299acc4b96074d3e76bb7a03f7673330d8
 
 deploy_test_engine() {
-  local containers=$PIPELINE_TOOLBOX/containers/containers variables
-  ! docker_answers || return 0
-  [ -x "$containers" ] || die "these tests need a container engine. Install Docker and start it, so that 'docker info' succeeds"
-  say "starting the toolbox's container engine (the first run builds its images) …"
-  variables=$("$containers" up 9>&-) || die "the toolbox's container engine did not start; see above"
-  "$containers" images 9>&- || die "the toolbox could not build its images; see above"
-  eval "$variables"
+  git -C "$REPO" cat-file -e "$PREVIOUS_COMMIT" ||
+    die "these tests upgrade from commit $PREVIOUS_COMMIT, which this clone lacks. Run: git fetch --unshallow"
+  export PIPELINE_TEST_PREVIOUS_COMMIT=$PREVIOUS_COMMIT
+  # The result is cached, so an engine that starts here doesn't move the run's shared servers into containers.
+  compose_works || true
+  deploy_test_server_images >"$STATE/run/images.yaml"
+  toolbox_engine for "$STATE/run/images.yaml"
+  docker_answers || die "these tests need a container engine. Install Docker and start it, so that 'docker info' succeeds"
 }
 
+# The images of both releases' Compose files, with the defaults of variables, and the older ones that a test upgrades.
+deploy_test_server_images() {
+  git -C "$REPO" show "$PREVIOUS_COMMIT:compose/compose.yaml" | cat - "$REPO/compose/compose.yaml" |
+    sed -nE '/PIPELINE_IMAGE/d; s/[$][{][A-Z_]+:-(.*)[}]/\1/; /^ *image:/p'
+  printf 'image: %s\n' rabbitmq:3.13 influxdb:2.7
+}
+
+# The builds stay in .dev/deploy-test. PIPELINE_TEST_BUILDS names a folder of builds to use even if they are out of date.
 deploy_test_builds() {
+  local version checksum
   [ -z "${PIPELINE_TEST_BUILDS:-}" ] || return 0
-  export PIPELINE_TEST_BUILDS=$STATE/builds
-  git -C "$REPO" cat-file -e "$FORMAT_2_COMMIT" ||
-    die "these tests upgrade from commit $FORMAT_2_COMMIT, which this clone lacks. Run: git fetch --unshallow"
-  PIPELINE_IMAGE=$TEST_IMAGE "$REPO/dev" release --out "$PIPELINE_TEST_BUILDS/current" 9>&-
-  deploy_test_other_builds
+  export PIPELINE_TEST_BUILDS=$REPO/.dev/deploy-test/builds
+  version=$(release_version) checksum=$(deploy_test_checksum)
+  deploy_test_build previous "$PREVIOUS_COMMIT"
+  deploy_test_build current "$checksum"
+  deploy_test_build next "$checksum"
 }
 
-# Their sources stay in .dev/deploy-test, so that the next run builds incrementally.
-deploy_test_other_builds() {
-  local source=$REPO/.dev/deploy-test/next version
-  version=$(release_version)
-  say "building the next release …"
-  release_copy_sources "$source" >/dev/null
-  logged_step next deploy_test_next
-  say "building the release of format 2 …"
-  source=$REPO/.dev/deploy-test/$FORMAT_2_COMMIT
-  mkdir -p "$source" && git -C "$REPO" archive "$FORMAT_2_COMMIT" | tar -xC "$source"
-  logged_step format-2 deploy_test_format_2
+deploy_test_checksum() {
+  git -C "$REPO" diff --no-ext-diff --binary "$PREVIOUS_COMMIT" -- src python deploy compose ops 'Directory.*' global.json \
+    package.json LICENSE .dockerignore tools/dev.d/{release,deploy-test}.sh | sha256sum
 }
 
-# Replaces only the product's own assemblies in the current archive and image, which saves two ReadyToRun builds.
+# deploy_test_build NAME SOURCES: fills the folder $out, unless it was built from these sources and still has its image.
+deploy_test_build() {
+  local out=$PIPELINE_TEST_BUILDS/$1 source=$REPO/.dev/deploy-test/$1
+  if [ -f "$out.stamp" ] && [ "$(cat "$out.stamp")" = "$2 $(deploy_test_image_id)" ]; then
+    say "the $1 release is up to date"
+    return
+  fi
+  say "building the $1 release …"
+  rm -rf "$out" "$out.stamp"
+  "deploy_test_$1"
+  echo "$2 $(deploy_test_image_id)" >"$out.stamp"
+}
+
+# The image has the version that is in the archive's name.
+deploy_test_image_id() {
+  local tag
+  tag=$(basename "$out"/pipeline-*-linux-*.tar.gz "-$(release_runtime).tar.gz")
+  docker image inspect -f '{{.Id}}' "$TEST_IMAGE:${tag#pipeline-}" 2>/dev/null
+}
+
+deploy_test_previous() {
+  rm -rf "$source"
+  git clone -q --shared --no-checkout "$REPO" "$source"
+  git -C "$source" checkout -q --detach "$PREVIOUS_COMMIT"
+  PIPELINE_IMAGE=$TEST_IMAGE "$source/dev" release --only archive,chart,images --out "$out" 9>&-
+  rm -rf "$source"
+}
+
+deploy_test_current() { PIPELINE_IMAGE=$TEST_IMAGE "$REPO/dev" release --out "$out" 9>&-; }
+
 deploy_test_next() {
-  local work=$PIPELINE_TEST_BUILDS/next/work
+  release_copy_sources "$source" >/dev/null
+  logged_step next deploy_test_next_files
+}
+
+# Replaces only the product's own assemblies in the current archive and slim image, which saves two ReadyToRun builds.
+deploy_test_next_files() {
+  local work=$out/work
   echo 'CREATE TABLE next_release (id int PRIMARY KEY);' >src/Sinks/Postgres/Schema/Control/9000_next_release.sql
   release_dotnet build src/Cli -p:VersionPrefix="$NEXT_VERSION"
   mkdir -p "$work/pipeline-$NEXT_VERSION" "$work/image/files"
   cp src/Cli/bin/Release/net10.0/{pipeline,Pipeline.*}.{dll,pdb} "$work/image/files/"
   tar -xzf "$PIPELINE_TEST_BUILDS/current/pipeline-$version-$(release_runtime).tar.gz" -C "$work/pipeline-$NEXT_VERSION" --strip-components 1
   cp "$work"/image/files/* "$work/pipeline-$NEXT_VERSION/app/"
-  pack_archive "$work/pipeline-$NEXT_VERSION" "$PIPELINE_TEST_BUILDS/next"
-  deploy_test_image "$NEXT_VERSION" "$work/image" 'COPY files /app/Cli'
+  pack_archive "$work/pipeline-$NEXT_VERSION" "$out"
+  printf '%s\n' "FROM $TEST_IMAGE:$version-slim" 'USER root' 'COPY files /app/Cli' \
+    'RUN cd /app && rm -r Ingest Processors && cp -al Cli Ingest && cp -al Cli Processors' 'USER 1654' >"$work/image/Dockerfile"
+  docker build -t "$TEST_IMAGE:$NEXT_VERSION" "$work/image"
   rm -rf "$work"
-}
-
-deploy_test_format_2() {
-  local host
-  with_compiler_server publish src/Cli -o "$PWD/image/files" --use-current-runtime --no-self-contained -p:UseAppHost=false \
-    -p:RunAnalyzers=false -p:EnableSourceControlManagerQueries=false -p:EnableSourceLink=false -p:SourceRevisionId="$FORMAT_2_COMMIT"
-  for host in Ingest Processors; do cp image/files/pipeline.deps.json "image/files/Pipeline.$host.deps.json"; done
-  chmod -R a+rX image/files
-  cp -rT image/files "$PIPELINE_TEST_BUILDS/format-2"
-  deploy_test_image format-2 "$PWD/image" 'RUN rm -r /app/Cli' 'COPY files /app/Cli'
-}
-
-# deploy_test_image TAG CONTEXT INSTRUCTION…: the current image, after the instructions have changed /app/Cli.
-deploy_test_image() {
-  printf '%s\n' "FROM $TEST_IMAGE:$version" 'USER root' "${@:3}" \
-    'RUN cd /app && rm -r Ingest Processors && cp -al Cli Ingest && cp -al Cli Processors' 'USER 1654' >"$2/Dockerfile"
-  docker build -t "$TEST_IMAGE:$1" "$2"
 }

@@ -5,13 +5,8 @@ namespace Pipeline.Deploy.Tests.Kubernetes;
 /// <summary>The toolbox's Kubernetes with the builds' images. It is deleted afterwards only if the tests started it.</summary>
 public sealed class Cluster : IAsyncDisposable
 {
-    /// <summary>
-    /// The other builds, on the slim image, because copying Python to the node again for each would take minutes. In the
-    /// broken one, the host that the variable <c>BROKEN_HOST</c> names exits at startup.
-    /// </summary>
-    internal const string Format2Tag = "kubernetes-format-2",
-        NextTag = "kubernetes-next",
-        BrokenTag = "kubernetes-broken";
+    /// <summary>The current slim image, in which the host that the variable <c>BROKEN_HOST</c> names exits at startup.</summary>
+    internal const string BrokenTag = "kubernetes-broken";
 
     static readonly TimeSpan Deadline = TimeSpan.FromMinutes(30);
 
@@ -30,23 +25,20 @@ public sealed class Cluster : IAsyncDisposable
         if (_variables is not null)
             return _variables;
         var (image, version) = (Builds.Image, Builds.CurrentVersion);
-        _isOwn = (await RunAsync($"{Script} status")).Contains("does not run", StringComparison.Ordinal);
+        _isOwn |= (await RunAsync($"{Script} status")).Contains("does not run", StringComparison.Ordinal);
         var output = await RunAsync($"{Script} up");
         await RunAsync(
             $$"""
             eval "$('{{TestServers.Toolbox}}/containers/containers' up)"
             folder=$(mktemp -d) && trap 'rm -r "$folder"' EXIT
-            load() {
-              printf '%s\n' 'FROM {{image}}:{{version}}-slim' "${@:2}" > "$folder/Dockerfile"
-              podman build -q --layers=false -t "{{image}}:$1" "$folder"
-              {{Script}} load "{{image}}:$1"
-              podman rmi "{{image}}:$1"
-            }
-            copy() { load "$1" 'USER root' 'RUN rm -r /app' "COPY --from={{image}}:$2 /app /app" 'USER 1654'; }
-            copy {{Format2Tag}} {{Builds.Format2Tag}}
-            load {{BrokenTag}} 'ENTRYPOINT ["sh", "-c", "[ $0 != $BROKEN_HOST ] && exec pipeline $0"]'
-            copy {{NextTag}} {{Builds.NextVersion}}
-            {{Script}} load {{image}}:{{version}} postgres:17 apache/kafka:4.2.0 rabbitmq:4 influxdb:2.7
+            printf '%s\n' 'FROM {{image}}:{{version}}-slim' \
+              'ENTRYPOINT ["sh", "-c", "[ $0 != $BROKEN_HOST ] && exec pipeline $0"]' > "$folder/Dockerfile"
+            podman build -q --layers=false -t {{image}}:{{BrokenTag}} "$folder"
+            for tag in {{Builds.PreviousVersion}} {{version}} {{Builds.NextVersion}} {{BrokenTag}}; do
+              {{Script}} load {{image}}:$tag
+            done
+            podman rmi {{image}}:{{BrokenTag}}
+            {{Script}} load postgres:17 apache/kafka:4.2.0 rabbitmq:4 influxdb:2.7
             """
         );
         return _variables = string.Join(

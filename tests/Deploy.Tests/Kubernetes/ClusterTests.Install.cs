@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using Pipeline.Support;
 
 namespace Pipeline.Deploy.Tests.Kubernetes;
@@ -17,7 +16,7 @@ public sealed partial class ClusterTests
         await site.FollowAsync("Install", 1);
         await site.FollowAsync("Create keys");
         Assert.Equal("401", await site.RunAsync($"curl -so /dev/null -w '%{{http_code}}' {site.Ingest}api/v1/users"));
-        await using var sender = new SteadySender(site.Ingest, site.Read("producer.key"));
+        await using var sender = await site.StartSenderAsync("producer.key");
         await site.WaitUntilStoredAsync(sender);
 
         await site.FollowAsync("Monitor");
@@ -54,8 +53,11 @@ public sealed partial class ClusterTests
               kubectl exec -i deploy/pipeline-processors -- curl -fsS -o /dev/null -H @- http://127.0.0.1:8080/metrics
             """
         );
-        await AssertEnginesAsync(site);
+        await AssertEnginesAsync(site, 2);
         await StartIngestWithoutPostgresAsync(site, sender);
+        // The running Ingest pods follow the Service's addresses.
+        await site.RunAsync("kubectl scale deploy/pipeline-analysis --replicas 1");
+        await AssertEnginesAsync(site, 1);
         await site.AssertStoredOnceAsync(sender);
     }
 
@@ -70,22 +72,45 @@ public sealed partial class ClusterTests
             """
         );
 
-    static async Task AssertEnginesAsync(Installation site)
+    /// <summary>Waits until every Ingest pod has exactly the analysis pods as its engines, all of them from DNS.</summary>
+    static async Task AssertEnginesAreFromDnsAsync(Installation site, int count)
     {
-        // The cluster's DNS may still have cached the addresses of the replaced pods.
+        var pods = await site.WaitForPodsAsync($"{count} engines are ready", pods =>
+            pods.All(p => p.IsReady) && pods.Count(p => p.Deployment == "analysis") == count
+        );
+        var addresses = await site.RunAsync(
+            "kubectl get pods -l pipeline/deployment=analysis -o jsonpath='{.items[*].status.podIP}'"
+        );
+        var expected = string.Join(", ", addresses.Split(' ').Select(a => $"http://{a}:8080/ dns ready").Order());
+        foreach (var ingest in pods.Where(p => p.IsIngest))
+            await Installation.WaitAsync(
+                $"{ingest.Name} has the engines {expected}",
+                async () =>
+                {
+                    var response = await site.GetFromPodAsync(ingest.Name, "/api/v1/ops/instances");
+                    return JsonNode.Parse(response)!["engines"] is JsonArray engines
+                        ? string.Join(", ", engines.Select(e => $"{e!["address"]} {e["source"]} {e["state"]}").Order())
+                        : response;
+                },
+                found => found == expected
+            );
+    }
+
+    static async Task AssertEnginesAsync(Installation site, int count)
+    {
+        await AssertEnginesAreFromDnsAsync(site, count);
         await Installation.WaitAsync(
-            "Ingest reaches both engines",
-            async () => (await site.RequestAsync("api/v1/ops/workers")).ToJsonString(),
-            workers => Regex.Count(workers, "\"isolation\"") == 2
+            "Ingest reaches every engine, and Python has started there",
+            () => site.RequestAsync("api/v1/ops/workers"),
+            workers => workers["engines"]!.AsArray().Count(e => e!["state"]?["python"]?["isolation"] is not null) == count
         );
-        var result = await site.RequestAsync(
+        var response = await site.RequestAsync(
             "api/v1/analyze",
-            """{"algorithm":"anomaly_detection","input":{"values":[1,2,1,2,1,2,1,2,1,2,1,90]}}"""
+            """{"algorithm":"kmeans","parameters":{"k":2},"input":{"values":[1,2,101,102]}}"""
         );
-        site.Say($"{result.ToJsonString()}");
-        var engines = (await site.PodsAsync()).FindAll(p => p.Deployment == "analysis");
-        Assert.Equal(2, engines.Count);
-        foreach (var engine in engines.Select(p => p.Name))
+        var labels = response["result"]!["labels"]!.AsArray().Select(l => (int)l!).ToList();
+        Assert.Equal([labels[0], labels[0], 1 - labels[0], 1 - labels[0]], labels);
+        foreach (var engine in (await site.PodsAsync()).Where(p => p.Deployment == "analysis").Select(p => p.Name))
         {
             var health = JsonNode.Parse(await site.GetFromPodAsync(engine, "/health"))!;
             var isolation = health["analysis"]!["python"]!["isolation"]!;

@@ -12,7 +12,7 @@ public sealed partial class ClusterTests
     {
         await using var site = new Installation();
         await site.StartServersAsync(cluster, withOptional: false);
-        await site.UseChartAsync(Cluster.Format2Tag);
+        await site.UsePreviousChartAsync();
         await site.FollowAsync("Install");
         const string Values = """
             settings: { BROKEN_HOST: ingest }
@@ -22,8 +22,8 @@ public sealed partial class ClusterTests
             """;
         await site.RunAsync(site.Commands("Install", 1).Replace("\nEND", $"\n{Values}\nEND", StringComparison.Ordinal));
         await site.RunAsync(site.Commands("Create keys").Replace("pipeline doctor", "", StringComparison.Ordinal));
-        await using var sender = new SteadySender(site.Ingest, site.Read("producer.key"));
-        await site.DefineAsync($"OLD={Cluster.Format2Tag}");
+        await using var sender = await site.StartSenderAsync("producer.key");
+        await site.DefineAsync($"OLD={Builds.PreviousVersion}");
         var stable = Assert.Single(await site.PodsAsync(), p => p.IsIngest).Name;
 
         await site.UseChartAsync(Cluster.BrokenTag);
@@ -34,7 +34,7 @@ public sealed partial class ClusterTests
         await site.UseChartAsync(Builds.CurrentVersion);
         await site.DefineAsync($"NEW={Builds.CurrentVersion}");
         await site.FollowAsync(BlueGreen);
-        await AssertServingAsync(site, Cluster.Format2Tag);
+        await AssertServingAsync(site, Builds.PreviousVersion);
         Assert.Equal(0, await AcceptedByCandidateAsync(site));
         await site.FollowAsync(BlueGreen, 1);
         await AssertServingAsync(site, Builds.CurrentVersion);
@@ -45,16 +45,16 @@ public sealed partial class ClusterTests
         await AssertServingAsync(site, Builds.CurrentVersion);
 
         // This build migrates the database.
-        await site.UseChartAsync(Cluster.NextTag);
+        await site.UseChartAsync(Builds.NextVersion);
         await site.DefineAsync($"OLD={Builds.CurrentVersion}");
         await site.FollowAsync(Canary);
-        await AssertServingAsync(site, Builds.CurrentVersion, Cluster.NextTag);
+        await AssertServingAsync(site, Builds.CurrentVersion, Builds.NextVersion);
         await Installation.WaitAsync("the canary has traffic", () => AcceptedByCandidateAsync(site), n => n > 0);
         await site.FollowAsync(Canary, 2);
         await AssertServingAsync(site, Builds.CurrentVersion);
         await site.FollowAsync(Canary);
         await site.FollowAsync(Canary, 1);
-        await AssertServingAsync(site, Cluster.NextTag);
+        await AssertServingAsync(site, Builds.NextVersion);
         await site.AssertStoredOnceAsync(sender);
     }
 
@@ -74,7 +74,7 @@ public sealed partial class ClusterTests
         Assert.Contains("pipeline-health-gate", await upgrade, StringComparison.Ordinal);
         Assert.Contains(reason, await site.RunAsync("kubectl logs job/pipeline-health-gate"), StringComparison.Ordinal);
         await site.WaitForPodsAsync("the candidate is gone", pods => pods.Count(p => p.IsIngest) == 1);
-        await AssertServingAsync(site, Cluster.Format2Tag);
+        await AssertServingAsync(site, Builds.PreviousVersion);
     }
 
     static async Task<string[]> ServingPodsAsync(Installation site) =>

@@ -1,5 +1,3 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Pipeline.Support;
 
@@ -15,14 +13,15 @@ public sealed partial class ClusterTests(Cluster cluster) : IClassFixture<Cluste
     {
         await using var site = new Installation();
         await site.StartServersAsync(cluster, withOptional: false);
-        await InstallFormat2Async(site);
+        await InstallPreviousAsync(site);
         // The load has its own tenant, so that it doesn't change the recorded responses.
-        await site.RunAsync("pipeline keys add load --role producer --tenant load > load.key; sleep 5");
-        await using var sender = new SteadySender(site.Ingest, site.Read("load.key"));
+        await site.RunAsync("pipeline keys add load --role producer --tenant load > load.key");
+        await using var sender = await site.StartSenderAsync("load.key");
         await site.WaitUntilStoredAsync(sender);
 
         await UpgradeAsync(site, sender, Builds.CurrentVersion);
-        await AssertRecordedResponsesAsync(site);
+        await RecordedAnswers.AssertAsync(path => site.RequestAsync(path));
+        await AssertEnginesAsync(site, 1);
         await KillHostsAsync(site, sender);
         await RollBackBrokenProcessorsAsync(site, sender);
 
@@ -35,7 +34,7 @@ public sealed partial class ClusterTests(Cluster cluster) : IClassFixture<Cluste
             kubectl logs job/erasures-now | grep /backups/erasures.json
             """
         );
-        await UpgradeAsync(site, sender, Cluster.NextTag);
+        await UpgradeAsync(site, sender, Builds.NextVersion);
         Assert.Equal("t", await site.SqlAsync("SELECT to_regclass('control.next_release') IS NOT NULL"));
         await FailToRollBackAMigrationAsync(site, sender);
 
@@ -47,16 +46,16 @@ public sealed partial class ClusterTests(Cluster cluster) : IClassFixture<Cluste
         await site.WaitForPodsAsync("the old build runs", pods => pods.All(p => p.Tag == Builds.CurrentVersion));
         Assert.Equal("t", await site.SqlAsync("SELECT to_regclass('control.next_release') IS NULL", "restored"));
         await site.AssertStoredOnceAsync(sender, "restored");
-        await AssertRecordedResponsesAsync(site);
+        await RecordedAnswers.AssertAsync(path => site.RequestAsync(path));
     }
 
-    static async Task InstallFormat2Async(Installation site)
+    static async Task InstallPreviousAsync(Installation site)
     {
         await site.RunAsync(
             $"kubectl -n {site.Servers} exec -i postgres -- pg_restore -U pipeline -d pipeline --no-owner --no-privileges"
-                + $" < '{TestServers.Fixture("format-2/postgres.dump")}'"
+                + $" < '{TestServers.Fixture(Builds.PreviousFormat + "/postgres.dump")}'"
         );
-        await site.UseChartAsync(Cluster.Format2Tag);
+        await site.UsePreviousChartAsync();
         await site.FollowAsync("Install");
         // The store's analysis job must not expire, whatever today's date is.
         const string Settings = "settings: { BROKEN_HOST: processors, Pipeline__Analysis__TasksFor: 3650.00:00:00 }";
@@ -90,31 +89,6 @@ public sealed partial class ClusterTests(Cluster cluster) : IClassFixture<Cluste
         Assert.True(hasWaited, "No new Ingest pod was seen waiting for the processors.");
         site.Say($"Upgrade to {tag}: {sender.Retries - retries} retries, {sender.Accepted - accepted} events");
         await site.WaitUntilStoredAsync(sender);
-    }
-
-    static async Task AssertRecordedResponsesAsync(Installation site)
-    {
-        var recorded = JsonNode.Parse(await File.ReadAllTextAsync(TestServers.Fixture("format-2/answers.json")))!;
-        foreach (var (path, response) in recorded["answers"]!.AsObject())
-            AssertContains(path, response, await site.RequestAsync(path));
-    }
-
-    /// <summary>A later release may add fields.</summary>
-    static void AssertContains(string path, JsonNode? expected, JsonNode? actual)
-    {
-        if (expected is JsonObject fields && actual is JsonObject)
-            foreach (var (name, value) in fields)
-                AssertContains($"{path}/{name}", value, actual[name]);
-        else if (expected is JsonArray items && actual is JsonArray others && items.Count == others.Count)
-            foreach (var (index, item) in items.Index())
-                AssertContains($"{path}/{index}", item, others[index]);
-        else
-            Assert.True(
-                expected?.GetValueKind() == JsonValueKind.Number && actual?.GetValueKind() == JsonValueKind.Number
-                    ? Math.Abs((double)expected - (double)actual) <= 1e-12 * Math.Abs((double)expected)
-                    : JsonNode.DeepEquals(expected, actual),
-                $"{path} was {expected} and is {actual}"
-            );
     }
 
     static async Task KillHostsAsync(Installation site, SteadySender sender)
@@ -163,7 +137,7 @@ public sealed partial class ClusterTests(Cluster cluster) : IClassFixture<Cluste
             logs => logs.Output.Contains("The database is newer than the program", StringComparison.Ordinal)
         );
         await site.WaitUntilStoredAsync(sender);
-        Assert.All((await site.PodsAsync()).Where(p => p.IsReady), p => Assert.Equal(Cluster.NextTag, p.Tag));
+        Assert.All((await site.PodsAsync()).Where(p => p.IsReady), p => Assert.Equal(Builds.NextVersion, p.Tag));
     }
 
     [GeneratedRegex(@"pipeline-\w+\.dump")]

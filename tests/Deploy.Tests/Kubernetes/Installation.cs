@@ -81,6 +81,24 @@ sealed partial class Installation : IAsyncDisposable
             $"helm package '{Chart.Folder}' --version {Builds.CurrentVersion} --app-version {tag} -d {tag}"
         );
 
+    public Task UsePreviousChartAsync() => DefineAsync($"CHART='{Builds.PreviousChart}'");
+
+    /// <summary>Starts sending as soon as every Ingest pod has loaded the new key in this file.</summary>
+    public async Task<SteadySender> StartSenderAsync(string keyFile)
+    {
+        foreach (var pod in (await PodsAsync()).Where(p => p.IsIngest))
+            await WaitAsync(
+                $"{pod.Name} knows {keyFile}",
+                () =>
+                    RunAsync(
+                        $"sed 's/^/X-API-Key: /' {keyFile} | kubectl exec -i {pod.Name} -- "
+                            + "curl -sS -H @- -o /dev/null -w '%{http_code}' http://127.0.0.1:8080/api/v1/me"
+                    ),
+                status => status != "401"
+            );
+        return new SteadySender(Ingest, Read(keyFile));
+    }
+
     /// <summary>Keeps a variable or function for all later commands.</summary>
     public async Task DefineAsync(string definition, string after = ":")
     {
@@ -148,8 +166,16 @@ sealed partial class Installation : IAsyncDisposable
             );
             request.Headers.Add("X-API-Key", Read("admin.key"));
             request.Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json");
-            using var response = await _http.SendAsync(request);
-            return (response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+            try
+            {
+                using var response = await _http.SendAsync(request);
+                return (response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+            }
+            catch (HttpRequestException e)
+            {
+                // The port forwarding is reconnecting.
+                return (false, e.Message);
+            }
         }
     }
 
@@ -235,7 +261,15 @@ sealed partial class Installation : IAsyncDisposable
         _portForward?.Dispose();
         _http.Dispose();
         if (_variables != "")
+        {
+            // This is printed if the test has failed.
+            var kubectl = $"kubectl -n {_namespace}";
+            var state = await TryAsync(
+                $"{kubectl} get pods; for pod in $({kubectl} get pods -o name); do {kubectl} logs $pod --prefix --tail 30 || true; done"
+            );
+            Say(state.Output);
             await TryAsync($"kubectl delete namespace {_namespace} {Servers} --ignore-not-found");
+        }
         Directory.Delete(_folder, recursive: true);
     }
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Pipeline.Support;
 
 namespace Pipeline.Deploy.Tests.Systemd;
@@ -12,18 +13,18 @@ public sealed class UpgradeTests
         HasNextSchema = "SELECT to_regclass('control.next_release') IS NOT NULL";
 
     [Fact(Explicit = true)]
-    public async Task No_accepted_event_is_lost_or_doubled_from_format_2_to_the_next_release()
+    public async Task No_accepted_event_is_lost_or_doubled_from_the_previous_release_to_the_next()
     {
         var archive = Builds.CurrentArchive;
         await using var host = await SystemdHost.StartAsync("postgresql-client");
         await host.CopyAsync(archive, "current");
         await host.CopyAsync(Builds.NextArchive, "next");
-        await StartFormat2Async(host);
+        await InstallPreviousAsync(host);
         await using var sender = new SteadySender(await host.AddressAsync(SystemdHost.ProxyPort));
 
         Func<SystemdHost, Task>[] steps =
         [
-            TakeOverFromFormat2Async,
+            UpgradeAsync,
             KillAsync,
             RollBackABrokenBuildAsync,
             RollBackABrokenUnitAndSettingAsync,
@@ -40,39 +41,43 @@ public sealed class UpgradeTests
         }
 
         await host.AssertAllStoredAsync(sender);
-        await RecordedAnswers.AssertAsync(host);
+        await AssertRecordedAnswersAsync(host);
     }
 
-    static async Task StartFormat2Async(SystemdHost host)
+    static async Task InstallPreviousAsync(SystemdHost host)
     {
-        await host.CopyAsync(Builds.Format2Program, "old");
-        await host.CopyAsync(TestServers.Fixture("format-2/postgres.dump"), "old");
+        await host.CopyAsync(Builds.PreviousArchive, "previous");
+        await host.CopyAsync(TestServers.Fixture($"{Builds.PreviousFormat}/postgres.dump"), "previous");
         await host.RunAsync(
-            $"""
-            pg_restore --no-owner --no-privileges --single-transaction -d {host.Postgres} old/postgres.dump
-            sudo systemd-run --unit old --uid deploy -E Pipeline__Kafka__BootstrapServers={host.Kafka} \
-              -E Pipeline__Postgres__ConnectionString={host.Postgres} -E ASPNETCORE_URLS=http://127.0.0.1:8080 \
-              dotnet "$PWD"/old/*/pipeline.dll all
-            """
+            $"pg_restore --no-owner --no-privileges --single-transaction -d {host.Postgres} previous/postgres.dump"
         );
-        await host.WaitForAsync(
-            "curl -sf http://127.0.0.1:8080/health/ready http://127.0.0.1:8081/health/ready --fail-early"
-        );
-    }
-
-    static async Task TakeOverFromFormat2Async(SystemdHost host)
-    {
-        await host.RunAsync("sudo systemctl stop old");
-
-        Assert.Contains(
-            "Wrote /var/backups/pipeline/before-deploy-",
-            await host.FollowGuideAsync("Install", "current")
-        );
-
-        await RecordedAnswers.AssertAsync(host);
+        await DeployAsync(host, "Install", "previous", Builds.PreviousVersion);
         await host.RunAsync(
             "sudo -u pipeline sh -c 'head -c 32 /dev/urandom | base64 > /var/lib/pipeline/connector.key'"
         );
+    }
+
+    static async Task UpgradeAsync(SystemdHost host)
+    {
+        await DeployAsync(host, "Upgrade", "current", Builds.CurrentVersion);
+        await AssertRecordedAnswersAsync(host);
+    }
+
+    static async Task DeployAsync(SystemdHost host, string heading, string folder, string version)
+    {
+        Assert.Contains("Wrote /var/backups/pipeline/before-deploy-", await host.FollowGuideAsync(heading, folder));
+        Assert.Contains(
+            $"/releases/{version}-",
+            await host.RunAsync("sudo readlink /proc/$(systemctl show --value -p MainPID pipeline)/exe")
+        );
+    }
+
+    static async Task AssertRecordedAnswersAsync(SystemdHost host)
+    {
+        using var http = new HttpClient { BaseAddress = await host.AddressAsync(SystemdHost.ProxyPort) };
+        // The two lists gain the sender's users and project, and the job's result expires.
+        string[] changing = ["/api/v1/users?", "/api/v1/projects?", "/api/v1/task/"];
+        await RecordedAnswers.AssertAsync(async path => JsonNode.Parse(await http.GetStringAsync(path))!, changing);
     }
 
     static async Task KillAsync(SystemdHost host)
@@ -86,6 +91,7 @@ public sealed class UpgradeTests
     static async Task RollBackABrokenBuildAsync(SystemdHost host)
     {
         var before = await host.RunAsync(Release);
+        var installed = await host.RunAsync("ls -d /opt/pipeline/releases/*");
         await BreakAsync(host, "current");
 
         var output = await host.RunAsync("sudo broken/systemd/deploy", exitCode: 1);
@@ -93,7 +99,7 @@ public sealed class UpgradeTests
         Assert.Contains("This build is broken", output);
         Assert.Contains("The previous version is running", output);
         Assert.Equal(before, await host.RunAsync(Release));
-        Assert.Equal(before, await host.RunAsync("ls -d /opt/pipeline/releases/*"));
+        Assert.Equal(installed, await host.RunAsync("ls -d /opt/pipeline/releases/*"));
         await host.RunAsync("! grep 'Broken unit' /etc/systemd/system/pipeline.service");
     }
 

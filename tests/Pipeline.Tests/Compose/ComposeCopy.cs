@@ -27,34 +27,33 @@ sealed partial class ComposeCopy : IAsyncDisposable
         _ports = Port().Matches(composeFile).ToDictionary(p => p.Groups[1].Value, _ => TestServers.FreePort());
     }
 
-    public static async Task<ComposeCopy> CreateAsync()
+    /// <param name="commit">Starts with the files of this commit instead of the working tree.</param>
+    public static async Task<ComposeCopy> CreateAsync(string? commit = null)
     {
         var copy = new ComposeCopy(
             await File.ReadAllTextAsync(Path.Combine(TestServers.Repository, "compose", "compose.yaml"))
         );
         Directory.CreateDirectory(copy._folder);
-        await copy.RunAsync(
-            $"git -C '{TestServers.Repository}' ls-files -z --cached --others --exclude-standard |"
-                + $" tar -C '{TestServers.Repository}' --null --ignore-failed-read -T - -c | tar -x; chmod -R go= ."
-        );
+        if (commit is null)
+            await copy.PullAsync();
+        else
+            await copy.RunAsync($"git -C '{TestServers.Repository}' archive {commit} | tar -x; chmod -R go= .");
         return copy;
     }
+
+    /// <summary>Replaces the files with the working tree's. Like <c>git pull</c>, it keeps the folders, which containers mount.</summary>
+    public Task PullAsync() =>
+        RunAsync(
+            $"find '{_folder}' ! -type d -delete;"
+                + $" git -C '{TestServers.Repository}' ls-files -z --cached --others --exclude-standard |"
+                + $" tar -C '{TestServers.Repository}' --null --ignore-failed-read -T - -c | tar -x; chmod -R go= ."
+        );
 
     /// <summary>Where a published port answers: <c>INGEST_PORT</c> and the like.</summary>
     public Uri Address(string port) => new($"http://127.0.0.1:{_ports[port]}/");
 
     /// <summary>The commands below a page's heading, as a reader copies them.</summary>
     public string Commands(string page, string heading) => Manual.Commands(Path.Combine(_folder, page), heading);
-
-    /// <summary>Changes a file of the copy.</summary>
-    public async Task ReplaceAsync(string file, string pattern, string replacement)
-    {
-        var path = Path.Combine(_folder, file);
-        var before = await File.ReadAllTextAsync(path);
-        var after = Regex.Replace(before, pattern, replacement);
-        Assert.NotEqual(before, after);
-        await File.WriteAllTextAsync(path, after);
-    }
 
     /// <summary>What a user types into one shell in the copy's folder. The first command that fails ends the test.</summary>
     public async Task<string> RunAsync(string commands)

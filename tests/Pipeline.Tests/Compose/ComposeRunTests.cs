@@ -10,8 +10,7 @@ namespace Pipeline.Pipeline.Tests.Compose;
 [Slow]
 public sealed class ComposeRunTests
 {
-    const string Manual = "docs/guides/compose.md",
-        NewVersion = "77.0.0";
+    const string Manual = "docs/guides/compose.md";
 
     static readonly string[] Scripts =
     [
@@ -22,16 +21,18 @@ public sealed class ComposeRunTests
     [Fact(Explicit = true)]
     public async Task No_event_is_lost_while_parts_are_killed_upgraded_and_made_anew()
     {
-        await using var compose = await ComposeCopy.CreateAsync();
+        var previous = Environment.GetEnvironmentVariable("PIPELINE_TEST_PREVIOUS_COMMIT");
+        Assert.SkipWhen(string.IsNullOrEmpty(previous), "This test needs the previous release. Run ./dev test --compose.");
+        await using var compose = await ComposeCopy.CreateAsync(previous);
         // Fails before the long build if PowerShell is missing.
         await compose.RunAsync($"{Scripts[1]} --help");
         await compose.RunAsync(compose.Commands(Manual, "Docker Compose"));
-        await compose.RunAsync(compose.Commands(Manual, "Use Xtreme1's ports"));
         await FollowTheTutorialAsync(compose);
-        await AssertFilesAreReadableWithoutRootAsync(compose);
-        await AssertHostsAreConfinedAsync(compose);
 
         await using var sender = new SteadySender(compose.Address("INGEST_PORT"));
+        await sender.WaitForProgressAsync();
+        await UpgradeAsync(compose);
+        await sender.WaitForProgressAsync();
         foreach (var part in (string[])["processors", "ingest", "kafka", "postgres", "rabbitmq", "influx"])
         {
             await compose.ComposeAsync($"kill {part}");
@@ -39,7 +40,6 @@ public sealed class ComposeRunTests
             await AssertNothingIsMissingAsync(compose);
         }
         await StartsAgainByItselfAsync(compose);
-        await UpgradeAsync(compose);
         foreach (var script in Scripts)
             await ManageAsync(compose, script);
         await compose.ComposeAsync("down");
@@ -53,9 +53,16 @@ public sealed class ComposeRunTests
             stored => stored == accepted
         );
         await AssertNothingIsMissingAsync(compose);
-        await AsksForKeysAsync(compose);
         await CleanAsync(compose, Scripts[0]);
+
+        // A fresh installation, whose image the upgrade has already built.
         await compose.RunAsync($"{Scripts[1]} start postgres");
+        await compose.RunAsync(compose.Commands(Manual, "Docker Compose"));
+        await compose.RunAsync(compose.Commands(Manual, "Use Xtreme1's ports"));
+        await FollowTheTutorialAsync(compose);
+        await AssertFilesAreReadableWithoutRootAsync(compose);
+        await AssertHostsAreConfinedAsync(compose);
+        await AsksForKeysAsync(compose);
         await CleanAsync(compose, Scripts[1]);
     }
 
@@ -179,16 +186,27 @@ public sealed class ComposeRunTests
 
     static async Task UpgradeAsync(ComposeCopy compose)
     {
-        await compose.ReplaceAsync("Directory.Build.props", @"(?<=<VersionPrefix>)[\d.]+", NewVersion);
+        await compose.PullAsync();
+        var version = (await compose.RunAsync("grep -oP '(?<=<VersionPrefix>)[^<]+' Directory.Build.props")).Trim();
+        Assert.DoesNotContain(
+            version,
+            await compose.ComposeAsync("exec -T ingest pipeline ingest --version"),
+            StringComparison.Ordinal
+        );
         await compose.RunAsync(
             compose.Commands(Manual, "Upgrade").Replace("git pull &&", "", StringComparison.Ordinal)
         );
         foreach (var host in (string[])["ingest", "processors"])
             Assert.Contains(
-                NewVersion,
+                version,
                 await compose.ComposeAsync($"exec -T {host} pipeline {host} --version"),
                 StringComparison.Ordinal
             );
+        Assert.Contains(
+            "\"total_annotations\":1",
+            await compose.RunAsync(compose.Commands("docs/tutorial.md", "Read the statistics")),
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>The manual's section, typed as it stands, gives Prometheus and an operator what they need.</summary>

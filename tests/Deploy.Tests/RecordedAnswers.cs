@@ -1,20 +1,19 @@
 using System.Text.Json.Nodes;
 using Pipeline.Support;
 
-namespace Pipeline.Deploy.Tests.Systemd;
+namespace Pipeline.Deploy.Tests;
 
-/// <summary>Compares a host's responses with those that were recorded for the store of format 2.</summary>
+/// <summary>Compares a host's responses with those that were recorded for the previous release's database.</summary>
 static class RecordedAnswers
 {
-    public static async Task AssertAsync(SystemdHost host)
+    /// <param name="request">Returns the response for a path.</param>
+    /// <param name="changing">The prefixes of the paths whose responses the test itself changes.</param>
+    public static async Task AssertAsync(Func<string, Task<JsonNode>> request, params string[] changing)
     {
-        var recorded = JsonNode.Parse(await File.ReadAllTextAsync(TestServers.Fixture("format-2/answers.json")))!;
-        using var http = new HttpClient { BaseAddress = await host.AddressAsync(SystemdHost.ProxyPort) };
-        // The two lists gain the sender's users and project, and the job's result expires.
-        string[] changing = ["/api/v1/users?", "/api/v1/projects?", "/api/v1/task/"];
-        foreach (var (path, answer) in recorded["answers"]!.AsObject())
+        var file = TestServers.Fixture($"{Builds.PreviousFormat}/answers.json");
+        foreach (var (path, answer) in JsonNode.Parse(await File.ReadAllTextAsync(file))!["answers"]!.AsObject())
             if (!changing.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal)))
-                AssertIncludes(path, answer, JsonNode.Parse(await http.GetStringAsync(path)));
+                AssertIncludes(path, answer, await request(path));
     }
 
     /// <summary>A later release may add fields, and may round differently.</summary>
