@@ -72,8 +72,6 @@ public sealed class ChecksTests
     [Fact]
     public async Task A_write_under_an_old_epoch_and_a_jump_are_found()
     {
-        if (TestServers.Toolbox is null)
-            Assert.Skip("PIPELINE_TOOLBOX names no folder of servers that this suite could start for itself");
         await using var lane = new Lane();
         await using var database = await lane.NewDatabaseAsync("fence_log");
         await RunAsync(

@@ -46,8 +46,7 @@ public abstract class FaultTests(Lane lane)
         if (name == Idle)
             return;
         var fault = Catalogue.Faults.Named(name);
-        if (Missing(fault.Needs) is { } missing)
-            Assert.Skip(missing);
+        SkipIfMissing(fault.Needs);
         Seeds.Say($"seed {seed} (PIPELINE_FAULTS='{name}' PIPELINE_TEST_SEED={seed} repeats it)");
         CourseReport report;
         try
@@ -64,14 +63,20 @@ public abstract class FaultTests(Lane lane)
         Assert.True(report.Findings.Count == 0, string.Join('\n', report.Findings));
     }
 
-    static string? Missing(Need needs) =>
-        TestServers.Toolbox is null
-            ? "PIPELINE_TOOLBOX names no folder of servers that this suite could start for itself and harm"
-        : needs.HasFlag(Need.Root) && !Lane.IsRoot ? "it mounts a small file system, which needs root"
-        : needs.HasFlag(Need.Rabbit) && !HarmedRabbit.IsInstalled ? "RabbitMQ is missing (package rabbitmq-server)"
-        : needs.HasFlag(Need.Python) && !PythonWorkers.IsInstalled
-            ? "no Python interpreter has the algorithms' packages"
-        : needs.HasFlag(Need.FakeTime) && !File.Exists(Catalogue.FakeTime.Library)
-            ? "libfaketime is missing (package libfaketime)"
-        : null;
+    static void SkipIfMissing(Need needs)
+    {
+        HarmedProxy.SkipIfMissing();
+        OwnKafka.SkipIfMissing();
+        OwnPostgres.SkipIfMissing();
+        if (needs.HasFlag(Need.Rabbit))
+            OwnRabbit.SkipIfMissing();
+        if (needs.HasFlag(Need.Influx))
+            OwnInflux.SkipIfMissing();
+        if (needs.HasFlag(Need.Root))
+            Assert.SkipUnless(Lane.IsRoot, "This fault mounts a small file system. Run it as root.");
+        if (needs.HasFlag(Need.Python))
+            Assert.SkipUnless(PythonWorkers.IsInstalled, "This fault needs python3 with the packages in python/pyproject.toml.");
+        if (needs.HasFlag(Need.FakeTime))
+            Assert.SkipWhen(Catalogue.FakeTime.Library is null, "These faults shift clocks: apt-get install libfaketime");
+    }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Pipeline.Faults.Harness;
 using Pipeline.Faults.Servers;
 using Pipeline.Support;
@@ -17,59 +18,64 @@ public sealed class Lane : IAsyncDisposable
     readonly string _folder = IsRoot
         ? Directory.CreateDirectory($"/var/tmp/pipeline-faults-{Guid.NewGuid():N}").FullName
         : Directory.CreateTempSubdirectory("pipeline-faults-").FullName;
-    readonly Lazy<Task<HarmedPostgres>> _postgres;
+    readonly Lazy<Task<OwnPostgres>> _postgres;
     readonly Lazy<Task<HarmedProxy>> _proxy;
-    readonly Lazy<Task<(HarmedKafka Broker, Wire Wire)>> _kafka;
-    readonly Lazy<Task<HarmedKafka>> _cluster;
-    readonly Lazy<Task<(HarmedInflux Server, Wire Wire)>> _influx;
+    readonly Lazy<Task<(OwnKafka Broker, Wire Wire)>> _kafka;
+    readonly Lazy<Task<(OwnInflux Server, Wire Wire)>> _influx;
     readonly Lazy<Task<Wire>> _postgresWire;
-    readonly Lazy<Task<(HarmedRabbit Server, Wire Wire)>> _rabbit;
+    readonly Lazy<Task<(OwnRabbit Server, Wire Wire)>> _rabbit;
+    readonly ConcurrentStack<IAsyncDisposable> _started = new();
+    OwnKafka? _cluster;
 
     public Lane()
     {
         // The folder is ours alone, but as root PostgreSQL's user has to pass through it.
         File.SetUnixFileMode(_folder, (UnixFileMode)Convert.ToInt32(IsRoot ? "711" : "700", 8));
         _postgres = new(StartPostgresAsync);
-        _proxy = new(() => HarmedProxy.StartAsync(_folder));
+        _proxy = new(() => TrackAsync(HarmedProxy.StartAsync()));
         _postgresWire = new(async () =>
             await (await _proxy.Value).OpenAsync("postgres", (await _postgres.Value).Address)
         );
         _kafka = new(StartKafkaAsync);
-        _cluster = new(() => HarmedKafka.StartAsync(_folder, brokers: 3));
         _rabbit = new(async () =>
         {
-            var server = await HarmedRabbit.StartAsync(_folder);
+            var server = await TrackAsync(OwnRabbit.StartAsync());
             return (server, await (await _proxy.Value).OpenAsync("rabbitmq", server.Address));
         });
         _influx = new(async () =>
         {
-            var server = await HarmedInflux.StartAsync(_folder);
-            return (server, await (await _proxy.Value).OpenAsync("influx", server.Address));
+            var server = await TrackAsync(OwnInflux.StartAsync());
+            return (server, await (await _proxy.Value).OpenAsync("influx", server.Url.Authority));
         });
     }
 
     /// <summary>RabbitMQ and the hosts' way to it.</summary>
-    internal Task<(HarmedRabbit Server, Wire Wire)> Rabbit => _rabbit.Value;
+    internal Task<(OwnRabbit Server, Wire Wire)> Rabbit => _rabbit.Value;
 
     public static bool IsRoot => Environment.UserName == "root";
 
-    public static string Toolbox =>
-        TestServers.Toolbox ?? throw new InvalidOperationException("PIPELINE_TOOLBOX is not set");
-
     internal string Folder => _folder;
 
-    internal Task<HarmedPostgres> Postgres => _postgres.Value;
+    internal Task<OwnPostgres> Postgres => _postgres.Value;
 
     /// <summary>The hosts' way to PostgreSQL; the tests go past it.</summary>
     internal Task<Wire> PostgresWire => _postgresWire.Value;
 
     /// <summary>One broker; the hosts reach it by the wire.</summary>
-    internal Task<(HarmedKafka Broker, Wire Wire)> Kafka => _kafka.Value;
+    internal Task<(OwnKafka Broker, Wire Wire)> Kafka => _kafka.Value;
 
     /// <summary>Three brokers, without a wire.</summary>
-    internal Task<HarmedKafka> Cluster => _cluster.Value;
+    internal async Task<OwnKafka> ClusterAsync() => _cluster ??= await OwnKafka.StartClusterAsync();
 
-    internal Task<(HarmedInflux Server, Wire Wire)> Influx => _influx.Value;
+    /// <summary>Removes the three brokers, which use CPU time even when idle.</summary>
+    internal async Task RemoveClusterAsync()
+    {
+        if (_cluster is not null)
+            await _cluster.DisposeAsync();
+        _cluster = null;
+    }
+
+    internal Task<(OwnInflux Server, Wire Wire)> Influx => _influx.Value;
 
     internal Task<HarmedProxy> Proxy => _proxy.Value;
 
@@ -84,9 +90,9 @@ public sealed class Lane : IAsyncDisposable
         );
     }
 
-    async Task<HarmedPostgres> StartPostgresAsync()
+    async Task<OwnPostgres> StartPostgresAsync()
     {
-        var postgres = await HarmedPostgres.StartAsync(_folder);
+        var postgres = await TrackAsync(OwnPostgres.StartAsync("max_connections=60"));
         await postgres.ExecuteAsync($"CREATE DATABASE {Template}");
         await using var migrating = new HostProcess(
             "Processors",
@@ -97,17 +103,25 @@ public sealed class Lane : IAsyncDisposable
             ],
             "--migrate"
         );
-        if (await migrating.ExitAsync(TimeSpan.FromSeconds(60)) != 0)
+        if (await migrating.EndedAsync() != 0)
             throw new InvalidOperationException($"--migrate failed:\n{migrating.Output}");
         await postgres.ExecuteAsync(FenceLog.Install, Template);
         return postgres;
     }
 
-    async Task<(HarmedKafka, Wire)> StartKafkaAsync()
+    async Task<(OwnKafka, Wire)> StartKafkaAsync()
     {
-        var (behind, proxied) = (Ports.Free(), Ports.Free());
-        var broker = await HarmedKafka.StartAsync(_folder, 1, proxied, behind);
-        return (broker, await (await Proxy).OpenAsync("kafka", $"127.0.0.1:{behind}", proxied));
+        var port = TestServers.FreePort();
+        var broker = await TrackAsync(OwnKafka.StartBehindProxyAsync(port));
+        return (broker, await (await Proxy).OpenAsync("kafka", broker.ProxyTarget, port));
+    }
+
+    async Task<T> TrackAsync<T>(Task<T> starting)
+        where T : IAsyncDisposable
+    {
+        var server = await starting;
+        _started.Push(server);
+        return server;
     }
 
     /// <summary>
@@ -118,13 +132,18 @@ public sealed class Lane : IAsyncDisposable
         if (_postgres.IsValueCreated)
             await (await Postgres).StartAgainAsync();
         if (_kafka.IsValueCreated)
-            await MendAsync((await Kafka).Wire, (await Kafka).Broker.MendAsync);
-        if (_cluster.IsValueCreated)
-            await (await Cluster).MendAsync();
+            await MendAsync((await Kafka).Wire, (await Kafka).Broker.StartAllAsync);
+        if (_cluster is not null)
+            await _cluster.StartAllAsync();
         if (_influx.IsValueCreated)
-            await MendAsync((await Influx).Wire, (await Influx).Server.MendAsync);
+            await MendAsync((await Influx).Wire, (await Influx).Server.StartAgainAsync);
         if (_rabbit.IsValueCreated)
-            await MendAsync((await Rabbit).Wire, (await Rabbit).Server.MendAsync);
+        {
+            var (server, wire) = await Rabbit;
+            // A restart also clears alarms.
+            await server.KillAsync();
+            await MendAsync(wire, server.StartAgainAsync);
+        }
         if (_postgresWire.IsValueCreated)
             await MendAsync(await PostgresWire, () => Task.CompletedTask);
     }
@@ -138,18 +157,7 @@ public sealed class Lane : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_kafka.IsValueCreated)
-            await (await _kafka.Value).Broker.EndAsync();
-        if (_cluster.IsValueCreated)
-            await (await _cluster.Value).EndAsync();
-        if (_influx.IsValueCreated)
-            await (await _influx.Value).Server.EndAsync();
-        if (_rabbit.IsValueCreated)
-            await (await _rabbit.Value).Server.EndAsync();
-        if (_postgres.IsValueCreated)
-            await (await _postgres.Value).EndAsync();
-        if (_proxy.IsValueCreated)
-            await (await _proxy.Value).EndAsync();
+        await Task.WhenAll(_started.Select(server => server.DisposeAsync().AsTask()).Append(RemoveClusterAsync()));
         Directory.Delete(_folder, recursive: true);
     }
 }

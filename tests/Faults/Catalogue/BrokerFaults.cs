@@ -21,7 +21,7 @@ sealed class BrokerKilled() : Fault("broker killed and restarted", 25)
 
     public override async Task HealAsync(FaultRun run)
     {
-        await run.Kafka.Broker.RestartAsync(1);
+        await run.Kafka.Broker.StartAgainAsync(1);
         run.Healed();
         // Now every log is acquired once more, by clients that knew the broker before.
         await run.Database.CutSessionsAsync();
@@ -77,7 +77,7 @@ sealed class LeaderLost(string name, bool inOrder) : Fault(name, 40)
     {
         if (MadeByTwo)
         {
-            await run.Cluster!.RestartAsync(Absent);
+            await run.Cluster!.StartAgainAsync(Absent);
             await Until.TrueAsync("every replica is in sync", TimeSpan.FromSeconds(60), () =>
                 run.Cluster!.PartitionsOf(run.Topic.Name).All(p => p.InSyncReplicas.Length == p.Replicas.Length)
             );
@@ -92,7 +92,7 @@ sealed class LeaderLost(string name, bool inOrder) : Fault(name, 40)
         await _meanwhile.ExpectAsync("processors are answered by the brokers that are left", async () =>
             (await HostView.LookAsync(run.Processors)).Field("dependencies.kafka.healthy") == "true"
         );
-        await run.Cluster!.RestartAsync(_lost);
+        await run.Cluster!.StartAgainAsync(_lost);
     }
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
@@ -165,7 +165,7 @@ sealed class OnlyReplicaLost() : Fault("the only replica of some partitions lost
         );
     }
 
-    public override Task HealAsync(FaultRun run) => run.Cluster!.RestartAsync(_lost);
+    public override Task HealAsync(FaultRun run) => run.Cluster!.StartAgainAsync(_lost);
 
     public override Task CheckAsync(FaultRun run, Findings findings)
     {
@@ -194,7 +194,7 @@ sealed class AllBrokersDown() : Fault("all brokers down for 60 s", 120)
 
     public override Task InjectAsync(FaultRun run) => run.Cluster!.KillAllAsync();
 
-    public override Task HealAsync(FaultRun run) => run.Cluster!.RestartAllAsync();
+    public override Task HealAsync(FaultRun run) => run.Cluster!.StartAllAsync();
 }
 
 /// <summary>

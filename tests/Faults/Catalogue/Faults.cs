@@ -1,5 +1,5 @@
 using Pipeline.Faults.Harness;
-using Pipeline.Faults.Servers;
+using Pipeline.Support;
 
 namespace Pipeline.Faults.Catalogue;
 
@@ -32,9 +32,9 @@ static class Faults
             new AllBrokersDown(),
             new SlowBroker(),
             new FatalProducer(),
-            new PostgresStops("PostgreSQL restarted, fast", ServerProcess.SigInt),
-            new PostgresStops("PostgreSQL restarted, immediate", ServerProcess.SigQuit),
-            new PostgresStops("PostgreSQL killed", ServerProcess.SigKill),
+            new PostgresStops("PostgreSQL restarted, fast", OwnProcess.SigInt),
+            new PostgresStops("PostgreSQL restarted, immediate", OwnProcess.SigQuit),
+            new PostgresStops("PostgreSQL killed", OwnProcess.SigKill),
             new CutInsideCommit(),
             new DiskFull(),
             new LongLock(),
@@ -43,8 +43,8 @@ static class Faults
             new EveryCommitFails(),
             new KilledAtHandOver("processor killed before RabbitMQ's confirm", "BeforeConfirm"),
             new KilledAtHandOver("processor killed after RabbitMQ's confirm", "AfterConfirm"),
-            new RabbitStops("RabbitMQ restarted", ServerProcess.SigTerm),
-            new RabbitStops("RabbitMQ killed", ServerProcess.SigKill),
+            new RabbitStops("RabbitMQ restarted", OwnProcess.SigTerm),
+            new RabbitStops("RabbitMQ killed", OwnProcess.SigKill),
             new RabbitMemoryAlarm(),
             new RabbitQueueDeleted(),
             new RabbitTargetMissing(),
@@ -87,9 +87,9 @@ static class Faults
             new MemoryPressure(),
             new BrokerKilledUnderRequests(),
             new BrokerSaysNothingUnderRequests(),
-            new PostgresStopsUnderRequests("PostgreSQL restarted, fast", ServerProcess.SigInt),
-            new PostgresStopsUnderRequests("PostgreSQL restarted, immediate", ServerProcess.SigQuit),
-            new PostgresStopsUnderRequests("PostgreSQL killed", ServerProcess.SigKill),
+            new PostgresStopsUnderRequests("PostgreSQL restarted, fast", OwnProcess.SigInt),
+            new PostgresStopsUnderRequests("PostgreSQL restarted, immediate", OwnProcess.SigQuit),
+            new PostgresStopsUnderRequests("PostgreSQL killed", OwnProcess.SigKill),
             new CutInsideTaskCommit(),
             new RabbitKilledUnderRequests(),
             new KilledAtRandomUnderRequests(),

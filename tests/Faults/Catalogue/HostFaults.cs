@@ -9,11 +9,16 @@ namespace Pipeline.Faults.Catalogue;
 /// <summary>Debian's libfaketime: moves the wall clock of one process while it runs.</summary>
 sealed class FakeTime(string file)
 {
-    public const string Library = "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1";
+    /// <summary>Null if the library isn't installed.</summary>
+    public static string? Library { get; } =
+        Directory
+            .GetDirectories("/usr/lib")
+            .Select(folder => Path.Combine(folder, "faketime", "libfaketime.so.1"))
+            .FirstOrDefault(File.Exists);
 
     public (string, string)[] Settings =>
         [
-            ("LD_PRELOAD", Library),
+            ("LD_PRELOAD", Library!),
             ("FAKETIME_TIMESTAMP_FILE", file),
             ("FAKETIME_NO_CACHE", "1"),
             ("FAKETIME_DONT_FAKE_MONOTONIC", "1"),

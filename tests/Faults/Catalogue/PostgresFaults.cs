@@ -1,6 +1,5 @@
 using Npgsql;
 using Pipeline.Faults.Harness;
-using Pipeline.Faults.Servers;
 using Pipeline.Support;
 
 namespace Pipeline.Faults.Catalogue;
@@ -109,7 +108,7 @@ sealed class DiskFull() : Fault("disk full", 25)
 
     string _mount = "",
         _tablespace = "";
-    HarmedPostgres? _postgres;
+    OwnPostgres? _postgres;
 
     public override Need Needs => Need.Root;
 
@@ -123,15 +122,8 @@ sealed class DiskFull() : Fault("disk full", 25)
         _tablespace = $"small_{Guid.NewGuid():N}"[..14];
         _mount = Path.Combine(lane.Folder, _tablespace);
         Directory.CreateDirectory(_mount);
-        await ServerProcess.RunAsync(
-            TimeSpan.FromSeconds(10),
-            ["mount", "-t", "tmpfs", "-o", $"size={Megabytes}m", "tmpfs", _mount]
-        );
-        await ServerProcess.RunAsync(
-            TimeSpan.FromSeconds(10),
-            ["install", "-d", "-o", "postgres", "-g", "postgres", "-m", "700", Path.Combine(_mount, "tables")]
-        );
-        await ServerProcess.RunAsync(TimeSpan.FromSeconds(10), ["chmod", "755", _mount]);
+        await OwnProcess.RunAsync("mount", "-t", "tmpfs", "-o", $"size={Megabytes}m,mode=1777", "tmpfs", _mount);
+        await OwnProcess.RunAsUserAsync("mkdir", "-m", "700", Path.Combine(_mount, "tables"));
         await _postgres.ExecuteAsync($"CREATE TABLESPACE {_tablespace} LOCATION '{Path.Combine(_mount, "tables")}'");
         return _tablespace;
     }
@@ -165,7 +157,7 @@ sealed class DiskFull() : Fault("disk full", 25)
         if (_mount.Length == 0)
             return;
         await _postgres!.ExecuteAsync($"DROP TABLESPACE IF EXISTS {_tablespace}");
-        await ServerProcess.RunAsync(TimeSpan.FromSeconds(10), ["umount", "-l", _mount]);
+        await OwnProcess.RunAsync("umount", "-l", _mount);
     }
 }
 
@@ -182,7 +174,7 @@ sealed class LongLock() : Fault("lock held for 30 s", 50)
 
     public override async Task InjectAsync(FaultRun run)
     {
-        _holder = new NpgsqlConnection(run.Postgres.Settings(run.DatabaseName).ConnectionString);
+        _holder = run.Postgres.NewConnection(run.DatabaseName);
         await _holder.OpenAsync();
         await using var command = new NpgsqlCommand(
             "BEGIN; LOCK TABLE rev_1.event_ledger IN ACCESS EXCLUSIVE MODE",
@@ -232,7 +224,7 @@ sealed class TooManyConnections() : Fault("too many connections", 25)
 
     async Task<bool> TryTakeAsync(FaultRun run)
     {
-        var connection = new NpgsqlConnection(run.Postgres.Settings("postgres").ConnectionString);
+        var connection = run.Postgres.NewConnection("postgres");
         try
         {
             await connection.OpenAsync();
@@ -273,7 +265,7 @@ sealed class Deadlock() : Fault("deadlock", 22)
     {
         for (var round = 0; round < Rounds; round++)
         {
-            await using var other = new NpgsqlConnection(run.Postgres.Settings(run.DatabaseName).ConnectionString);
+            await using var other = run.Postgres.NewConnection(run.DatabaseName);
             await other.OpenAsync();
             // The batch holds its offsets row and comes to its outcomes; we hold the outcomes and ask for the row.
             await RunAsync(other, "BEGIN; SELECT 1 FROM rev_1.outcomes WHERE partition = 0 FOR UPDATE");

@@ -1,6 +1,5 @@
 using Pipeline.Faults.Harness;
 using Pipeline.Faults.Requests;
-using Pipeline.Faults.Servers;
 using Pipeline.Support;
 
 namespace Pipeline.Faults.Catalogue;
@@ -45,7 +44,7 @@ sealed class BrokerKilledUnderRequests() : RequestFault("broker killed and resta
 
     public override Task InjectAsync(FaultRun run) => run.Kafka.Broker.KillAsync(1);
 
-    public override Task HealAsync(FaultRun run) => run.Kafka.Broker.RestartAsync(1);
+    public override Task HealAsync(FaultRun run) => run.Kafka.Broker.StartAgainAsync(1);
 }
 
 /// <summary>
@@ -280,7 +279,7 @@ sealed class RabbitKilledUnderRequests() : RequestFault("RabbitMQ killed while l
             async () => (await Task.WhenAll(queues.Jobs.Select(queues.CountAsync))).Sum(n => n),
             n => n >= WaitingMin
         );
-        await run.Rabbit!.StopAsync(ServerProcess.SigKill);
+        await run.Rabbit!.StopAsync(OwnProcess.SigKill);
         run.Struck();
     }
 

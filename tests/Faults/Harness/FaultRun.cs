@@ -39,7 +39,7 @@ sealed class FaultRun : IAsyncDisposable
     public ConservationWatch Watch { get; private set; } = null!;
     public Ledger Ledger { get; } = new();
     public FaultLoad FaultLoad { get; private set; } = null!;
-    public HarmedRabbit? Rabbit { get; private set; }
+    public OwnRabbit? Rabbit { get; private set; }
     public Wire? RabbitWire { get; private set; }
 
     /// <summary>Stands before the name of every queue of this run.</summary>
@@ -49,12 +49,12 @@ sealed class FaultRun : IAsyncDisposable
     public string Brokers { get; private set; } = "";
 
     /// <summary>What faults of the one broker strike: the broker itself and the hosts' way to it.</summary>
-    public (HarmedKafka Broker, Wire Wire) Kafka { get; private set; }
+    public (OwnKafka Broker, Wire Wire) Kafka { get; private set; }
 
-    public HarmedKafka? Cluster { get; private set; }
+    public OwnKafka? Cluster { get; private set; }
     public Wire PostgresWire { get; private set; } = null!;
-    public HarmedPostgres Postgres { get; private set; } = null!;
-    public HarmedInflux? InfluxServer { get; private set; }
+    public OwnPostgres Postgres { get; private set; } = null!;
+    public OwnInflux? InfluxServer { get; private set; }
     public Wire? InfluxWire { get; private set; }
 
     /// <summary>When the fault struck; 0 before.</summary>
@@ -111,11 +111,12 @@ sealed class FaultRun : IAsyncDisposable
     {
         if (Fault.Needs.HasFlag(Need.Cluster))
         {
-            Cluster = await Lane.Cluster;
+            Cluster = await Lane.ClusterAsync();
             Brokers = Cluster.Servers;
             Topic = TestTopic.Awaited(_id, Brokers);
             return;
         }
+        await Lane.RemoveClusterAsync();
         Kafka = await Lane.Kafka;
         Brokers = Kafka.Broker.Servers;
         Topic = await TestTopic.CreateAsync(_id, Partitions, Brokers);
@@ -139,7 +140,7 @@ sealed class FaultRun : IAsyncDisposable
         if (Fault.Needs.HasFlag(Need.Influx))
         {
             (InfluxServer, InfluxWire) = await Lane.Influx;
-            Influx = await InfluxServer.NewStoreAsync(_id);
+            Influx = await InfluxServer.NewStoreAsync();
         }
     }
 
@@ -233,7 +234,7 @@ sealed class FaultRun : IAsyncDisposable
                 ? []
                 : (ReadOnlySpan<(string, string)>)
                     [
-                        ("Pipeline__RabbitMq__Uri", HarmedRabbit.Uri($"127.0.0.1:{RabbitWire!.Port}")),
+                        ("Pipeline__RabbitMq__Uri", OwnRabbit.UriAt(RabbitWire!.Port)),
                         ("Pipeline__RabbitMq__Prefix", RabbitPrefix),
                     ],
             .. Requests is null
@@ -269,7 +270,7 @@ sealed class FaultRun : IAsyncDisposable
     (string, string)[] Common() =>
         [
             ("Pipeline__Kafka__BootstrapServers", Kafka.Wire is null ? Brokers : $"127.0.0.1:{Kafka.Wire.Port}"),
-            ("Pipeline__Postgres__ConnectionString", Postgres.Uri(_id, PostgresWire.Port)),
+            ("Pipeline__Postgres__ConnectionString", OwnPostgres.UriAt(PostgresWire.Port, _id)),
         ];
 
     /// <summary>How many offsets are stored; -1 while the store does not say.</summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Pipeline.Faults.Servers;
 using Pipeline.Support;
 
 namespace Pipeline.Faults.Harness;
@@ -24,7 +23,7 @@ static class PythonWorkers
     {
         var workers = Of(host);
         foreach (var worker in workers)
-            ServerProcess.Signal(worker, ServerProcess.SigKill);
+            OwnProcess.Signal(worker, OwnProcess.SigKill);
         return workers.Count;
     }
 

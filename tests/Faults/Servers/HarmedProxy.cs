@@ -7,50 +7,40 @@ namespace Pipeline.Faults.Servers;
 /// <summary>
 /// Toxiproxy: stands on the wire between the hosts and one server each, and cuts, delays or swallows on command.
 /// </summary>
-sealed class HarmedProxy
+sealed class HarmedProxy : IAsyncDisposable
 {
-    readonly ServerProcess _server;
+    const string Program = "toxiproxy-server";
+
+    readonly OwnProcess _server;
     readonly HttpClient _http;
 
-    HarmedProxy(ServerProcess server, HttpClient http) => (_server, _http) = (server, http);
+    HarmedProxy(OwnProcess server) =>
+        (_server, _http) = (server, new HttpClient { BaseAddress = new Uri($"http://{server.Address}") });
 
-    public static async Task<HarmedProxy> StartAsync(string folder)
-    {
-        var binary = (
-            await ServerProcess.RunAsync(
-                TimeSpan.FromSeconds(60),
-                ["bash", Path.Combine(Lane.Toolbox, "toxiproxy", "toxiproxy"), "path"]
-            )
-        ).Trim();
-        var port = Ports.Free();
-        var server = new ServerProcess(
-            Path.Combine(folder, "toxiproxy.log"),
-            [binary, "-host", "127.0.0.1", "-port", $"{port}"]
+    public static void SkipIfMissing() =>
+        Assert.SkipUnless(
+            (Environment.GetEnvironmentVariable("PATH") ?? "")
+                .Split(Path.PathSeparator)
+                .Any(folder => File.Exists(Path.Combine(folder, Program))),
+            $"The fault suite needs {Program} on PATH. Get it from https://github.com/Shopify/toxiproxy/releases."
         );
-        var http = new HttpClient
-        {
-            BaseAddress = new Uri($"http://127.0.0.1:{port}"),
-            Timeout = TimeSpan.FromSeconds(10),
-        };
-        await Until.TrueAsync("toxiproxy answers", TimeSpan.FromSeconds(20), async () =>
-        {
-            try
-            {
-                return (await http.GetAsync("/version")).IsSuccessStatusCode;
-            }
-            catch (HttpRequestException)
-            {
-                return false;
-            }
-        });
-        return new HarmedProxy(server, http);
+
+    public static async Task<HarmedProxy> StartAsync()
+    {
+        var server = OwnProcess.AsCurrentUser();
+        await server.EnsureRunningAsync(
+            "Toxiproxy",
+            [Program, "-host", "127.0.0.1", "-port", $"{server.Port}"],
+            server.IsListeningAsync
+        );
+        return new HarmedProxy(server);
     }
 
     /// <summary>Opens a way to a server.</summary>
     /// <returns>The port that clients connect to.</returns>
     public async Task<Wire> OpenAsync(string name, string upstream, int? listen = null)
     {
-        var port = listen ?? Ports.Free();
+        var port = listen ?? TestServers.FreePort();
         using var answer = await _http.PostAsJsonAsync(
             "/proxies",
             new
@@ -65,9 +55,9 @@ sealed class HarmedProxy
         return new Wire(_http, name, port);
     }
 
-    public async Task EndAsync()
+    public async ValueTask DisposeAsync()
     {
-        await _server.EndAsync(ServerProcess.SigTerm, TimeSpan.FromSeconds(5));
+        await _server.DisposeAsync();
         _http.Dispose();
     }
 }

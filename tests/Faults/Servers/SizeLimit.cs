@@ -1,4 +1,5 @@
 using System.Net;
+using Pipeline.Support;
 
 namespace Pipeline.Faults.Servers;
 
@@ -16,7 +17,7 @@ sealed class SizeLimit : IAsyncDisposable
     public SizeLimit(Uri upstream, int bytesMax)
     {
         (_http, _bytesMax) = (new HttpClient { BaseAddress = upstream }, bytesMax);
-        Url = new Uri($"http://127.0.0.1:{Ports.Free()}/");
+        Url = new Uri($"http://127.0.0.1:{TestServers.FreePort()}/");
         _listener.Prefixes.Add(Url.ToString());
         _listener.Start();
         _serving = Task.Run(ServeAsync);

@@ -16,8 +16,15 @@ public sealed class OwnPostgres : IAsyncDisposable
 
     public int Port => _server.Port;
 
+    public string Address => _server.Address;
+
     /// <summary>As a superuser who needs no password.</summary>
-    public string Uri(string database = "postgres") => $"postgres://postgres@127.0.0.1:{Port}/{database}";
+    public string Uri(string database = "postgres") => UriAt(Port, database);
+
+    /// <summary>The URI for a port that leads to the server, such as a proxy's.</summary>
+    public static string UriAt(int port, string database) => $"postgres://postgres@127.0.0.1:{port}/{database}";
+
+    public static void SkipIfMissing() => _ = Program("initdb");
 
     /// <param name="settings">As in postgresql.conf: <c>wal_level=logical</c>.</param>
     public static async Task<OwnPostgres> StartAsync(params string[] settings)
@@ -68,13 +75,19 @@ public sealed class OwnPostgres : IAsyncDisposable
         await ExecuteAsync("SELECT pg_reload_conf()");
     }
 
-    public async Task ExecuteAsync(string sql, string database = "postgres")
+    /// <summary>Creates an unpooled connection, which the caller opens.</summary>
+    public NpgsqlConnection NewConnection(string database)
     {
         var settings = TestServers.PostgresSettings(database, Uri());
-        settings.Pooling = false;
-        await using var connection = new NpgsqlConnection(settings.ConnectionString);
+        (settings.Pooling, settings.CommandTimeout) = (false, 60);
+        return new NpgsqlConnection(settings.ConnectionString);
+    }
+
+    public async Task ExecuteAsync(string sql, string database = "postgres")
+    {
+        await using var connection = NewConnection(database);
         await connection.OpenAsync();
-        await using var command = new NpgsqlCommand(sql, connection) { CommandTimeout = 60 };
+        await using var command = new NpgsqlCommand(sql, connection);
         await command.ExecuteNonQueryAsync();
     }
 
@@ -85,16 +98,18 @@ public sealed class OwnPostgres : IAsyncDisposable
         return await File.ReadAllTextAsync(Path.Combine(Cluster, current.Trim().Split(' ')[1]));
     }
 
-    /// <summary>Stops the server at once, as in a crash.</summary>
-    public Task StopAsync() => _server.EndAsync(OwnProcess.SigQuit);
+    /// <summary>SIGINT is a fast shutdown, SIGQUIT an immediate one, and SIGKILL a crash of the postmaster.</summary>
+    public Task StopAsync(int signal = OwnProcess.SigQuit) => _server.EndAsync(signal);
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     string Cluster => Path.Combine(_server.Folder, "cluster");
 
+    /// <summary>Starts the server with its data, unless it is running.</summary>
     public async Task StartAgainAsync()
     {
-        _server.Start([
+        string[] command =
+        [
             Program("postgres"),
             "-D",
             Cluster,
@@ -109,8 +124,8 @@ public sealed class OwnPostgres : IAsyncDisposable
             "-c",
             "fsync=off",
             .. _settings.SelectMany(s => (string[])["-c", s]),
-        ]);
-        await _server.AnswersAsync("PostgreSQL", async () =>
+        ];
+        await _server.EnsureRunningAsync("PostgreSQL", command, async () =>
         {
             try
             {

@@ -6,7 +6,7 @@ namespace Pipeline.Support;
 /// <summary>An InfluxDB 1.x of one test, with limits of its own. Only where Debian's package is installed.</summary>
 public sealed class OwnInfluxOne : IAsyncDisposable
 {
-    const string Program = "/usr/bin/influxd";
+    internal const string Program = "/usr/bin/influxd";
 
     readonly OwnProcess _server;
     readonly HttpClient _http;
@@ -19,7 +19,7 @@ public sealed class OwnInfluxOne : IAsyncDisposable
     public static async Task<OwnInfluxOne> StartAsync(params string[] data)
     {
         var server = await NewAsync();
-        return await StartAsync(server, new HttpClient { Timeout = TimeSpan.FromSeconds(5) }, "http", data, []);
+        return await StartAsync(server, new HttpClient(), "http", data, []);
     }
 
     /// <summary>Speaks HTTPS alone, and lets nobody in but this user.</summary>
@@ -65,8 +65,14 @@ public sealed class OwnInfluxOne : IAsyncDisposable
     )
     {
         http.BaseAddress = new Uri($"{scheme}://127.0.0.1:{server.Port}/");
-        server.Start(
-            Program,
+        var arguments = await ConfigureAsync(server, data, web);
+        await server.EnsureRunningAsync("InfluxDB 1", [Program, .. arguments], () => OwnInflux.RespondsAsync(http, "ping"));
+        return new OwnInfluxOne(server, http);
+    }
+
+    /// <summary>Writes the configuration file, and returns the arguments for influxd.</summary>
+    internal static async Task<string[]> ConfigureAsync(OwnProcess server, string[] data, string[] web) =>
+        [
             "run",
             "-config",
             await server.WriteAsync(
@@ -79,27 +85,16 @@ public sealed class OwnInfluxOne : IAsyncDisposable
                 [data]
                   dir = "{server.Folder}/data"
                   wal-dir = "{server.Folder}/wal"
+                  query-log-enabled = false
                   {string.Join("\n  ", data)}
                 [http]
                   bind-address = "127.0.0.1:{server.Port}"
+                  log-enabled = false
                   {string.Join("\n  ", web)}
 
                 """
-            )
-        );
-        await server.AnswersAsync("InfluxDB 1", async () =>
-        {
-            try
-            {
-                return (await http.GetAsync("ping")).IsSuccessStatusCode;
-            }
-            catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
-            {
-                return false;
-            }
-        });
-        return new OwnInfluxOne(server, http);
-    }
+            ),
+        ];
 
     /// <summary>Executes a statement of InfluxQL; the answer in JSON.</summary>
     public async Task<string> QueryAsync(string statement, string database = "")

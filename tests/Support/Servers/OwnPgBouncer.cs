@@ -1,5 +1,3 @@
-using System.Net.Sockets;
-
 namespace Pipeline.Support;
 
 /// <summary>A PgBouncer of one test before a PostgreSQL of it. Only where it is installed.</summary>
@@ -36,19 +34,7 @@ public sealed class OwnPgBouncer : IAsyncDisposable
                 """
             )
         );
-        await pooler.AnswersAsync("PgBouncer", async () =>
-        {
-            using var client = new TcpClient();
-            try
-            {
-                await client.ConnectAsync("127.0.0.1", pooler.Port);
-                return true;
-            }
-            catch (SocketException)
-            {
-                return false;
-            }
-        });
+        await pooler.AnswersAsync("PgBouncer", pooler.IsListeningAsync);
         return new OwnPgBouncer(pooler);
     }
 
