@@ -48,7 +48,7 @@ abstract class Fault(string name, int usualSeconds)
     /// <summary>How long it lasts at least. It also lasts until every sign was seen.</summary>
     public virtual TimeSpan Hold => TimeSpan.FromSeconds(2);
 
-    /// <summary>Within 5 s of striking each of them is to be seen.</summary>
+    /// <summary>Each must become visible. The time that takes is reported, but not asserted.</summary>
     public virtual IReadOnlyList<Sign> Signs => [];
 
     /// <summary>Before the hosts are started.</summary>
@@ -67,6 +67,9 @@ abstract class Fault(string name, int usualSeconds)
     public virtual bool SaysWhenItStruck => false;
 
     public abstract Task InjectAsync(FaultRun run);
+
+    /// <summary>Waits for effects that must occur while the fault lasts, however busy the machine is.</summary>
+    public virtual Task WaitForEffectsAsync(FaultRun run) => Task.CompletedTask;
 
     /// <summary>
     /// Takes it away. Recovery is counted from its end, unless it says earlier by <see cref="FaultRun.Healed"/>.

@@ -54,8 +54,8 @@ static class Selection
     }
 
     /// <summary>
-    /// The longest first, each to the lane that has the least to do; faults of three brokers stay together, because
-    /// they start the dearest server.
+    /// Faults that need an optional server share a lane, so that it starts only once. Those with three brokers run first,
+    /// so that the brokers can be removed early. The rest go to the lane with the least work, longest first.
     /// </summary>
     static IReadOnlyList<(Fault, int)>[] Divide(List<(Fault Fault, int Seed)> chosen)
     {
@@ -63,13 +63,19 @@ static class Selection
         foreach (
             var one in chosen
                 .OrderByDescending(c => c.Fault.Needs.HasFlag(Need.Cluster))
+                .ThenByDescending(c => FixedLane(c.Fault) is not null)
                 .ThenByDescending(c => c.Fault.UsualSeconds)
         )
             (
-                one.Fault.Needs.HasFlag(Need.Cluster) ? lanes[0] : lanes.MinBy(l => l.Sum(c => c.Fault.UsualSeconds))!
+                FixedLane(one.Fault) is { } lane ? lanes[lane] : lanes.MinBy(l => l.Sum(c => c.Fault.UsualSeconds))!
             ).Add(one);
         return lanes;
     }
+
+    static int? FixedLane(Fault fault) =>
+        fault.Needs.HasFlag(Need.Cluster) || fault.Needs.HasFlag(Need.Influx) ? 0
+        : fault.Needs.HasFlag(Need.Rabbit) ? 1
+        : null;
 }
 
 /// <summary>Seeds that once failed: each is run again in every selection.</summary>

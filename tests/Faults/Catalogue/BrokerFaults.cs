@@ -82,7 +82,7 @@ sealed class LeaderLost(string name, bool inOrder) : Fault(name, 40)
                 run.Cluster!.PartitionsOf(run.Topic.Name).All(p => p.InSyncReplicas.Length == p.Replicas.Length)
             );
         }
-        _lost = run.Cluster!.PartitionsOf(run.Topic.Name)[run.Random.Next(FaultRun.Partitions)].Leader;
+        _lost = await run.Cluster!.LeaderAsync(run.Topic.Name, run.Random.Next(FaultRun.Partitions));
         run.Struck();
         await (inOrder ? run.Cluster!.StopAsync(_lost) : run.Cluster!.KillAsync(_lost));
     }
@@ -141,7 +141,7 @@ sealed class OnlyReplicaLost() : Fault("the only replica of some partitions lost
 
     public override async Task InjectAsync(FaultRun run)
     {
-        _lost = run.Cluster!.PartitionsOf(run.Topic.Name)[run.Random.Next(FaultRun.Partitions)].Leader;
+        _lost = await run.Cluster!.LeaderAsync(run.Topic.Name, run.Random.Next(FaultRun.Partitions));
         await run.Cluster!.KillAsync(_lost);
         await Until.TrueAsync("partitions have no replica in sync", TimeSpan.FromSeconds(30), () =>
             run.Cluster!.PartitionsOf(run.Topic.Name).Any(p => p.InSyncReplicas.Length == 0)
@@ -271,9 +271,8 @@ sealed class FatalProducer() : Fault("Ingest's producer meets a fatal error", 25
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
         findings.Expect(run.Ingest.Find(Replaced) is not null, "no producer was replaced");
-        findings.Expect(
-            (await HostView.LookAsync(run.Ingest)).Field("status") == "\"healthy\"",
-            "Ingest is not healthy with its new producer"
+        await findings.ExpectAsync("Ingest is healthy with its new producer", async () =>
+            (await HostView.LookAsync(run.Ingest)).Field("status") == "\"healthy\""
         );
     }
 

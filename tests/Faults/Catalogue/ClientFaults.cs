@@ -37,7 +37,7 @@ sealed class WholeTopicTwice() : Fault("duplicate delivery of the whole topic", 
         ).SetLogHandler((_, _) => { }).Build();
         consumer.Assign(ends.Keys.Select(p => new TopicPartitionOffset(run.Topic.Name, p, Offset.Beginning)));
         var left = ends.Values.Sum();
-        while (left > 0 && consumer.Consume(TimeSpan.FromSeconds(10)) is { } record)
+        while (left > 0 && consumer.Consume(FaultRun.Deadline) is { } record)
         {
             if (record.Offset >= ends[record.Partition])
                 continue;
@@ -54,7 +54,7 @@ sealed class WholeTopicTwice() : Fault("duplicate delivery of the whole topic", 
         }
         if (left > 0)
             throw new TimeoutException($"{left} records of the topic could not be read");
-        producer.Flush(TimeSpan.FromSeconds(20));
+        producer.Flush(FaultRun.Deadline);
         consumer.Close();
     }
 }

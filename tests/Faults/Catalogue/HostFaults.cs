@@ -88,13 +88,11 @@ sealed class ClockJumps(string name, string host, string by) : Fault(name, 25)
 /// </summary>
 sealed class Terminated(string name, string host) : Fault(name, 15)
 {
-    static readonly TimeSpan Budget = TimeSpan.FromSeconds(20);
-
     int _exitCode = -1;
 
     public override IReadOnlyList<Sign> Signs => [Sign.Silent(host)];
 
-    public override async Task InjectAsync(FaultRun run) => _exitCode = await run.HostOf(host)!.StopAsync(Budget);
+    public override async Task InjectAsync(FaultRun run) => _exitCode = await run.StopAsync(host);
 
     public override Task HealAsync(FaultRun run) =>
         host == Sign.Ingest ? run.StartIngestAsync() : run.StartProcessorsAsync();
@@ -109,8 +107,6 @@ sealed class Terminated(string name, string host) : Fault(name, 15)
 /// <summary>SIGTERM while a server does not answer: the host still ends within its budget.</summary>
 sealed class TerminatedInOutage(string name, string host, string dependency) : Fault(name, 35)
 {
-    static readonly TimeSpan Budget = TimeSpan.FromSeconds(25);
-
     int _exitCode = -1;
 
     public override IReadOnlyList<Sign> Signs => Sign.Down(host, dependency);
@@ -121,7 +117,7 @@ sealed class TerminatedInOutage(string name, string host, string dependency) : F
 
     public override async Task HealAsync(FaultRun run)
     {
-        _exitCode = await run.HostOf(host)!.StopAsync(Budget);
+        _exitCode = await run.StopAsync(host);
         await WireOf(run).ClearAsync();
         await (host == Sign.Ingest ? run.StartIngestAsync() : run.StartProcessorsAsync());
     }

@@ -22,6 +22,8 @@ abstract class InfluxFault(string name, int usualSeconds) : Fault(name, usualSec
     /// <summary>Whether the log lost records before InfluxDB had them.</summary>
     protected virtual bool LosesPoints => false;
 
+    public override Task WaitForEffectsAsync(FaultRun run) => FenceLog.WaitForNewEventsAsync(run);
+
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
         await FenceLog.CheckNotHeldUpAsync(run, findings, run.HealingAtUtc);

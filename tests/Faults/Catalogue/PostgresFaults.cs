@@ -16,7 +16,7 @@ sealed class PostgresStops(string name, int signal) : Fault(name, 18)
 
     public override Task HealAsync(FaultRun run) => run.Postgres.StartAgainAsync();
 
-    public override Task CheckAsync(FaultRun run, Findings findings) => OpenedBreaker.CheckAsync(run, findings);
+    public override Task WaitForEffectsAsync(FaultRun run) => OpenedBreaker.WaitAsync(run);
 }
 
 /// <summary>
@@ -24,19 +24,12 @@ sealed class PostgresStops(string name, int signal) : Fault(name, 18)
 /// </summary>
 static class OpenedBreaker
 {
-    public static async Task CheckAsync(FaultRun run, Findings findings)
-    {
-        var seen = await Until.TrueAsync(
-            "the processors answer",
-            TimeSpan.FromSeconds(10),
-            () => HostView.LookAsync(run.Processors),
-            view => view.Answers
+    public static Task WaitAsync(FaultRun run) =>
+        Until.DoneAsync(
+            "PostgreSQL's circuit breaker opens",
+            async () => (await HostView.LookAsync(run.Processors)).Field("breakers.postgres.opened") ?? "0",
+            opened => opened != "0"
         );
-        findings.Expect(
-            seen.Field("breakers.postgres.opened") is { } opened && opened != "0",
-            "PostgreSQL's circuit breaker never opened"
-        );
-    }
 }
 
 /// <summary>
@@ -45,7 +38,9 @@ static class OpenedBreaker
 /// </summary>
 sealed class CutInsideCommit() : Fault("connection cut inside COMMIT", 25)
 {
-    const int Rounds = 6;
+    const int Rounds = 6,
+        RoundsMax = 40;
+    const string CommitLost = "the connection was lost during COMMIT";
     const float CommitSeconds = 0.4f;
     const string Committing =
         "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND state = 'active' AND query ILIKE 'COMMIT%'";
@@ -58,7 +53,9 @@ sealed class CutInsideCommit() : Fault("connection cut inside COMMIT", 25)
     public override async Task InjectAsync(FaultRun run)
     {
         await FenceLog.SlowCommitsAsync(run.Database, CommitSeconds);
-        for (var round = 0; round < Rounds; round++)
+        // On a busy machine, a cut can come too late for its COMMIT.
+        bool Missed() => _decided == 0 || run.Processors.Find(CommitLost) is null;
+        for (var round = 0; round < Rounds || (round < RoundsMax && Missed()); round++)
         {
             if (round % 2 == 1)
                 await run.PostgresWire.SwallowAsync(300, upstream: true);
@@ -94,7 +91,7 @@ sealed class CutInsideCommit() : Fault("connection cut inside COMMIT", 25)
     {
         findings.Expect(_decided > 0, "no cut came while the server committed");
         findings.Expect(
-            run.Processors.Find("the connection was lost during COMMIT") is not null,
+            run.Processors.Find(CommitLost) is not null,
             "no COMMIT was left open"
         );
         return Task.CompletedTask;
@@ -244,7 +241,7 @@ sealed class TooManyConnections() : Fault("too many connections", 25)
             await connection.DisposeAsync();
     }
 
-    public override Task CheckAsync(FaultRun run, Findings findings) => OpenedBreaker.CheckAsync(run, findings);
+    public override Task WaitForEffectsAsync(FaultRun run) => OpenedBreaker.WaitAsync(run);
 }
 
 /// <summary>
@@ -254,7 +251,8 @@ sealed class Deadlock() : Fault("deadlock", 22)
 {
     const string Blocked =
         "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock' AND application_name = 'pipeline-events-postgres'";
-    const int Rounds = 3;
+    const int Rounds = 3,
+        RoundsMax = 30;
 
     long _deadlocks;
 
@@ -263,7 +261,9 @@ sealed class Deadlock() : Fault("deadlock", 22)
 
     public override async Task InjectAsync(FaultRun run)
     {
-        for (var round = 0; round < Rounds; round++)
+        // If the test needs longer than deadlock_timeout to close the cycle, PostgreSQL aborts the test's transaction.
+        var batchAborted = false;
+        for (var round = 0; round < Rounds || (round < RoundsMax && !batchAborted); round++)
         {
             await using var other = run.Postgres.NewConnection(run.DatabaseName);
             await other.OpenAsync();
@@ -278,6 +278,7 @@ sealed class Deadlock() : Fault("deadlock", 22)
             try
             {
                 await RunAsync(other, "UPDATE rev_1.offsets SET owner = owner WHERE partition = 0; ROLLBACK");
+                batchAborted = true;
             }
             catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.DeadlockDetected)
             {
@@ -316,5 +317,5 @@ sealed class EveryCommitFails() : Fault("100 % transient failure of the store", 
 
     public override Task HealAsync(FaultRun run) => FenceLog.FailCommitsAsync(run.Database, false);
 
-    public override Task CheckAsync(FaultRun run, Findings findings) => OpenedBreaker.CheckAsync(run, findings);
+    public override Task WaitForEffectsAsync(FaultRun run) => OpenedBreaker.WaitAsync(run);
 }

@@ -18,8 +18,8 @@ sealed class KilledAtPoint(string name, string point) : Fault(name, 16)
         var armed = run.LaunchProcessors(("PIPELINE_ARMED", $"{point}:KILL:{run.Random.Next(2, 6)}"));
         await armed.ListeningAsync();
         // It gets partitions of its own when the first one leaves.
-        await first.StopAsync(TimeSpan.FromSeconds(20));
-        if (await armed.ExitAsync(TimeSpan.FromSeconds(30)) != 128 + HostProcess.SigKill)
+        await first.StopAsync(FaultRun.Deadline);
+        if (await armed.ExitAsync(FaultRun.Deadline) != 128 + HostProcess.SigKill)
             throw new InvalidOperationException($"the armed processor ended in another way:\n{armed.Tail(20)}");
         run.Struck();
     }
@@ -88,7 +88,7 @@ sealed class Zombie(string name, string? point) : Fault(name, 24)
             var first = run.Processors;
             _zombie = run.LaunchProcessors(("PIPELINE_ARMED", $"{point}:STOP:{run.Random.Next(2, 6)}"));
             await _zombie.ListeningAsync();
-            await first.StopAsync(TimeSpan.FromSeconds(20));
+            await first.StopAsync(FaultRun.Deadline);
             await Until.TrueAsync("the armed processor stands still", TimeSpan.FromSeconds(30), () =>
                 _zombie.IsStopped
             );

@@ -45,6 +45,9 @@ abstract class RabbitFault(string name, int usualSeconds) : Fault(name, usualSec
 
     protected static Sign Rabbit(string state) => Sign.Health(Sign.Processors, "dependencies.rabbitmq.healthy", state);
 
+    public override Task WaitForEffectsAsync(FaultRun run) =>
+        HoldsUpEvents ? Task.CompletedTask : FenceLog.WaitForNewEventsAsync(run);
+
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
         if (!HoldsUpEvents)
@@ -174,8 +177,8 @@ sealed class KilledAtHandOver(string name, string point) : RabbitFault(name, 35)
         var first = run.Processors;
         var armed = run.LaunchProcessors(("PIPELINE_ARMED", $"{point}:KILL:{run.Random.Next(2, 8)}"));
         await armed.ListeningAsync();
-        await first.StopAsync(TimeSpan.FromSeconds(25));
-        if (await armed.ExitAsync(TimeSpan.FromSeconds(40)) != 128 + HostProcess.SigKill)
+        await first.StopAsync(FaultRun.Deadline);
+        if (await armed.ExitAsync(FaultRun.Deadline) != 128 + HostProcess.SigKill)
             throw new InvalidOperationException($"the armed processor ended in another way:\n{armed.Tail(20)}");
         run.Struck();
     }
@@ -230,13 +233,14 @@ sealed class HarmedQueues(FaultRun run, string consumer = "failing")
     /// <summary>Waits until every queue exists and is empty, and stays so for two looks.</summary>
     public async Task SettledAsync(TimeSpan within)
     {
+        await using var connection = await run.Rabbit!.ConnectAsync();
         var quiet = 0;
         await Until.TrueAsync(
             "every queue is empty and every dead letter is published",
             within,
             async () =>
             {
-                var waiting = await WaitingAsync();
+                var waiting = await WaitingAsync(connection);
                 quiet = waiting == "" ? quiet + 1 : 0;
                 return waiting;
             },
@@ -244,17 +248,16 @@ sealed class HarmedQueues(FaultRun run, string consumer = "failing")
         );
     }
 
-    async Task<string> WaitingAsync()
+    async Task<string> WaitingAsync(IConnection connection)
     {
         try
         {
-            await using var connection = await run.Rabbit!.ConnectAsync();
+            await using var channel = await connection.CreateChannelAsync();
             var waiting = new List<string>();
             foreach (
                 var queue in (string[])[WorkQueue, $"{WorkQueue}.alone", FirstRetry, SecondRetry, DeadLetters, .. Jobs]
             )
             {
-                await using var channel = await connection.CreateChannelAsync();
                 var messages = (await channel.QueueDeclarePassiveAsync(queue)).MessageCount;
                 if (messages > 0)
                     waiting.Add($"{queue}: {messages}");
@@ -266,8 +269,7 @@ sealed class HarmedQueues(FaultRun run, string consumer = "failing")
                 waiting.Add($"{unpublished} unpublished");
             return string.Join(", ", waiting);
         }
-        catch (Exception e)
-            when (e is OperationInterruptedException or BrokerUnreachableException or AlreadyClosedException)
+        catch (OperationInterruptedException e)
         {
             return e.Message;
         }

@@ -75,17 +75,23 @@ sealed class RecordEndsTheProcess(string name, int usualSeconds, string action, 
     public override async Task InjectAsync(FaultRun run)
     {
         Send(run);
-        while (!(await ReasonsAsync(run)).Contains("killed_processor"))
-        {
-            if (run.Processors.HasExited)
+        await Until.DoneAsync(
+            "the record becomes a dead letter",
+            async () =>
             {
-                if (_deaths++ == 0)
-                    run.Struck();
-                await Task.Delay(400);
-                await run.StartProcessorsAsync();
-            }
-            await Task.Delay(100);
-        }
+                if (run.Processors.HasExited)
+                {
+                    if (_deaths++ == 0)
+                        run.Struck();
+                    // The record can crash this process before it listens.
+                    run.LaunchProcessors();
+                }
+                return await ReasonsAsync(run);
+            },
+            reasons => reasons.Contains("killed_processor"),
+            () => Task.FromResult($"; at least {Math.Min(_deaths, DeathsMax)} processes died")
+        );
+        await run.Processors.ListeningAsync();
     }
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
@@ -112,12 +118,14 @@ sealed class RecordEndsTheProcess(string name, int usualSeconds, string action, 
 sealed class Flood() : Fault("flood of invalid events from one tenant", 25)
 {
     const string Tenant = "noisy";
-    const int PerSecond = 2000;
-    static readonly TimeSpan Lasts = TimeSpan.FromSeconds(5);
+    const int PerSecond = 2000,
+        EventsMin = 10_000,
+        EventsMax = 60_000;
 
     string _topicName = "";
     TestTopic? _topic;
     int _sent;
+    DateTime _endedAt;
 
     public override (string, string)[] ProcessorsSettings =>
         [
@@ -142,12 +150,13 @@ sealed class Flood() : Fault("flood of invalid events from one tenant", 25)
     {
         var traffic = new Traffic(run.Random);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        for (var slice = 0; slice < Lasts.TotalMilliseconds / 50; slice++)
+        while (_sent < EventsMin || (_sent < EventsMax && !await FenceLog.StoredNewEventsAsync(run, DateTime.UtcNow)))
         {
             for (var i = 0; i < PerSecond / 20; i++, _sent++)
                 run.FaultLoad.Direct.Send(traffic.Next(named: true, invalidShare: 1), _topicName);
             await timer.WaitForNextTickAsync();
         }
+        _endedAt = DateTime.UtcNow;
     }
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
@@ -158,7 +167,7 @@ sealed class Flood() : Fault("flood of invalid events from one tenant", 25)
             Tenant
         );
         findings.Expect(dead == _sent, $"{dead} dead letters of the flood of {_sent}");
-        await FenceLog.CheckNotHeldUpAsync(run, findings, run.StruckAtUtc + Lasts);
+        await FenceLog.CheckNotHeldUpAsync(run, findings, _endedAt);
     }
 
     public override async Task CleanAsync(Lane lane)

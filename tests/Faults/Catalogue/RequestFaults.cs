@@ -154,6 +154,7 @@ sealed class PostgresStopsUnderRequests(string name, int signal) : RequestFault(
 sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the commit of a task", 38)
 {
     const float CommitSeconds = 0.4f;
+    const int AttemptsMax = 10;
 
     /// <summary>
     /// Deferred, so that it runs at COMMIT: it holds a transaction up once, and notes which statements came through.
@@ -199,26 +200,9 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
         await DelayAsync(run, CommitSeconds);
         foreach (var (piece, what) in Statements)
         {
-            // The statement has reached the server, which does not look whether anybody waits for its answer.
-            var pid = await Until.TrueAsync(
-                $"an {what} is being committed",
-                TimeSpan.FromSeconds(20),
-                () => run.Database.ValueAsync<int>(Committing, piece),
-                p => p > 0
-            );
-            var before = DateTime.UtcNow;
-            await run.PostgresWire.CutAsync();
-            await Task.Delay(600);
-            if (
-                await run.Database.ValueAsync<long>(
-                    "SELECT count(*) FROM faults.task_commits WHERE pid = $1 AND at > $2",
-                    pid,
-                    before
-                ) > 0
-            )
-                _committed.Add(what);
-            await run.PostgresWire.MendAsync();
-            await Task.Delay(run.Random.Next(1000, 2000));
+            // On a busy machine, a cut can come too late for its commit.
+            for (var attempt = 0; attempt < AttemptsMax && !_committed.Contains(what); attempt++)
+                await CutDuringCommitAsync(run, piece, what);
             // Nothing of what is sent now reaches the server.
             await run.PostgresWire.SwallowAsync(300, upstream: true);
             await Task.Delay(350);
@@ -238,6 +222,30 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
             $"not every statement was committed behind its client's back: only {string.Join(", ", _committed)}"
         );
         return Task.CompletedTask;
+    }
+
+    async Task CutDuringCommitAsync(FaultRun run, string piece, string what)
+    {
+        // The statement has reached the server, which does not look whether anybody waits for its answer.
+        var pid = await Until.TrueAsync(
+            $"an {what} is being committed",
+            TimeSpan.FromSeconds(20),
+            () => run.Database.ValueAsync<int>(Committing, piece),
+            p => p > 0
+        );
+        var before = DateTime.UtcNow;
+        await run.PostgresWire.CutAsync();
+        await Task.Delay(600);
+        if (
+            await run.Database.ValueAsync<long>(
+                "SELECT count(*) FROM faults.task_commits WHERE pid = $1 AND at > $2",
+                pid,
+                before
+            ) > 0
+        )
+            _committed.Add(what);
+        await run.PostgresWire.MendAsync();
+        await Task.Delay(run.Random.Next(1000, 2000));
     }
 
     static Task DelayAsync(FaultRun run, float seconds) =>

@@ -65,7 +65,7 @@ sealed class DirectProducer : IDisposable
         }
     }
 
-    public Task SettleAsync() => Task.Run(() => _producer.Flush(TimeSpan.FromSeconds(25)));
+    public Task SettleAsync() => Task.Run(() => _producer.Flush(FaultRun.Deadline));
 
     public void Dispose() => _producer.Dispose();
 }

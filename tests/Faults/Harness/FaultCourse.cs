@@ -59,10 +59,11 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
         await run.PassedAtLeastAsync(PassedFirst);
         if (run.FaultLoad.Requests is { } requests)
             await requests.EndedAtLeastAsync(EndedFirst, GiveUpAfter);
+        await run.ConsumersRunningAsync();
         run.AtWork();
-        await Task.Delay(run.Random.Next(700, 1500));
+        await Task.Delay(run.Random.Next(200, 1000));
         // 2. The fault, until it was seen everywhere and long enough.
-        var signs = new SignWatch(run, fault.Signs);
+        using var signs = new SignWatch(run, fault.Signs);
         await StrikeAsync(run, signs);
         // 3. Healing: from here on the time of recovery counts.
         run.Healing();
@@ -104,6 +105,7 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
             run.Struck();
         await injecting;
         await Task.WhenAll(signs.EndedAsync(), Task.Delay(fault.Hold));
+        await fault.WaitForEffectsAsync(run);
     }
 
     async Task<TimeSpan> RecoverAsync(FaultRun run, long healed)

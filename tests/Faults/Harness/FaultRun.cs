@@ -13,6 +13,10 @@ namespace Pipeline.Faults.Harness;
 sealed class FaultRun : IAsyncDisposable
 {
     public const int Partitions = 6;
+
+    /// <summary>The limit for steps that usually take seconds. It only ends a test that hangs.</summary>
+    public static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
+
     const int LinesShown = 60;
     static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
 
@@ -21,7 +25,7 @@ sealed class FaultRun : IAsyncDisposable
     readonly string _id = $"f{Guid.NewGuid():N}"[..16];
 
     FaultRun(Lane lane, Fault fault, Random random) =>
-        (Lane, Fault, Random, IngestAddress) = (lane, fault, random, () => HostOf(Sign.Ingest)?.Url);
+        (Lane, Fault, Random, IngestAddress) = (lane, fault, random, () => HostView.UrlOf(HostOf(Sign.Ingest)));
 
     public Lane Lane { get; }
     public Fault Fault { get; }
@@ -165,6 +169,28 @@ sealed class FaultRun : IAsyncDisposable
         await Until.TrueAsync("ingest is ready", Within, async () =>
             (await HostView.LookAsync(Ingest)).Field("status") is "\"healthy\"" or "\"degraded\""
         );
+    }
+
+    /// <summary>Waits for all partitions and consumers, which can start far apart on a busy machine.</summary>
+    public Task ConsumersRunningAsync() =>
+        Until.TrueAsync("the consumers are processing all partitions", Within, async () =>
+        {
+            var view = await HostView.LookAsync(Processors);
+            bool IsRunning(string consumer) => view.PartitionsIn("running", consumer).Count() >= Partitions;
+            return IsRunning(Sign.EventsPostgres)
+                && (Influx is null || IsRunning(Sign.EventsInflux))
+                && (Fault.FaultLoad.FailShare == 0 || view.Count("failing", "handed_over") > 0);
+        });
+
+    /// <summary>
+    /// Sends SIGTERM and returns the exit code. The host's shutdown watchdog makes it 1 if the shutdown takes too long.
+    /// </summary>
+    public async Task<int> StopAsync(string host)
+    {
+        var started = Stopwatch.GetTimestamp();
+        var exitCode = await _current[host].StopAsync(Deadline);
+        Seeds.Say($"{host} exited {Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s after SIGTERM");
+        return exitCode;
     }
 
     public Task<HostProcess> StartIngestAsync(params (string, string)[] settings) =>

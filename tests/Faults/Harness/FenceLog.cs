@@ -81,10 +81,21 @@ static class FenceLog
             $"events waited {during.TotalSeconds:F2} s (p99) while the fault lasted, {before.TotalSeconds:F2} s before"
         );
         findings.Expect(
-            await run.Database.ValueAsync<long>(StoredMeanwhile, run.StruckAtUtc, until) > 0,
+            await StoredNewEventsAsync(run, until),
             "no event that came while the fault lasted was stored before its end"
         );
     }
+
+    /// <summary>Whether an event that arrived after the fault began was stored before the given time.</summary>
+    public static async Task<bool> StoredNewEventsAsync(FaultRun run, DateTime until) =>
+        await run.Database.ValueAsync<long>(StoredMeanwhile, run.StruckAtUtc, until) > 0;
+
+    public static Task WaitForNewEventsAsync(FaultRun run) =>
+        Until.DoneAsync(
+            "new events are stored while the fault lasts",
+            () => StoredNewEventsAsync(run, DateTime.UtcNow),
+            stored => stored
+        );
 
     public static Task SlowCommitsAsync(TestDatabase database, double seconds) =>
         database.RowsAsync($"UPDATE faults.settings SET commit_delay_s = $1", r => 0, (float)seconds);

@@ -11,26 +11,28 @@ namespace Pipeline.Faults.Harness;
 /// </summary>
 sealed record HostView(bool Answers, JsonElement? Health, string Metrics)
 {
-    static readonly HttpClient Http = new(new ConnectErrors(new SocketsHttpHandler()))
-    {
-        Timeout = TimeSpan.FromSeconds(2),
-    };
+    static readonly HttpClient Http = new(new ConnectErrors(new SocketsHttpHandler()));
 
     public static HostView Nothing { get; } = new(false, null, "");
 
-    public static async Task<HostView> LookAsync(HostProcess? host)
+    /// <summary>Null unless the host is running and has reported its port.</summary>
+    public static Uri? UrlOf(HostProcess? host) =>
+        host is { HasExited: false, Url.IsDefaultPort: false } ? host.Url : null;
+
+    public static async Task<HostView> LookAsync(HostProcess? host, TimeSpan? timeout = null)
     {
-        if (host is null || host.HasExited)
+        if (UrlOf(host) is not { } url)
             return Nothing;
+        using var deadline = new CancellationTokenSource(timeout ?? TimeSpan.FromSeconds(15));
         try
         {
             // An unhealthy host answers 503 with the same body.
-            using var health = await Http.GetAsync(new Uri(host.Url, "health"));
+            using var health = await Http.GetAsync(new Uri(url, "health"), deadline.Token);
             using var json = JsonDocument.Parse(await health.Content.ReadAsStringAsync());
             return new HostView(
                 true,
                 json.RootElement.Clone(),
-                await Http.GetStringAsync(new Uri(host.Url, "metrics"))
+                await Http.GetStringAsync(new Uri(url, "metrics"), deadline.Token)
             );
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Pipeline.Support;
 
 namespace Pipeline.Faults.Harness;
 
@@ -12,6 +13,9 @@ sealed record Sign(string Host, string Text, Func<HostView, HostView, bool> Show
         Ingest = "ingest",
         EventsPostgres = "events-postgres",
         EventsInflux = "events-influx";
+
+    /// <summary>A shorter timeout, for a sign that expects no response.</summary>
+    public TimeSpan? ProbeTimeout { get; init; }
 
     public static Sign Grows(string host, string metric, string label = "") =>
         new(host, label.Length == 0 ? metric : $"{metric}{{{label}}}", (before, now) =>
@@ -100,7 +104,10 @@ sealed record Sign(string Host, string Text, Func<HostView, HostView, bool> Show
 
     /// <summary>The process is gone: nobody answers at its address, which a scrape shows as <c>up = 0</c>.</summary>
     public static Sign Silent(string host) =>
-        new(host, "/health and /metrics do not answer (up = 0)", (_, now) => !now.Answers);
+        new(host, "/health and /metrics do not answer (up = 0)", (_, now) => !now.Answers)
+        {
+            ProbeTimeout = TimeSpan.FromSeconds(2),
+        };
 
     /// <summary>A dependency does not answer this host.</summary>
     public static Sign[] Down(string host, string dependency) =>
@@ -118,20 +125,22 @@ sealed record Sign(string Host, string Text, Func<HostView, HostView, bool> Show
 }
 
 /// <summary>Watches for the signs of one fault and notes when each was first seen.</summary>
-sealed class SignWatch(FaultRun run, IReadOnlyList<Sign> signs)
+sealed class SignWatch(FaultRun run, IReadOnlyList<Sign> signs) : IDisposable
 {
-    /// <summary>Usual are 5 s at most; the report has the time.</summary>
-    static readonly TimeSpan GiveUpAfter = TimeSpan.FromSeconds(30),
-        Pause = TimeSpan.FromMilliseconds(150);
-
+    readonly PeriodicTimer _timer = new(TimeSpan.FromMilliseconds(250));
     readonly Dictionary<string, HostView> _before = [];
     readonly Dictionary<Sign, TimeSpan> _seen = [];
     Task _watching = Task.CompletedTask;
 
     public async Task BeginAsync()
     {
+        // Without a baseline, every counter above zero would seem to have grown.
         foreach (var host in signs.Select(s => s.Host).Distinct())
-            _before[host] = await HostView.LookAsync(run.HostOf(host));
+            _before[host] = await Until.DoneAsync(
+                $"{host} responds before the fault",
+                () => HostView.LookAsync(run.HostOf(host)),
+                view => view.Answers
+            );
         _watching = Task.Run(WatchAsync);
     }
 
@@ -142,22 +151,22 @@ sealed class SignWatch(FaultRun run, IReadOnlyList<Sign> signs)
     public IEnumerable<(Sign Sign, TimeSpan? After)> Seen =>
         signs.Select(s => (s, _seen.TryGetValue(s, out var after) ? after : (TimeSpan?)null));
 
+    public void Dispose() => _timer.Dispose();
+
     async Task WatchAsync()
     {
-        while (_seen.Count < signs.Count && (run.StruckAt == 0 || Stopwatch.GetElapsedTime(run.StruckAt) < GiveUpAfter))
+        while (_seen.Count < signs.Count && await _timer.WaitForNextTickAsync())
         {
-            foreach (var host in _before.Keys)
+            if (run.StruckAt == 0)
+                continue;
+            if (Stopwatch.GetElapsedTime(run.StruckAt) > FaultRun.Deadline)
+                return;
+            foreach (var pending in signs.Where(s => !_seen.ContainsKey(s)).ToLookup(s => s.Host))
             {
-                var now = await HostView.LookAsync(run.HostOf(host));
-                if (run.StruckAt != 0)
-                    foreach (
-                        var sign in signs.Where(s =>
-                            s.Host == host && !_seen.ContainsKey(s) && s.Shows(_before[host], now)
-                        )
-                    )
-                        _seen[sign] = Stopwatch.GetElapsedTime(run.StruckAt);
+                var now = await HostView.LookAsync(run.HostOf(pending.Key), pending.Min(s => s.ProbeTimeout));
+                foreach (var sign in pending.Where(s => s.Shows(_before[s.Host], now)))
+                    _seen[sign] = Stopwatch.GetElapsedTime(run.StruckAt);
             }
-            await Task.Delay(Pause);
         }
     }
 }

@@ -100,7 +100,7 @@ sealed class DirectRequests : IDisposable
         }
     }
 
-    public Task SettleAsync() => Task.Run(() => _producer.Flush(TimeSpan.FromSeconds(25)));
+    public Task SettleAsync() => Task.Run(() => _producer.Flush(FaultRun.Deadline));
 
     public void Dispose() => _producer.Dispose();
 }

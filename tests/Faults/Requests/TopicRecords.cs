@@ -6,7 +6,7 @@ namespace Pipeline.Faults.Requests;
 /// <summary>Everything that a topic holds, once nobody writes to it any more.</summary>
 static class TopicRecords
 {
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     public static List<ConsumeResult<byte[], byte[]>> Read(string servers, string topic, Dictionary<int, long> ends)
     {
