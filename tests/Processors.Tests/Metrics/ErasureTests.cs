@@ -113,6 +113,44 @@ public sealed class ErasureTests
         }
     }
 
+    [Theory]
+    [InlineData("anna")]
+    [InlineData("李")]
+    [InlineData("😀 a;b%c,\"f\\g'")]
+    public async Task The_search_finds_a_planted_id_in_every_type_of_column(string user)
+    {
+        await using var store = await MetricsStore.CreateAsync();
+        await store.Database.RowsAsync(
+            """
+            CREATE TYPE control.planted_pair AS (n int, name text);
+            CREATE TABLE control.planted (
+                tenant text, in_text text, in_json json, in_jsonb jsonb, in_key jsonb, in_array text[],
+                in_composite control.planted_pair, in_bytes bytea, in_binary bytea, in_bytes_array bytea[])
+            """,
+            _ => 0
+        );
+        await store.Database.RowsAsync(
+            """
+            INSERT INTO control.planted VALUES (
+                'other', 'sent by ' || $1::text, $2::text::json, $2::text::jsonb, jsonb_build_object($1::text, 1),
+                ARRAY['x', $1::text], ROW(1, $1::text)::control.planted_pair, convert_to($1::text, 'UTF8'),
+                decode('ff00', 'hex') || convert_to($2::text, 'UTF8'), ARRAY[convert_to($2::text, 'UTF8')])
+            """,
+            _ => 0,
+            user,
+            System.Text.Json.JsonSerializer.Serialize(new { rows = new[] { new { user } } })
+        );
+        await AssertNothingNamesAsync(store, user);
+
+        await store.Database.RowsAsync("UPDATE control.planted SET tenant = 'default'", _ => 0);
+        string[] expected = ["text", "json", "jsonb", "key", "array", "composite", "bytes", "binary", "bytes_array"];
+        Assert.Equal(
+            expected.Select(name => $"control.planted.in_{name}"),
+            await UserIdSearch.ColumnsAsync(store.Database, user)
+        );
+        await AssertNothingNamesAsync(store, "another user");
+    }
+
     const string Counts =
         "sum(events), sum(succeeded), sum(durations), sum(duration_us), coalesce(sum(saves), 0), coalesce(sum(undos), 0), coalesce(sum(timed_completions), 0), bit_or(slots)";
 
@@ -141,35 +179,8 @@ public sealed class ErasureTests
         return e.Tenant == "default" ? json.RootElement.GetProperty("user_id").GetString()! : "";
     }
 
-    /// <summary>Searches every text and binary column of every table, and the events that are stored packed.</summary>
-    static async Task AssertNothingNamesAsync(MetricsStore store, string user)
-    {
-        var columns = await store.Database.RowsAsync(
-            """
-            SELECT c.table_schema || '.' || c.table_name, c.column_name, c.data_type, EXISTS (SELECT FROM information_schema.columns t
-                WHERE (t.table_schema, t.table_name, t.column_name) = (c.table_schema, c.table_name, 'tenant'))
-            FROM information_schema.columns c JOIN information_schema.tables b USING (table_schema, table_name)
-            WHERE (b.table_type = 'BASE TABLE' OR b.table_name = 'unpacked_events') AND (c.table_schema = 'control' OR c.table_schema LIKE 'rev\_%') AND c.data_type IN ('text', 'bytea', 'jsonb')
-            """,
-            r => (Table: r.GetString(0), Column: r.GetString(1), Type: r.GetString(2), HasTenant: r.GetBoolean(3))
-        );
-        Assert.NotEmpty(columns);
-        foreach (var (table, column, type, hasTenant) in columns.Where(c => c.Table != "control.erasures"))
-        {
-            var contains =
-                type == "bytea"
-                    ? $"position(convert_to('\"' || $1 || '\"', 'UTF8') IN {column}) > 0"
-                    : $"{column}::text = $1";
-            var rows = (
-                await store.Database.RowsAsync(
-                    $"SELECT count(*) FROM {table} WHERE {contains}{(hasTenant ? " AND tenant = 'default'" : "")}",
-                    r => r.GetInt64(0),
-                    user
-                )
-            ).Single();
-            Assert.True(rows == 0, $"{table}.{column} names the erased user in {rows} rows");
-        }
-    }
+    static async Task AssertNothingNamesAsync(MetricsStore store, string user) =>
+        Assert.Empty(await UserIdSearch.ColumnsAsync(store.Database, user));
 
     static T Pick<T>(IReadOnlyList<T> from, Random random) => from[random.Next(from.Count)];
 }
