@@ -82,7 +82,7 @@ public sealed class VirtualEnvironmentTests : IAsyncDisposable
             await RunAsync("python_prepare; python_interpreter", "http://127.0.0.1:1/simple")
         );
         if ((await RunAsync("python_base || true")).Trim().Length == 0)
-            return;
+            Assert.Skip("no python3 of 3.10 or later has venv and ensurepip");
         await File.WriteAllTextAsync(
             Path.Combine(_folder, "python", "pyproject.toml"),
             "[project]\nname = \"p\"\nversion = \"1\"\ndependencies = [\"numpy\", \"no-such-package>=1\"]\n"

@@ -247,18 +247,26 @@ public sealed class PerformanceReaderTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Apis))]
-    internal async Task A_missing_bucket_or_a_wrong_token_is_not_an_empty_series(InfluxApi api)
+    internal async Task A_missing_bucket_is_not_an_empty_series(InfluxApi api)
     {
         var settings = Settings(api);
         settings.Bucket = "missing-" + Guid.NewGuid().ToString("N");
-        using (var reader = new PerformanceReader(settings))
-            await Assert.ThrowsAsync<InfluxUnavailableException>(() => reader.ReadAsync(Hour(), Stop));
-        if (TestServers.InfluxIsV1)
-            return;
-        settings = Settings(api);
+        using var reader = new PerformanceReader(settings);
+        await Assert.ThrowsAsync<InfluxUnavailableException>(() => reader.ReadAsync(Hour(), Stop));
+    }
+
+    [Theory]
+    [MemberData(nameof(Apis))]
+    internal async Task A_wrong_token_is_not_an_empty_series(InfluxApi api)
+    {
+        // The shared InfluxDB 1.x accepts any credentials.
+        await using var own = TestServers.InfluxIsV1 ? await OwnInflux.StartAsync() : null;
+        var settings = Settings(api);
+        settings.Url = own?.Url ?? TestServers.InfluxUrl;
         settings.Token = "wrong:wrong";
-        using var unauthorized = new PerformanceReader(settings);
-        await Assert.ThrowsAsync<InfluxUnavailableException>(() => unauthorized.ReadAsync(Hour(), Stop));
+        using var reader = new PerformanceReader(settings);
+        var error = await Assert.ThrowsAsync<InfluxUnavailableException>(() => reader.ReadAsync(Hour(), Stop));
+        Assert.Equal(HttpStatusCode.Unauthorized, error.Status);
     }
 
     /// <summary>An InfluxDB 1.x database name can't contain a slash or a backslash.</summary>

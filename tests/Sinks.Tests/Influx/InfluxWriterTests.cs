@@ -99,18 +99,27 @@ public sealed class InfluxWriterTests
     }
 
     [Fact]
-    public async Task A_missing_bucket_or_a_wrong_token_is_no_fault_of_the_data()
+    public async Task A_missing_bucket_is_no_fault_of_the_data()
     {
         var settings = Settings();
         settings.Bucket = "missing-" + Guid.NewGuid().ToString("N");
         using var writer = new InfluxWriter(settings);
         await Assert.ThrowsAsync<InfluxUnavailableException>(() => writer.WriteAsync("m f=1"u8.ToArray(), Stop));
-        if (TestServers.InfluxIsV1)
-            return;
-        settings = Settings();
-        settings.Token = "wrong";
-        using var stranger = new InfluxWriter(settings);
-        await Assert.ThrowsAsync<InfluxUnavailableException>(() => stranger.WriteAsync("m f=1"u8.ToArray(), Stop));
+    }
+
+    [Fact]
+    public async Task A_wrong_token_is_no_fault_of_the_data()
+    {
+        // The shared InfluxDB 1.x accepts any credentials.
+        await using var own = TestServers.InfluxIsV1 ? await OwnInflux.StartAsync() : null;
+        var settings = Settings();
+        settings.Url = own?.Url ?? TestServers.InfluxUrl;
+        settings.Token = "wrong:wrong";
+        using var writer = new InfluxWriter(settings);
+        var error = await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
+            writer.WriteAsync("m f=1"u8.ToArray(), Stop)
+        );
+        Assert.Equal(System.Net.HttpStatusCode.Unauthorized, error.Status);
     }
 
     [Fact]
