@@ -37,6 +37,9 @@ static class CommandLine
 
     public static async Task<int> RunAsync(string[] args)
     {
+        // A host parses its own settings and commands.
+        if (args is [var word, .. var rest] && HostWords.Find(word) is { } host)
+            return await host.RunAsync(rest);
         var (words, settings) =
             args is ["audit" or "backup" or "demo" or "restore" or "keys" or "tenants", ..]
             || (args is ["doctor", ..] && args.Contains("--python"))

@@ -80,7 +80,7 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
             .AddSingleton<GracefulStop>()
             .AddSingleton(p => p.GetRequiredService<GracefulStop>().Tokens)
             .AddHostedService(p => p.GetRequiredService<GracefulStop>());
-        return builder.Build();
+        return ProcessContext.Current.Build(builder);
     }
 
     internal SettingsReport Check(WebApplication app, string[] args)
@@ -155,7 +155,7 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
         await using (app)
             if (await TryStartAsync(app, stop))
                 await app.WaitForShutdownAsync(stop);
-        return gracefulStop.FollowsCrash ? 1 : Environment.ExitCode;
+        return gracefulStop.FollowsCrash ? 1 : ProcessContext.Current.ExitCode;
     }
 
     /// <returns>False if the host was told to stop while it started.</returns>

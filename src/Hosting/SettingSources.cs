@@ -9,9 +9,7 @@ public static class SettingSources
     /// </summary>
     public static WebApplicationBuilder NewBuilder(string[] args)
     {
-        var builder = WebApplication.CreateBuilder(
-            new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory }
-        );
+        var builder = ProcessContext.Current.CreateBuilder(args);
         builder.AddSecretFiles();
         return builder;
     }

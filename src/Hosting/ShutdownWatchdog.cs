@@ -40,7 +40,7 @@ sealed class ShutdownWatchdog : IDisposable
     static void Exit(int code, string reason)
     {
         Console.Error.WriteLine($"exiting immediately: {reason}");
-        Environment.Exit(code);
+        ProcessContext.Current.Exit(code);
     }
 
     public void Dispose()

@@ -1,3 +1,5 @@
+using Pipeline.Hosting;
+
 namespace Pipeline.Processors;
 
 /// <summary>
@@ -6,5 +8,5 @@ namespace Pipeline.Processors;
 /// </summary>
 static class ProcessName
 {
-    public static string New() => $"{Environment.MachineName}:{Environment.ProcessId}:{Guid.NewGuid():N}";
+    public static string New() => $"{ProcessContext.Current.Name}:{Guid.NewGuid():N}";
 }

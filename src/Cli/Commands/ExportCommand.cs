@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Pipeline.Cli.Api;
+using Pipeline.Hosting;
 
 namespace Pipeline.Cli.Commands;
 
@@ -41,7 +42,7 @@ static class ExportCommand
                     query.Add(new("escape_formulas", "true"));
                 return await IngestApi.AskAsync(parsed, async api =>
                 {
-                    await using var output = Console.OpenStandardOutput();
+                    await using var output = ProcessContext.Current.OpenStandardOutput();
                     await api.CopyAsync(Tables[parsed.GetValue(Table)!], query, output, stop);
                     return CommandLine.Done;
                 });

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Pipeline.Hosting;
 using Pipeline.Operations.Discovery;
 
 namespace Pipeline.Operations.Instances;
@@ -27,7 +28,7 @@ sealed record Heartbeat(
 {
     public const string IngestRole = "ingest";
 
-    public static readonly string OwnName = $"{Environment.MachineName}:{Environment.ProcessId}";
+    public static string OwnName => ProcessContext.Current.Name;
 
     [JsonIgnore]
     public bool IsIngest => Roles.Contains(IngestRole);

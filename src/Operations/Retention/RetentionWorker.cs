@@ -52,7 +52,7 @@ sealed class RetentionWorker(
             if (window is not null && StartupError(window) is { } error)
             {
                 Logger.RetentionRejected(error);
-                Environment.ExitCode = 1;
+                ProcessContext.Current.ExitCode = 1;
                 lifetime.StopApplication();
                 await Task.Delay(Timeout.InfiniteTimeSpan, Clock, cancellationToken);
             }

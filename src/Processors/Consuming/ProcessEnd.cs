@@ -1,3 +1,5 @@
+using Pipeline.Hosting;
+
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>Stops the process where going on would repeat a bug for ever.</summary>
@@ -12,7 +14,7 @@ sealed class ProcessEnd(IHostApplicationLifetime lifetime, ILogger<ProcessEnd> l
             if (e is OutOfMemoryException)
                 ProcessingDeadline.EndProcess($"{consumer}: {e.Message}");
             log.Fatal(e, consumer);
-            Environment.ExitCode = 1;
+            ProcessContext.Current.ExitCode = 1;
             lifetime.StopApplication();
         };
 
@@ -21,7 +23,7 @@ sealed class ProcessEnd(IHostApplicationLifetime lifetime, ILogger<ProcessEnd> l
         if (lifetime.ApplicationStopping.IsCancellationRequested)
             return;
         log.BrokerUnsupported(reason);
-        Environment.ExitCode = 1;
+        ProcessContext.Current.ExitCode = 1;
         lifetime.StopApplication();
     }
 }

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Pipeline.Hosting;
 
 namespace Pipeline.Processors.Consuming;
 
@@ -42,6 +42,6 @@ sealed class ProcessingDeadline(TimeSpan max, TimeProvider clock, Action<string>
     public static void EndProcess(string why)
     {
         Console.Error.WriteLine($"pipeline: exiting immediately. {why}");
-        Process.GetCurrentProcess().Kill();
+        ProcessContext.Current.Kill();
     }
 }

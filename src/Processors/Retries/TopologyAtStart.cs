@@ -26,7 +26,7 @@ sealed class TopologyAtStart(
             catch (TopologyMismatchException e)
             {
                 log.TopologyMismatch(e.Message);
-                Environment.ExitCode = 1;
+                ProcessContext.Current.ExitCode = 1;
                 lifetime.StopApplication();
                 return;
             }

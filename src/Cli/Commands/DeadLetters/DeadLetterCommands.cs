@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json.Nodes;
 using Pipeline.Cli.Api;
+using Pipeline.Hosting;
 
 namespace Pipeline.Cli.Commands.DeadLetters;
 
@@ -183,7 +184,7 @@ static class DeadLetterCommands
     static async Task WriteAsync(byte[] value, CancellationToken stop)
     {
         if (Console.IsOutputRedirected)
-            await Console.OpenStandardOutput().WriteAsync(value, stop);
+            await ProcessContext.Current.OpenStandardOutput().WriteAsync(value, stop);
         else
             Console.WriteLine(Shown.Line(Encoding.UTF8.GetString(value)));
     }

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 
 namespace Pipeline.Operations.Advisor.Snapshots;
@@ -74,7 +75,7 @@ sealed class SnapshotTaker(
         var uptime = Math.Round(clock.GetElapsedTime(_startedAt).TotalSeconds, 3);
         _samples = _sampler.Take();
         return _before = new Snapshot(
-            $"{Environment.MachineName}:{Environment.ProcessId}",
+            ProcessContext.Current.Name,
             host.Version,
             host.Roles,
             Math.Max(0.001, Math.Round(uptime - (_before?.UptimeS ?? 0), 3)),

@@ -1,4 +1,5 @@
 using Pipeline.Contracts.Tls;
+using Pipeline.Hosting;
 
 namespace Pipeline.Sinks.Postgres.Schema;
 
@@ -38,7 +39,7 @@ sealed class SchemaInitializer(
         catch (Exception e) when (e is not OperationCanceledException)
         {
             log.MigrationFailed(PostgresErrors.Describe(e) ?? e.Message);
-            Environment.ExitCode = 1;
+            ProcessContext.Current.ExitCode = 1;
             lifetime.StopApplication();
         }
         return true;

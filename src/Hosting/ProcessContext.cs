@@ -1,0 +1,47 @@
+using System.Diagnostics;
+
+namespace Pipeline.Hosting;
+
+/// <summary>
+/// What a host or command reads from its process, and how it ends that process. Tests override it to run many hosts
+/// and commands in one process.
+/// </summary>
+class ProcessContext
+{
+    static readonly ProcessContext Default = new();
+    static readonly AsyncLocal<ProcessContext?> Override = new();
+
+    public static ProcessContext Current
+    {
+        get => Override.Value ?? Default;
+        set => Override.Value = value;
+    }
+
+    public virtual int Id => Environment.ProcessId;
+
+    /// <summary>Identifies the process among those of an installation.</summary>
+    public string Name => $"{Environment.MachineName}:{Id}";
+
+    /// <summary>The code that a host exits with after it has stopped.</summary>
+    public virtual int ExitCode
+    {
+        get => Environment.ExitCode;
+        set => Environment.ExitCode = value;
+    }
+
+    public virtual string? GetVariable(string name) => Environment.GetEnvironmentVariable(name);
+
+    public virtual Stream OpenStandardOutput() => Console.OpenStandardOutput();
+
+    public virtual WebApplicationBuilder CreateBuilder(string[] args) =>
+        WebApplication.CreateBuilder(
+            new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory }
+        );
+
+    public virtual WebApplication Build(WebApplicationBuilder builder) => builder.Build();
+
+    public virtual void Exit(int code) => Environment.Exit(code);
+
+    /// <summary>Unlike <see cref="Exit"/>, this runs no cleanup.</summary>
+    public virtual void Kill() => Process.GetCurrentProcess().Kill();
+}
