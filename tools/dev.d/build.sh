@@ -27,7 +27,9 @@ build() { # DESCRIPTION SOLUTION [OPTION…]
 with_compiler_server() ( # DOTNET_COMMAND ARGUMENT…
   pipe=pipeline-build-$BASHPID
   trap 'stop_part build; rm -f "/tmp/$pipe"' EXIT
-  # The compiler and MSBuild exit before profile-guided optimization pays off, and both allocate heavily.
+  # The compiler and MSBuild exit before profile-guided optimization pays off, and both allocate heavily. They are
+  # precompiled, so only their hottest methods are worth compiling again.
+  export DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 DOTNET_TC_CallCountThreshold=0x1000
   DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x8000000 PIPELINE_DEV_PART="$STATE#build" \
     tidy_dotnet "$@" -c Release -v quiet -clp:NoSummary -nodeReuse:false -p:UseSharedCompilation=true -p:SharedCompilationId="$pipe"
 )
