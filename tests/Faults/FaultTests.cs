@@ -3,6 +3,7 @@ using Pipeline.Faults.Servers;
 using Pipeline.Support;
 
 [assembly: AssemblyFixture(typeof(Pipeline.Faults.Report))]
+[assembly: ChildProcess]
 
 namespace Pipeline.Faults;
 
@@ -75,8 +76,14 @@ public abstract class FaultTests(Lane lane)
         if (needs.HasFlag(Need.Root))
             Assert.SkipUnless(Lane.IsRoot, "This fault mounts a small file system. Run it as root.");
         if (needs.HasFlag(Need.Python))
-            Assert.SkipUnless(PythonWorkers.IsInstalled, "This fault needs python3 with the packages in python/pyproject.toml.");
+            Assert.SkipUnless(
+                PythonWorkers.IsInstalled,
+                "This fault needs python3 with the packages in python/pyproject.toml."
+            );
         if (needs.HasFlag(Need.FakeTime))
-            Assert.SkipWhen(Catalogue.FakeTime.Library is null, "These faults shift clocks: apt-get install libfaketime");
+            Assert.SkipWhen(
+                Catalogue.FakeTime.Library is null,
+                "These faults shift clocks: apt-get install libfaketime"
+            );
     }
 }

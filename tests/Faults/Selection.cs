@@ -66,9 +66,9 @@ static class Selection
                 .ThenByDescending(c => FixedLane(c.Fault) is not null)
                 .ThenByDescending(c => c.Fault.UsualSeconds)
         )
-            (
-                FixedLane(one.Fault) is { } lane ? lanes[lane] : lanes.MinBy(l => l.Sum(c => c.Fault.UsualSeconds))!
-            ).Add(one);
+            (FixedLane(one.Fault) is { } lane ? lanes[lane] : lanes.MinBy(l => l.Sum(c => c.Fault.UsualSeconds))!).Add(
+                one
+            );
         return lanes;
     }
 

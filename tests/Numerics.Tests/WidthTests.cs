@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.Intrinsics;
 using System.Security.Cryptography;
+using Pipeline.Support;
 
 namespace Pipeline.Numerics.Tests;
 
@@ -82,7 +83,7 @@ public sealed class WidthTests(ITestOutputHelper output)
                 ["DOTNET_PROCESSOR_COUNT"] = $"{cores}",
             },
         };
-        using var child = Process.Start(start)!;
+        using var child = TestCosts.StartProcess(start);
         var said = await child.StandardOutput.ReadToEndAsync();
         await child.WaitForExitAsync();
         Assert.True(child.ExitCode == 0, said);

@@ -57,6 +57,7 @@ public sealed class AnalysisCacheTests
     }
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task An_operator_empties_the_cache_of_every_engine_and_of_the_store_and_is_told_who_did_not_answer()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);

@@ -13,6 +13,7 @@ public sealed class AnalysisDeathsTests
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task Killed_at_any_moment_processors_leave_every_accepted_request_with_one_final_state()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");

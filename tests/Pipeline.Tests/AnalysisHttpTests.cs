@@ -176,6 +176,7 @@ public sealed class AnalysisHttpTests
     }
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task An_engine_that_dies_costs_no_request_while_another_lives()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);

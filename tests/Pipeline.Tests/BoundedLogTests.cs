@@ -10,6 +10,7 @@ namespace Pipeline.Pipeline.Tests;
 /// <c>retention.bytes</c>. Accepted means kept there too.
 /// </summary>
 [Slow]
+[ChildProcess("Ingest")]
 public sealed class BoundedLogTests
 {
     const int Partitions = 2;

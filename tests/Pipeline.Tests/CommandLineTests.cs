@@ -152,15 +152,8 @@ public sealed class CommandLineTests
     /// <returns>What a pipe gets, byte for byte.</returns>
     internal static async Task<(int Code, string Said)> RunAsync(Uri ingest, params string[] args)
     {
-        var start = new System.Diagnostics.ProcessStartInfo("dotnet", [HostBuild.Program("Cli"), .. args])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        };
-        start.Environment["INGEST_URL"] = ingest.ToString();
-        using var process = System.Diagnostics.Process.Start(start)!;
-        var said = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return (process.ExitCode, said);
+        var (exitCode, output, error) = await PipelineCommand.RunAsync(args, ("INGEST_URL", ingest.ToString()));
+        Seeds.Say(error);
+        return (exitCode, output);
     }
 }

@@ -13,6 +13,7 @@ namespace Pipeline.Pipeline.Tests;
 public sealed class DoctorCommandTests
 {
     [Fact]
+    [ChildProcess("Processors")]
     public async Task It_names_the_server_that_is_away_and_what_is_still_to_be_stored()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);

@@ -13,6 +13,7 @@ public sealed class ErasureTests
         Other = "other";
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task An_erased_user_is_in_no_store_whatever_still_arrives_and_whoever_dies_and_counts_from_zero_when_they_return()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(3, withInflux: true);
@@ -51,7 +52,6 @@ public sealed class ErasureTests
             0,
             await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.erasures WHERE user_id IS NOT NULL")
         );
-        await AssertExpiriesAsync(pipeline, receipt);
 
         // A client that sends everything once more.
         for (var batch = 0; batch < 30; batch++)
@@ -69,6 +69,8 @@ public sealed class ErasureTests
             counts => counts.SequenceEqual([50, 31 * 50])
         );
         await pipeline.Watch.AssertAlwaysZeroAsync();
+        // Last, because it skips the test on the embedded broker.
+        await AssertExpiriesAsync(pipeline, receipt);
     }
 
     /// <summary>As the broker says, and by hand: the topic is the server's own kind.</summary>
@@ -88,8 +90,7 @@ public sealed class ErasureTests
                 rabbit.GetProperty("note").GetString()!.StartsWith("not known", StringComparison.Ordinal)
             )
         );
-        if (TestServers.IsEmbedded)
-            return;
+        TestServers.NeedsRealKafka("topic settings");
         var kept = TimeSpan.FromMilliseconds(
             await pipeline.Topic.SettingMsAsync("retention.ms")
                 + await pipeline.Topic.SettingMsAsync("segment.ms")

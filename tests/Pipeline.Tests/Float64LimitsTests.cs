@@ -76,6 +76,7 @@ public sealed class Float64LimitsTests
     }
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task An_engine_that_is_full_costs_no_body_and_one_that_dies_in_the_middle_is_told()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);

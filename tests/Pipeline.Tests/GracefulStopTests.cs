@@ -9,13 +9,14 @@ namespace Pipeline.Pipeline.Tests;
 
 /// <summary>SIGTERM under load: the host ends in order, within its budget, and the next one goes on.</summary>
 [Slow]
+[ChildProcess]
 public sealed class GracefulStopTests
 {
     /// <summary>Both hosts' default budget is 15 s; without anything that hangs the end comes much sooner.</summary>
     static readonly TimeSpan Budget = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public async Task Processors_release_their_partitions_and_the_next_ones_go_on_at_once()
+    public async Task Processors_release_their_partitions_and_the_next_ones_take_them_over()
     {
         const int copies = 2;
         var random = Seeds.Next();

@@ -12,6 +12,7 @@ public sealed class HostCommandTests
     [Theory]
     [InlineData("Ingest", "pipeline-ingest ")]
     [InlineData("Processors", "pipeline-processors ")]
+    [ChildProcess]
     public async Task Version_needs_no_settings(string host, string begins)
     {
         await using var process = new HostProcess(host, [], "--version");
@@ -23,6 +24,7 @@ public sealed class HostCommandTests
     [InlineData("Ingest", "--help")]
     [InlineData("Processors", "--help")]
     [InlineData("Processors", "help")]
+    [ChildProcess]
     public async Task Help_needs_no_settings_and_lists_the_commands_and_where_settings_come_from(
         string host,
         string argument
@@ -54,6 +56,7 @@ public sealed class HostCommandTests
     [InlineData("Ingest", "unknown command --migrat. Did you mean --migrate?", "--migrat")]
     [InlineData("Processors", "unknown command start", "start")]
     [InlineData("Processors", "unknown command --acept. Did you mean --accept?", "--acept", "--validate")]
+    [ChildProcess]
     public async Task A_word_that_is_no_command_and_no_setting_starts_nothing(
         string host,
         string says,

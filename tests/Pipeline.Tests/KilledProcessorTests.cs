@@ -21,6 +21,7 @@ public sealed class KilledProcessorTests
     static readonly TimeSpan GoesOnWithin = TimeSpan.FromSeconds(20);
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task Killed_at_random_moments_while_loading_it_ends_with_every_event_stored_once()
     {
         const int kills = 3;

@@ -17,6 +17,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
     /// <summary>Classes that use the CPU alternate with classes that mostly wait.</summary>
     static readonly Type[] Longest =
     [
+        typeof(FailingProcessorTests),
         typeof(ScheduledAnalysesTests),
         typeof(PointRewriteTests),
         typeof(KilledErasureTests),
@@ -28,7 +29,6 @@ public sealed class LongestFirst : ITestCollectionOrderer
         typeof(RealTraceTests),
         typeof(RequestReplayTests),
         typeof(BoundedLogTests),
-        typeof(PackedToolTests),
     ];
 
     public IReadOnlyCollection<TCollection> OrderTestCollections<TCollection>(

@@ -18,6 +18,7 @@ public sealed class MembershipTests
         ProcessorsMax = 3;
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task Two_and_three_processors_join_and_leave_every_second_while_loading()
     {
         var random = Seeds.Next();
@@ -51,6 +52,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task A_processor_says_that_its_group_waits_for_a_member_that_hangs()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync();

@@ -51,7 +51,7 @@ public sealed partial class SourcesTests
     }
 
     [Fact]
-    public async Task A_tool_that_sends_once_is_answered_in_time_while_Kafka_is_silent_and_loses_nothing()
+    public async Task A_tool_that_sends_once_gets_a_response_while_Kafka_is_silent_and_loses_nothing()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var broker = TestServers.Kafka.Split(',')[0].Split(':');

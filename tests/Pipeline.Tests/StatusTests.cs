@@ -17,6 +17,7 @@ public sealed class StatusTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task Events_are_behind_while_the_processors_are_stopped_or_killed()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
@@ -127,7 +128,7 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public async Task The_finding_that_a_partition_delays_retention_ends_soon_after_it_has_caught_up()
+    public async Task The_finding_that_a_partition_delays_retention_ends_after_it_has_caught_up()
     {
         Assert.SkipWhen(TestServers.IsEmbedded, "The embedded broker has no retention time.");
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);

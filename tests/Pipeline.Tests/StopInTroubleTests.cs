@@ -13,6 +13,7 @@ namespace Pipeline.Pipeline.Tests;
 /// signal.
 /// </summary>
 [Slow]
+[ChildProcess]
 public sealed class StopInTroubleTests
 {
     const int SigInt = 2;

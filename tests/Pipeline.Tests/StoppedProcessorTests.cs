@@ -22,9 +22,7 @@ public sealed class StoppedProcessorTests
     [Theory]
     [InlineData("InsideCopy:STOP:2")]
     [InlineData("BeforeCommit:STOP:2")]
-    public async Task Stopped_at_an_armed_point_it_is_replaced_within_seconds_and_its_late_write_is_refused(
-        string armed
-    )
+    public async Task Stopped_at_an_armed_point_it_is_replaced_and_its_late_write_is_refused(string armed)
     {
         var random = Seeds.Next();
         await using var pipeline = await PipelineUnderTest.CreateAsync();
@@ -68,6 +66,7 @@ public sealed class StoppedProcessorTests
         Assert.Equal(0, await host.StopAsync(TimeSpan.FromSeconds(30)));
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task Stopped_with_SIGSTOP_between_batches_it_joins_again_and_no_partition_is_stranded()
     {
         var random = Seeds.Next();

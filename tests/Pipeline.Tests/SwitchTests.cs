@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
+using Pipeline.Operations.TrafficRules;
 using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Support;
 using Pipeline.Support.Samples;
@@ -36,14 +37,18 @@ public sealed class SwitchTests
             r => r.GetString(0)
         );
 
-    /// <summary>Until every process has read the switches as they are now.</summary>
-    static Task ReadAsync() => Task.Delay(TimeSpan.FromSeconds(6), Stop);
+    static Task RulesLoadedAsync(HostProcess processors, int count) =>
+        Until.DoneAsync(
+            $"the processors apply {count} rules",
+            () => Task.FromResult(processors.Service<TrafficRuleMonitor>().Events.Count),
+            active => active == count
+        );
 
     [Fact]
     public async Task Events_are_dropped_sampled_and_redirected_while_a_switch_lasts_and_a_replay_does_the_same()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
-        await pipeline.StartProcessorsAsync();
+        var processors = await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync(ReplayCalls.Operations);
         async Task SendAsync()
         {
@@ -65,7 +70,7 @@ public sealed class SwitchTests
             (int)(await SwitchAsync(ingest, "redirect", "--project-id", "q", "--reason", "too many"))["id"]!,
             (int)(await SwitchAsync(ingest, "sample", "--keep", "0.25", "--type", "performance"))["id"]!,
         ];
-        await ReadAsync();
+        await RulesLoadedAsync(processors, 3);
         await SendAsync();
         var stored = await StoredAsync(pipeline);
         Assert.Equal(["ann p 1", "bob p 2", "cid q 1"], stored[..3]);
@@ -82,7 +87,7 @@ public sealed class SwitchTests
         // 2. Over, they take nothing, and what was redirected comes back.
         foreach (var id in ids)
             Assert.False((bool)(await SwitchAsync(ingest, "end", $"{id}"))["in_force"]!);
-        await ReadAsync();
+        await RulesLoadedAsync(processors, 0);
         await SendAsync();
         Assert.Equal(["ann p 2", "bob p 3", "cid q 2", $"dan p {400 + sampled}"], await StoredAsync(pipeline));
         var (code, said) = await CommandLineTests.RunAsync(
@@ -105,11 +110,11 @@ public sealed class SwitchTests
     public async Task Rules_apply_to_the_event_inside_an_envelope_in_both_stores_and_in_a_replay()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
-        await pipeline.StartProcessorsAsync();
+        var processors = await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync(ReplayCalls.Operations);
         await SwitchAsync(ingest, "drop", "--user-id", "ann");
         var redirect = await SwitchAsync(ingest, "redirect", "--project-id", "q");
-        await ReadAsync();
+        await RulesLoadedAsync(processors, 2);
         TopicRecord[] Envelopes(string user, string project)
         {
             string Json() => Encoding.UTF8.GetString(Event(user, project).Value!);
@@ -141,7 +146,7 @@ public sealed class SwitchTests
         );
 
         await SwitchAsync(ingest, "end", $"{redirect["id"]}");
-        await ReadAsync();
+        await RulesLoadedAsync(processors, 1);
         var (code, said) = await CommandLineTests.RunAsync(
             ingest.Url,
             ["dlq", "redrive", "--reason", "switched_off", "--yes"]
@@ -213,7 +218,7 @@ public sealed class SwitchTests
         await Until.DoneAsync("the other is stored", () => StoredOfAsync(0), n => n == ends[0]);
 
         // Another process finds the same switch before it reads anything.
-        await processors.KillAsync();
+        await processors.AbortAsync();
         processors = await pipeline.StartProcessorsAsync();
         await Until.DoneAsync("it stands still here too", StatesAsync, s => s == "running,paused");
         Assert.Equal(0, await StoredOfAsync(1));

@@ -21,7 +21,7 @@ public sealed class UnreachableBrokerTests
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_request_is_refused_in_time_and_leaves_no_row_and_asked_again_when_the_broker_is_back_it_is_completed_once()
+    public async Task A_request_is_rejected_and_leaves_no_row_and_asked_again_when_the_broker_is_back_it_is_completed_once()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);

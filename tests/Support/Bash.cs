@@ -14,7 +14,7 @@ public static class Bash
             RedirectStandardOutput = true,
             RedirectStandardInput = true,
         };
-        using var process = Process.Start(start)!;
+        using var process = TestCosts.StartProcess(start);
         process.StandardInput.Close();
         using var stop = new CancellationTokenSource(deadline);
         try

@@ -174,14 +174,14 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     /// <summary>
     /// Waits until every partition is stored up to the log's end, as it is when this is called or later.
     /// </summary>
-    /// <param name="within">Where it is promised within a time; else it takes as long as it goes on.</param>
-    public async Task StoredToTheEndAsync(TimeSpan? within = null)
+    /// <param name="usualTime">See <see cref="Until"/>. Without it, the wait lasts as long as there is progress.</param>
+    public async Task StoredToTheEndAsync(TimeSpan? usualTime = null)
     {
         var started = Stopwatch.GetTimestamp();
         var ends = await Topic.EndsAsync();
         const string what = "every partition is stored up to its end";
         await (
-            within is { } time
+            usualTime is { } time
                 ? Until.TrueAsync(what, time, MissingAsync, missing => missing.Length == 0)
                 : Until.DoneAsync(what, MissingAsync, missing => missing.Length == 0, OwnersAsync)
         );
@@ -259,8 +259,8 @@ public sealed class PipelineUnderTest : IAsyncDisposable
             )
             : 0;
 
-    public Task PassedAtLeastAsync(long offsets, TimeSpan? within = null) =>
-        within is { } time
+    public Task PassedAtLeastAsync(long offsets, TimeSpan? usualTime = null) =>
+        usualTime is { } time
             ? Until.TrueAsync($"{offsets} offsets are stored", time, PassedAsync, passed => passed >= offsets)
             : Until.DoneAsync($"{offsets} offsets are stored", PassedAsync, passed => passed >= offsets, OwnersAsync);
 
@@ -322,10 +322,10 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         foreach (var host in _hosts)
-        {
-            await host.KillAsync();
             Seeds.Say($"--- the last lines of {host.Name}\n{host.Tail(LinesShown)}");
-        }
+        // A host that fails to stop is reported below, after the cleanup.
+        await Task.WhenAll(_hosts.Select(host => host.AbortAsync()))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Watch.DisposeAsync();
         await Database.DisposeAsync();
         await Topic.DisposeAsync();

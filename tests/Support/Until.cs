@@ -59,9 +59,13 @@ public static class Until
         }
     }
 
-    public static async Task<T> TrueAsync<T>(string what, TimeSpan within, Func<Task<T>> look, Func<T, bool> isSo)
+    /// <param name="usualTime">
+    /// Not a deadline: the wait fails after four times as long, and after one minute at the earliest. A test that passes
+    /// proves nothing about speed.
+    /// </param>
+    public static async Task<T> TrueAsync<T>(string what, TimeSpan usualTime, Func<Task<T>> look, Func<T, bool> isSo)
     {
-        var (started, most) = (Stopwatch.GetTimestamp(), within * Slower > AtLeast ? within * Slower : AtLeast);
+        var (started, most) = (Stopwatch.GetTimestamp(), usualTime * Slower > AtLeast ? usualTime * Slower : AtLeast);
         while (true)
         {
             var seen = await look();
@@ -73,14 +77,14 @@ public static class Until
         }
     }
 
-    public static Task TrueAsync(string what, TimeSpan within, Func<Task<bool>> isSo) =>
-        TrueAsync(what, within, isSo, so => so);
+    public static Task TrueAsync(string what, TimeSpan usualTime, Func<Task<bool>> isSo) =>
+        TrueAsync(what, usualTime, isSo, so => so);
 
     /// <summary>What shows that a server which starts is at work; its log comes with its first line.</summary>
     public static string Grown(string log) => $"{(File.Exists(log) ? new FileInfo(log).Length : 0)} bytes of log";
 
-    public static Task TrueAsync(string what, TimeSpan within, Func<bool> isSo) =>
-        TrueAsync(what, within, () => Task.FromResult(isSo()), so => so);
+    public static Task TrueAsync(string what, TimeSpan usualTime, Func<bool> isSo) =>
+        TrueAsync(what, usualTime, () => Task.FromResult(isSo()), so => so);
 }
 
 /// <param name="Still">How long nothing may move.</param>

@@ -1,23 +1,10 @@
-using Pipeline.Support;
-
 namespace Pipeline.Tracker.Tests;
 
 /// <summary>The tracker's specs, which run in Node.js, and the checks of its sources.</summary>
 public sealed class SpecTests
 {
-    const string Ending = ".test.js";
-
-    public static TheoryData<string> Specs =>
-        [
-            .. Directory
-                .EnumerateFiles(Path.Combine(TestServers.Repository, "src", "Tracker", "tests"), "*" + Ending)
-                .Select(file => Path.GetFileName(file)[..^Ending.Length])
-                .Order(StringComparer.Ordinal),
-        ];
-
-    [Theory]
-    [MemberData(nameof(Specs))]
-    public Task The_tracker_s_spec_passes(string name) => Npm.PassesAsync($"test -- {name}");
+    [Fact]
+    public Task The_specs_pass() => Npm.PassesAsync("test");
 
     [Fact]
     public Task Biome_has_nothing_to_say() => Npm.PassesAsync("run lint");

@@ -101,7 +101,9 @@ export async function expectAccessible(page) {
     await page.setViewportSize(viewport);
     await expect(page.locator('html')).toHaveAttribute('data-theme', colorScheme);
     await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBe(viewport.width);
-    const { violations } = await new AxeBuilder({ page }).setLegacyMode().options({ preload: false }).analyze();
+    // By default, axe also computes a selector for every element that passes.
+    const options = { preload: false, resultTypes: ['violations'] };
+    const { violations } = await new AxeBuilder({ page }).setLegacyMode().options(options).analyze();
     expect(violations.map(({ id, nodes }) => `${colorScheme}: ${id} in ${nodes[0].html}`)).toEqual([]);
   }
 }

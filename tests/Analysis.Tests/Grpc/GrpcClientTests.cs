@@ -64,7 +64,7 @@ public sealed class GrpcClientTests
         foreach (var (name, value) in environment)
             start.Environment[name] = value;
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(3));
-        using var process = Process.Start(start)!;
+        using var process = TestCosts.StartProcess(start);
         try
         {
             var (output, error) = (

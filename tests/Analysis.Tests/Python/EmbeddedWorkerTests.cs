@@ -80,6 +80,7 @@ public sealed class EmbeddedWorkerTests
     }
 
     [Fact]
+    [ChildProcess]
     public async Task A_killed_host_leaves_no_worker_that_is_in_an_endless_loop()
     {
         await using var folder = new PythonFolder();

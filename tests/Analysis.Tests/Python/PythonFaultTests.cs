@@ -55,6 +55,7 @@ public sealed class PythonFaultTests
     }
 
     [Fact]
+    [ChildProcess]
     public async Task A_killed_host_leaves_no_worker()
     {
         await using var folder = new PythonFolder();

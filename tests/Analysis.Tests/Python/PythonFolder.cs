@@ -47,6 +47,7 @@ sealed class PythonFolder : IAsyncDisposable
             PythonAlgorithms = Folder,
             PythonWorkersMax = 2,
             PythonStartTimeout = TimeSpan.FromMinutes(2),
+            PythonImportTimeout = TimeSpan.FromMinutes(2),
             PythonWatchInterval = TimeSpan.FromMilliseconds(200),
         };
         set?.Invoke(options);

@@ -87,7 +87,7 @@ public sealed class PythonSuiteTests
         // One core: two others run tests beside this.
         start.Environment["OPENBLAS_NUM_THREADS"] = "1";
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(5));
-        using var process = Process.Start(start)!;
+        using var process = TestCosts.StartProcess(start);
         var (output, error) = (
             process.StandardOutput.ReadToEndAsync(deadline.Token),
             process.StandardError.ReadToEndAsync(deadline.Token)

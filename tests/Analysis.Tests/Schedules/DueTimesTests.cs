@@ -97,22 +97,31 @@ public sealed class DueTimesTests
             );
             var found = DueTimes.Parse($"{minute} {hour} {day} {month} {weekday}").Before(now);
             var time = new DateTime(now.Ticks - (now.Ticks % TimeSpan.TicksPerMinute), DateTimeKind.Utc);
-            for (var looked = 0; looked < 400 * 1440 && !IsDue(time, minute, hour, day, month, weekday); looked++)
+            var isDue = Matcher(minute, hour, day, month, weekday);
+            for (var looked = 0; looked < 400 * 1440 && !isDue(time); looked++)
                 time = time.AddMinutes(-1);
-            if (IsDue(time, minute, hour, day, month, weekday))
+            if (isDue(time))
                 Assert.Equal(time, found);
             else
                 Assert.True(found is null || found < time);
         }
     }
 
-    static bool IsDue(DateTime time, string minute, string hour, string day, string month, string weekday)
+    static Func<DateTime, bool> Matcher(string minute, string hour, string day, string month, string weekday)
     {
-        var (ofMonth, ofWeek) = (Holds(day, time.Day, 1), Holds(weekday, (int)time.DayOfWeek, 0));
-        return Holds(minute, time.Minute, 0)
-            && Holds(hour, time.Hour, 0)
-            && Holds(month, time.Month, 1)
-            && (day[0] != '*' && weekday[0] != '*' ? ofMonth || ofWeek : ofMonth && ofWeek);
+        static bool[] Table(string field, int least) =>
+            [.. Enumerable.Range(0, 60).Select(v => Holds(field, v, least))];
+        var (minutes, hours, months) = (Table(minute, 0), Table(hour, 0), Table(month, 1));
+        var (days, weekdays) = (Table(day, 1), Table(weekday, 0));
+        return time =>
+            minutes[time.Minute]
+            && hours[time.Hour]
+            && months[time.Month]
+            && (
+                day[0] != '*' && weekday[0] != '*'
+                    ? days[time.Day] || weekdays[(int)time.DayOfWeek]
+                    : days[time.Day] && weekdays[(int)time.DayOfWeek]
+            );
     }
 
     static bool Holds(string field, int value, int least) =>

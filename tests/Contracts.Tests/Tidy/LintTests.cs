@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using Pipeline.Support;
 
 namespace Pipeline.Contracts.Tests.Tidy;
 
@@ -69,7 +70,7 @@ public sealed class LintTests
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(5));
         try
         {
-            using var process = Process.Start(start)!;
+            using var process = TestCosts.StartProcess(start);
             var (output, error) = (
                 process.StandardOutput.ReadToEndAsync(deadline.Token),
                 process.StandardError.ReadToEndAsync(deadline.Token)

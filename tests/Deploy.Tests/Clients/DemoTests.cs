@@ -10,6 +10,7 @@ using Pipeline.Support;
 namespace Pipeline.Deploy.Tests.Clients;
 
 [Slow]
+[ChildProcess]
 public sealed class DemoTests
 {
     const string Setting = "Pipeline__Postgres__ConnectionString",

@@ -116,7 +116,7 @@ public sealed class ProducerTests(RunningPipeline running) : IClassFixture<Runni
         Assert.Equal((tooLarge, "too_large"), result.Rejected.Select(r => (r.Event, r.Reason)).Single());
         Assert.Equal((600, 0), (result.Accepted, result.Unsent.Count));
         Assert.Equal(Ids(events), await running.StoredAsync(_project, "event_id"));
-        await ingest.KillAsync();
+        await ingest.AbortAsync();
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class ProducerTests(RunningPipeline running) : IClassFixture<Runni
         Assert.True(observer.Statuses.Count(s => s == HttpStatusCode.OK) > 1, "Some events had the verdict retry.");
         Assert.False(observer.WasEarly);
         await AssertAllStoredAsync(events, result);
-        await ingest.KillAsync();
+        await ingest.AbortAsync();
     }
 
     [Fact]
@@ -171,7 +171,7 @@ public sealed class ProducerTests(RunningPipeline running) : IClassFixture<Runni
         Assert.Equal((0, 0), (failed.Accepted, failed.Rejected.Count));
         Assert.StartsWith("HTTP 503 ", failed.Error, StringComparison.Ordinal);
         Assert.False(observer.WasEarly);
-        await ingest.KillAsync();
+        await ingest.AbortAsync();
         await AssertAllStoredAsync(events, await new PipelineProducer(healthy).SendAsync(failed.Unsent));
     }
 

@@ -224,7 +224,10 @@ public sealed class ChartTests
     public async Task The_default_image_has_the_version_of_the_build()
     {
         var objects = await Chart.ObjectsAsync("minimal");
-        Assert.Equal($"pipeline:{VersionTests.Version}", (string?)objects["ConfigMap/pipeline-image"]["data"]!["image"]);
+        Assert.Equal(
+            $"pipeline:{VersionTests.Version}",
+            (string?)objects["ConfigMap/pipeline-image"]["data"]!["image"]
+        );
     }
 
     [Fact]

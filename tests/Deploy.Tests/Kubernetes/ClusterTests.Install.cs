@@ -102,7 +102,8 @@ public sealed partial class ClusterTests
         await Installation.WaitAsync(
             "Ingest reaches every engine, and Python has started there",
             () => site.RequestAsync("api/v1/ops/workers"),
-            workers => workers["engines"]!.AsArray().Count(e => e!["state"]?["python"]?["isolation"] is not null) == count
+            workers =>
+                workers["engines"]!.AsArray().Count(e => e!["state"]?["python"]?["isolation"] is not null) == count
         );
         var response = await site.RequestAsync(
             "api/v1/analyze",

@@ -90,10 +90,7 @@ sealed class CutInsideCommit() : Fault("connection cut inside COMMIT", 25)
     public override Task CheckAsync(FaultRun run, Findings findings)
     {
         findings.Expect(_decided > 0, "no cut came while the server committed");
-        findings.Expect(
-            run.Processors.Find(CommitLost) is not null,
-            "no COMMIT was left open"
-        );
+        findings.Expect(run.Processors.Find(CommitLost) is not null, "no COMMIT was left open");
         return Task.CompletedTask;
     }
 }

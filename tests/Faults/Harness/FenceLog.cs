@@ -93,6 +93,7 @@ static class FenceLog
     public static Task WaitForNewEventsAsync(FaultRun run) =>
         Until.DoneAsync(
             "new events are stored while the fault lasts",
+            new Patience(Still: TimeSpan.FromSeconds(20), InAll: TimeSpan.FromSeconds(20)),
             () => StoredNewEventsAsync(run, DateTime.UtcNow),
             stored => stored
         );

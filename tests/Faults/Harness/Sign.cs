@@ -127,6 +127,9 @@ sealed record Sign(string Host, string Text, Func<HostView, HostView, bool> Show
 /// <summary>Watches for the signs of one fault and notes when each was first seen.</summary>
 sealed class SignWatch(FaultRun run, IReadOnlyList<Sign> signs) : IDisposable
 {
+    /// <summary>Usual are 5 s at most; the report has the time.</summary>
+    static readonly TimeSpan GiveUpAfter = TimeSpan.FromSeconds(30);
+
     readonly PeriodicTimer _timer = new(TimeSpan.FromMilliseconds(250));
     readonly Dictionary<string, HostView> _before = [];
     readonly Dictionary<Sign, TimeSpan> _seen = [];
@@ -159,7 +162,7 @@ sealed class SignWatch(FaultRun run, IReadOnlyList<Sign> signs) : IDisposable
         {
             if (run.StruckAt == 0)
                 continue;
-            if (Stopwatch.GetElapsedTime(run.StruckAt) > FaultRun.Deadline)
+            if (Stopwatch.GetElapsedTime(run.StruckAt) > GiveUpAfter)
                 return;
             foreach (var pending in signs.Where(s => !_seen.ContainsKey(s)).ToLookup(s => s.Host))
             {

@@ -22,7 +22,7 @@ sealed class HarmedProxy : IAsyncDisposable
             (Environment.GetEnvironmentVariable("PATH") ?? "")
                 .Split(Path.PathSeparator)
                 .Any(folder => File.Exists(Path.Combine(folder, Program))),
-            $"The fault suite needs {Program} on PATH. Get it from https://github.com/Shopify/toxiproxy/releases."
+            $"The fault suite needs toxiproxy-server on PATH. docs/faults.md says how to install it."
         );
 
     public static async Task<HarmedProxy> StartAsync()

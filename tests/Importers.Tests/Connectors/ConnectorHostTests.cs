@@ -11,6 +11,7 @@ public sealed class ConnectorHostTests
         Token = LabelStudioServer.Token;
 
     [Fact]
+    [ChildProcess("Ingest")]
     public async Task Another_Ingest_continues_after_a_kill_and_one_without_the_key_asks_for_the_token()
     {
         await using var pipeline = await ConnectedPipeline.StartAsync();
@@ -83,6 +84,7 @@ public sealed class ConnectorHostTests
 
     /// <summary>The figures in docs/benchmarks.md. <c>PIPELINE_TEST_CONNECTOR_TASKS</c> sets the size.</summary>
     [Fact]
+    [ChildProcess("Ingest")]
     public async Task A_large_history_arrives_and_a_poll_without_news_costs_a_few_requests()
     {
         var tasks = int.Parse(Environment.GetEnvironmentVariable("PIPELINE_TEST_CONNECTOR_TASKS") ?? "2000", null);

@@ -192,11 +192,17 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task A_gzip_bomb_of_50_mb_leaves_memory_flat()
+    [ChildProcess("Ingest")]
+    public async Task Truncated_gzip_is_rejected_and_a_bomb_of_50_mb_leaves_memory_flat()
     {
         // Of its own, so that nobody else's requests take memory.
         await using var host = await IngestUnderTest.StartAsync(
             new() { ["Pipeline__Ingest__BodyBytesMax"] = "1000000" }
+        );
+        // This depends on a runtime setting of Ingest's own process.
+        (await host.PostAsync(Gzip(Batch(Performance).Bytes())[..^5], encoding: "gzip")).IsProblem(
+            400,
+            "invalid_encoding"
         );
         var bomb = Gzip(new byte[50_000_000]);
         (await host.PostAsync(bomb, encoding: "gzip")).IsProblem(413, "body_too_large");

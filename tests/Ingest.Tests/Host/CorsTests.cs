@@ -43,20 +43,20 @@ public sealed class CorsTests
         Assert.Equal(answered, answer.Header("Access-Control-Allow-Credentials"));
     }
 
-    /// <summary>What docs/guides/browsers.md tells to type: the answer that is shown there.</summary>
+    /// <summary>What docs/guides/sending-events.md tells to type: the answer that is shown there.</summary>
     [Fact]
     public async Task The_preflight_of_the_manual_is_answered_as_it_says()
     {
         await using var host = await IngestUnderTest.StartAsync(
             new() { ["Pipeline__Ingest__AllowedOrigins__0"] = "https://label.example" }
         );
-        var page = await File.ReadAllLinesAsync(Path.Combine(TestServers.Repository, "docs", "guides", "browsers.md"));
-        var command = Assert.Single(page, l => l.StartsWith("curl ", StringComparison.Ordinal));
+        var page = await File.ReadAllLinesAsync(Path.Combine(TestServers.Repository, "docs/guides/sending-events.md"));
+        var command = Assert.Single(page, l => l.StartsWith("curl -si -X OPTIONS ", StringComparison.Ordinal));
         var shown = page.SkipWhile(l => l != "```text").Skip(1).TakeWhile(l => l != "```").ToList();
         Assert.NotEmpty(shown);
         var start = new ProcessStartInfo("bash", ["-c", command]) { RedirectStandardOutput = true };
         start.Environment["INGEST_URL"] = host.Http.BaseAddress!.ToString().TrimEnd('/');
-        using var process = Process.Start(start)!;
+        using var process = TestCosts.StartProcess(start);
         var answer = (await process.StandardOutput.ReadToEndAsync()).Split('\n', StringSplitOptions.TrimEntries);
         Assert.All(shown, line => Assert.Contains(line, answer));
     }

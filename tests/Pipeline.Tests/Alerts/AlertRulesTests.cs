@@ -26,7 +26,8 @@ public sealed partial class AlertRulesTests
     [Theory]
     [MemberData(nameof(RuleTests))]
     public Task Alerts_fire_when_they_should_and_only_then(string file) =>
-        PassAsync($"promtool test rules ops/prometheus/tests/{file}");
+        // promtool allocates heavily on a small heap, so by default it spends much of its time collecting garbage.
+        PassAsync($"GOGC=800 promtool test rules ops/prometheus/tests/{file}");
 
     [Theory]
     [MemberData(nameof(Alerts))]

@@ -27,6 +27,7 @@ public sealed class BackupTests
     );
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task Restored_from_a_backup_taken_amid_events_it_reads_on_and_whoever_was_erased_since_stays_away()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions);
@@ -121,7 +122,7 @@ public sealed class BackupTests
         await pipeline.StoredToTheEndAsync();
         var file = await folder.BackUpAsync();
 
-        await processors.KillAsync();
+        await processors.AbortAsync();
         await folder.LoseDatabaseAsync();
         await pipeline.Topic.MakeAnewAsync();
         await folder.RestoreAsync(file);

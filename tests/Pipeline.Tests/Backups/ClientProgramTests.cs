@@ -11,6 +11,7 @@ namespace Pipeline.Pipeline.Tests.Backups;
 public sealed class ClientProgramTests
 {
     [Fact]
+    [ChildProcess("Cli")]
     public async Task A_restore_that_was_killed_is_finished_by_the_same_command()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);

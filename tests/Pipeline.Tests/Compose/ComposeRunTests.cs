@@ -22,7 +22,10 @@ public sealed class ComposeRunTests
     public async Task No_event_is_lost_while_parts_are_killed_upgraded_and_made_anew()
     {
         var previous = Environment.GetEnvironmentVariable("PIPELINE_TEST_PREVIOUS_COMMIT");
-        Assert.SkipWhen(string.IsNullOrEmpty(previous), "This test needs the previous release. Run ./dev test --compose.");
+        Assert.SkipWhen(
+            string.IsNullOrEmpty(previous),
+            "This test needs the previous release. Run ./dev test --compose."
+        );
         await using var compose = await ComposeCopy.CreateAsync(previous);
         // Fails before the long build if PowerShell is missing.
         await compose.RunAsync($"{Scripts[1]} --help");

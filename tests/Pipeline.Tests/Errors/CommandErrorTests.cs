@@ -11,7 +11,6 @@ namespace Pipeline.Pipeline.Tests.Errors;
 /// Every command ends with one line that names a setting, and with a documented exit code. The commands come from the
 /// command tree, so a new one is tested too.
 /// </summary>
-[Collection(nameof(InProcessCommand))]
 public sealed class CommandErrorTests : IDisposable
 {
     const string Closed = "127.0.0.1:1",

@@ -6,6 +6,7 @@ namespace Pipeline.Pipeline.Tests.Errors;
 
 /// <summary>What the real processes print when they start.</summary>
 [Slow]
+[ChildProcess]
 public sealed class HostStartTests
 {
     static readonly Dictionary<string, string> Settings = new()

@@ -1,14 +1,12 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
 using Pipeline.Pipeline.Tests.Offer;
+using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Errors;
 
-/// <summary>
-/// Runs <c>pipeline</c> inside the test process. It replaces the console and variables, so it runs alone.
-/// </summary>
-[CollectionDefinition(nameof(InProcessCommand), DisableParallelization = true)]
-public sealed class InProcessCommand
+/// <summary>Lists the commands of <c>pipeline</c>, and runs them inside the test process.</summary>
+static class InProcessCommand
 {
     /// <summary>Values for arguments and required options whose format the command checks itself.</summary>
     static readonly Dictionary<string, string> Examples = new()
@@ -55,27 +53,7 @@ public sealed class InProcessCommand
         params (string Name, string Value)[] variables
     )
     {
-        // Each run would leave a file watcher behind.
-        variables = [.. variables, ("DOTNET_hostBuilder__reloadConfigOnChange", "false")];
-        var before = variables.Select(v => (v.Name, Value: Environment.GetEnvironmentVariable(v.Name))).ToList();
-        var (output, error) = (Console.Out, Console.Error);
-        using var errors = new StringWriter();
-        try
-        {
-            foreach (var (name, value) in variables)
-                Environment.SetEnvironmentVariable(name, value);
-            Console.SetOut(TextWriter.Null);
-            Console.SetError(errors);
-            var main = ProductAssemblies.Named("pipeline").EntryPoint!;
-            var exitCode = await Task.Run(() => (int)main.Invoke(null, [args])!);
-            return (exitCode, errors.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries));
-        }
-        finally
-        {
-            Console.SetOut(output);
-            Console.SetError(error);
-            foreach (var (name, value) in before)
-                Environment.SetEnvironmentVariable(name, value);
-        }
+        var (exitCode, _, errors) = await PipelineCommand.RunAsync(args, variables);
+        return (exitCode, errors.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 }

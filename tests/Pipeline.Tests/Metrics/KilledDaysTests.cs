@@ -10,6 +10,7 @@ public sealed class KilledDaysTests
     static readonly (string, string) Often = ("Pipeline__Processors__DaysInterval", "00:00:01");
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task Killed_wherever_days_are_added_up_no_figure_changes_and_the_last_one_ends_it()
     {
         var trace = Traces.Of(Seeds.Next().Next());

@@ -70,6 +70,7 @@ public sealed class PointRewriteTests
     }
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task A_process_that_dies_in_the_middle_and_an_InfluxDB_that_is_away_cost_no_point_and_double_none()
     {
         await using var influx = await OwnInflux.StartAsync();

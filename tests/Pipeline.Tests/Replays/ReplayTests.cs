@@ -9,6 +9,7 @@ namespace Pipeline.Pipeline.Tests.Replays;
 public sealed class ReplayTests
 {
     [Fact]
+    [ChildProcess("Processors")]
     public async Task The_whole_trace_replayed_equals_live_takes_its_place_and_gives_it_back_while_events_come_and_processors_die()
     {
         TestServers.NeedsRealKafka("records that leave a log");

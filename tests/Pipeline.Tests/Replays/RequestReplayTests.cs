@@ -41,6 +41,7 @@ public sealed class RequestReplayTests
         pipeline.Database.RowsAsync("SELECT t::text FROM control.tasks t ORDER BY request_id", r => r.GetString(0));
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task A_new_version_is_compared_with_what_was_answered_although_its_processor_dies_in_the_middle()
     {
         var folder = Directory.CreateTempSubdirectory("replayed").FullName;

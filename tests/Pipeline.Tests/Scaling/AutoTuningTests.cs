@@ -7,6 +7,7 @@ namespace Pipeline.Pipeline.Tests.Scaling;
 public sealed class AutoTuningTests
 {
     [Fact]
+    [ChildProcess("Processors")]
     public async Task Every_event_is_stored_once_while_the_settings_change_and_a_processor_is_killed()
     {
         const int Events = 2000,

@@ -16,6 +16,7 @@ public sealed class EngineDiscoveryTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [ChildProcess("Processors")]
     public async Task Engines_join_leave_crash_and_hang_under_load_without_a_lost_request()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);

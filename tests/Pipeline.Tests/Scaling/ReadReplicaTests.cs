@@ -15,7 +15,7 @@ public sealed class ReadReplicaTests
     {
         await using var setup = new ReplicatedPipeline();
         await setup.StartAsync();
-        await setup.Processors.KillAsync();
+        await setup.Processors.AbortAsync();
         var (ingest, plain) = (await setup.StartIngestAsync(setup.StandbyUri), await setup.StartIngestAsync(""));
         Assert.DoesNotContain("postgres_replica", await GetAsync(plain, "health"));
         var (user, project, task) = (
@@ -113,7 +113,7 @@ public sealed class ReadReplicaTests
         Assert.Equal(expected, await setup.ReadOnStandbyAsync(ingest, Export));
 
         // A standby that gets nothing more is noticed even if no event arrives.
-        await setup.Processors.KillAsync();
+        await setup.Processors.AbortAsync();
         await ReportsAsync(ingest, null);
         await setup.Standby.ExecuteAsync("SELECT pg_wal_replay_pause()");
         await ReportsAsync(ingest, "behind");
@@ -127,7 +127,7 @@ public sealed class ReadReplicaTests
     {
         await using var setup = new ReplicatedPipeline();
         await setup.StartAsync();
-        await setup.Processors.KillAsync();
+        await setup.Processors.AbortAsync();
         var (relay, uri) = Relay.Before(setup.StandbyUri);
         await using var _ = relay;
         var ingest = await setup.StartIngestAsync(uri.Replace("postgres@", "reader@"));

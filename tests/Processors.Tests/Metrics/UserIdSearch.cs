@@ -31,7 +31,9 @@ static partial class UserIdSearch
                 JsonSerializer.Deserialize<JsonElement>(r.GetString(0))
             );
             found.AddRange(
-                rows.Where(row => !row.TryGetProperty("tenant", out var tenant) || tenant.GetString() is null or "default")
+                rows.Where(row =>
+                        !row.TryGetProperty("tenant", out var tenant) || tenant.GetString() is null or "default"
+                    )
                     .SelectMany(row => row.EnumerateObject())
                     .Where(column => InJson(column.Value, user))
                     .Select(column => $"{table}.{column.Name}")

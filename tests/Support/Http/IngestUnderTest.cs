@@ -32,7 +32,9 @@ sealed class IngestUnderTest : IAsyncDisposable
     {
         var name = $"ingest-{Environment.ProcessId}-{Interlocked.Increment(ref _made)}";
         var topic = kafka is null ? await TestTopic.CreateAsync(name, 4) : null;
-        var store = database ? await TestDatabase.CreateAsync(name.Replace('-', '_')) : null;
+        var store = database
+            ? await TestDatabase.CreateAsync(name.Replace('-', '_'), options: await MigratedTemplate.OptionsAsync())
+            : null;
         var all = Settings(kafka ?? TestServers.Kafka, name, store?.Uri ?? "postgres://nobody@127.0.0.1:1/none");
         foreach (var (key, value) in settings ?? [])
             all[key] = value;

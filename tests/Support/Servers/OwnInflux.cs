@@ -13,8 +13,8 @@ public sealed class OwnInflux : IAsyncDisposable
         Org = "pipeline",
         Secret = "secret-of-influxdb";
 
-    static readonly string Program =
-        Environment.GetEnvironmentVariable("PIPELINE_TEST_INFLUXD") ?? OwnInfluxOne.Program;
+    static readonly string Program = Environment.GetEnvironmentVariable("PIPELINE_TEST_INFLUXD")
+        ?? OwnInfluxOne.Program;
     static readonly Lazy<Task<bool>> ProgramIsV1 = new(async () =>
         Regex.Match(await OwnProcess.RunAsync(Program, "version"), @"(\d+)\.\d+").Groups[1].Value == "1"
     );

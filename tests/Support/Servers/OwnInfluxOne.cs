@@ -66,7 +66,9 @@ public sealed class OwnInfluxOne : IAsyncDisposable
     {
         http.BaseAddress = new Uri($"{scheme}://127.0.0.1:{server.Port}/");
         var arguments = await ConfigureAsync(server, data, web);
-        await server.EnsureRunningAsync("InfluxDB 1", [Program, .. arguments], () => OwnInflux.RespondsAsync(http, "ping"));
+        await server.EnsureRunningAsync("InfluxDB 1", [Program, .. arguments], () =>
+            OwnInflux.RespondsAsync(http, "ping")
+        );
         return new OwnInfluxOne(server, http);
     }
 

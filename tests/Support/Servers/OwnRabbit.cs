@@ -33,7 +33,8 @@ public sealed class OwnRabbit : IAsyncDisposable
     static string SharedSettings => Path.Combine(TestServers.Repository, "compose", "rabbitmq");
 
     /// <summary>The URI for a port that leads to the node, such as a proxy's.</summary>
-    public static string UriAt(int port) => $"amqp://pipeline:{Password}@127.0.0.1:{port}/%2F";
+    public static string UriAt(int port) =>
+        new UriBuilder("amqp", "127.0.0.1", port) { UserName = "pipeline", Password = Password } + "%2F";
 
     public static void SkipIfMissing() =>
         Assert.SkipUnless(

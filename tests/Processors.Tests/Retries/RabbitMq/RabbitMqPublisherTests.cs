@@ -151,7 +151,7 @@ public sealed class RabbitMqPublisherTests
     }
 
     [Fact]
-    public async Task A_server_that_is_not_there_is_unavailable_within_the_deadline()
+    public async Task A_server_that_is_not_there_is_unavailable()
     {
         await using var rabbit = await Rabbit.StartAsync();
         var nobody = new RabbitMqOptions { Uri = "amqp://127.0.0.1:1", PublishTimeout = TimeSpan.FromSeconds(1) };

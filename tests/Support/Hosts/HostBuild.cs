@@ -5,30 +5,26 @@ namespace Pipeline.Support;
 /// </summary>
 public sealed class HostBuild : IDisposable
 {
-    static readonly Lazy<string> Copy = new(MakeCopy);
+    static readonly Lazy<string> Copy = new(() => Directory.CreateTempSubdirectory("pipeline-tests-").FullName);
+
+    static readonly Dictionary<string, Lazy<string>> Folders = (
+        (string[])["src/Ingest", "src/Processors", "src/Cli", "tests/FailingProcessor", "tools/DevTool"]
+    ).ToDictionary(project => Path.GetFileName(project), project => new Lazy<string>(() => CopyBuild(project)));
 
     /// <summary>
     /// The folder of a host, <c>Ingest</c>, <c>Processors</c>, <c>Cli</c>, the tests' own <c>FailingProcessor</c>, or
     /// <c>DevTool</c>.
     /// </summary>
-    public static string Folder(string host) => Path.Combine(Copy.Value, host);
+    public static string Folder(string host) => Folders[host].Value;
 
     /// <summary>What <c>dotnet</c> runs of it.</summary>
     public static string Program(string host) =>
         Path.Combine(Folder(host), host == "Cli" ? "pipeline.dll" : $"Pipeline.{host}.dll");
 
-    static string MakeCopy()
+    static string CopyBuild(string project)
     {
-        var copy = Directory.CreateTempSubdirectory("pipeline-tests-").FullName;
-        foreach (
-            var host in (ReadOnlySpan<string>)
-                ["src/Ingest", "src/Processors", "src/Cli", "tests/FailingProcessor", "tools/DevTool"]
-        )
-            if (
-                Path.Combine(TestServers.Repository, host, "bin", "Release", "net10.0") is var built
-                && Directory.Exists(built)
-            )
-                CopyFolder(built, Path.Combine(copy, Path.GetFileName(host)));
+        var copy = Path.Combine(Copy.Value, Path.GetFileName(project));
+        CopyFolder(Path.Combine(TestServers.Repository, project, "bin", "Release", "net10.0"), copy);
         return copy;
     }
 

@@ -1,9 +1,12 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Pipeline.Support;
 
-/// <summary>One process of a host with everything it printed.</summary>
+/// <summary>
+/// A running host or command, with everything it printed. It runs inside the test process, unless the test has
+/// <see cref="ChildProcessAttribute"/> or sets a variable that applies to a whole process.
+/// </summary>
 public sealed class HostProcess : IAsyncDisposable
 {
     public const int SigKill = 9,
@@ -12,7 +15,7 @@ public sealed class HostProcess : IAsyncDisposable
         SigStop = 19;
     const string Listening = "Now listening on: ";
 
-    readonly Process _process;
+    readonly IProgramRun _run;
     readonly string[] _secrets;
     readonly Lock _sync = new();
     readonly List<string> _lines = [];
@@ -27,45 +30,34 @@ public sealed class HostProcess : IAsyncDisposable
         // No setting ends a process of the product: the tests' own host has its processors and the switches besides.
         if (host == "Processors" && given.Exists(s => s.Key.StartsWith("PIPELINE_ARMED", StringComparison.Ordinal)))
             host = "FailingProcessor";
-        // Tests that a shell runs in the background inherit that SIGINT is ignored; the host under test must not.
-        var start = new ProcessStartInfo(
-            "env",
-            ["--default-signal=INT", "dotnet", HostBuild.Program(host), .. arguments]
-        )
-        {
-            WorkingDirectory = HostBuild.Folder(host),
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        start.Environment["ASPNETCORE_URLS"] = "http://127.0.0.1:0";
-        // Most hosts of tests live for seconds. To compile their code a second time, better, is a third of their
-        // processor time, so they begin with that after ten quiet seconds (hexadecimal) instead of a tenth of one.
-        start.Environment.TryAdd("DOTNET_TC_CallCountingDelayMs", "2710");
+        var variables = new Dictionary<string, string> { ["ASPNETCORE_URLS"] = "http://127.0.0.1:0" };
         if (host is "Processors" or "FailingProcessor")
-            start.Environment["Pipeline__Analysis__GrpcAddress"] = "127.0.0.1:0";
+            variables["Pipeline__Analysis__GrpcAddress"] = "127.0.0.1:0";
         foreach (var (name, value) in given)
-            start.Environment[name] = value;
-        _process = new Process { StartInfo = start };
-        _process.OutputDataReceived += (_, e) => Add(e.Data);
-        _process.ErrorDataReceived += (_, e) => Add(e.Data);
-        _process.Start();
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
-        Name = $"{host}:{_process.Id}";
+            variables[name] = value;
+        _run =
+            InProcessRun.Supports(host, variables.Keys) && !ChildProcessAttribute.AppliesTo(host)
+                ? new InProcessRun(host, variables, arguments, new LineWriter(Add), new LineWriter(Add))
+                : new ChildProcessRun(host, variables, arguments, Add);
+        Name = $"{host}:{_run.Id}";
     }
 
     public string Name { get; }
 
     bool TellsKeys { get; }
 
-    public int Id => _process.Id;
+    public int Id => _run.Id;
+
+    /// <summary>A service of a host that runs inside the test process.</summary>
+    public T Service<T>()
+        where T : notnull => ((InProcessRun)_run).Services.GetRequiredService<T>();
 
     public Uri Url { get; private set; } = new("http://127.0.0.1/");
 
-    public bool HasExited => _process.HasExited;
+    public bool HasExited => _run.HasExited;
 
     /// <summary>Whether the kernel says that the process was stopped by a signal.</summary>
-    public bool IsStopped => File.ReadAllText($"/proc/{_process.Id}/stat").Split(") ")[^1][0] == 'T';
+    public bool IsStopped => File.ReadAllText($"/proc/{_run.Id}/stat").Split(") ")[^1][0] == 'T';
 
     public async Task ListeningAsync()
     {
@@ -109,18 +101,18 @@ public sealed class HostProcess : IAsyncDisposable
     }
 
     /// <summary>The first line, already printed or still to come, that holds this text.</summary>
-    public async Task<string> LoggedAsync(string text, TimeSpan within)
+    public async Task<string> LoggedAsync(string text, TimeSpan usualTime)
     {
         var line = await Until.TrueAsync(
             $"{Name} prints \"{text}\"",
-            within,
+            usualTime,
             () => Task.FromResult(Find(text)),
             found => found is not null || HasExited
         );
         if (line is not null)
             return line;
         // What it printed last may arrive after its end is known.
-        var code = await ExitAsync(TimeSpan.FromSeconds(10));
+        var code = await ExitAsync(Patience.OfWork.Still);
         return Find(text)
             ?? throw new InvalidOperationException(
                 $"{Name} ended with exit code {code} without printing \"{text}\":\n{Tail(30)}"
@@ -133,25 +125,19 @@ public sealed class HostProcess : IAsyncDisposable
             return _lines.Find(l => texts.Any(t => l.Contains(t, StringComparison.Ordinal)));
     }
 
-    public void Signal(int signal)
-    {
-        if (!_process.HasExited && Kill(_process.Id, signal) != 0)
-            throw new InvalidOperationException($"signal {signal} to {Name}: errno {Marshal.GetLastPInvokeError()}");
-    }
+    public void Signal(int signal) => _run.Signal(signal);
 
     /// <summary>Waits for the end; 128 + n where signal n was its cause.</summary>
     public async Task<int> ExitAsync(TimeSpan within)
     {
-        using var deadline = new CancellationTokenSource(within);
         try
         {
-            await _process.WaitForExitAsync(deadline.Token);
+            return await _run.Exited.WaitAsync(within);
         }
-        catch (OperationCanceledException)
+        catch (TimeoutException)
         {
             throw new TimeoutException($"{Name} has not ended within {within.TotalSeconds} s:\n{Tail(30)}");
         }
-        return _process.ExitCode;
     }
 
     /// <summary>
@@ -166,7 +152,7 @@ public sealed class HostProcess : IAsyncDisposable
             ended => ended,
             async () => await MovesAsync() + (moves is null ? "" : await moves())
         );
-        return await ExitAsync(TimeSpan.FromSeconds(10));
+        return await ExitAsync(Patience.OfWork.Still);
     }
 
     public async Task<int> StopAsync(TimeSpan within)
@@ -178,7 +164,14 @@ public sealed class HostProcess : IAsyncDisposable
     public async Task KillAsync()
     {
         Signal(SigKill);
-        await ExitAsync(TimeSpan.FromSeconds(10));
+        await ExitAsync(Patience.OfWork.Still);
+    }
+
+    /// <summary>Ends it quickly, for tests that only need it to be gone. A child process is killed.</summary>
+    public async Task AbortAsync()
+    {
+        _run.Abort();
+        await ExitAsync(Patience.OfWork.Still);
     }
 
     public string Output
@@ -199,8 +192,8 @@ public sealed class HostProcess : IAsyncDisposable
     /// <summary>Ends it, and fails where it has printed a secret.</summary>
     public async ValueTask DisposeAsync()
     {
-        await KillAsync();
-        _process.Dispose();
+        await AbortAsync();
+        _run.Dispose();
         if (!TellsKeys)
             Assert.Empty(LoggedSecrets.In(Output, _secrets));
     }
@@ -212,7 +205,4 @@ public sealed class HostProcess : IAsyncDisposable
         lock (_sync)
             _lines.Add($"{Stopwatch.GetElapsedTime(_started).TotalSeconds, 7:F2} {line}");
     }
-
-    [DllImport("libc", EntryPoint = "kill", SetLastError = true)]
-    static extern int Kill(int pid, int signal);
 }

@@ -1,0 +1,66 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+
+namespace Pipeline.Support;
+
+/// <summary>Runs a built program as a child process.</summary>
+sealed class ChildProcessRun : IProgramRun
+{
+    readonly Process _process;
+
+    public ChildProcessRun(
+        string program,
+        IReadOnlyDictionary<string, string> variables,
+        string[] arguments,
+        Action<string?> onLine
+    )
+    {
+        // Tests that a shell runs in the background inherit that SIGINT is ignored; the host under test must not.
+        var start = new ProcessStartInfo(
+            "env",
+            ["--default-signal=INT", "dotnet", HostBuild.Program(program), .. arguments]
+        )
+        {
+            WorkingDirectory = HostBuild.Folder(program),
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        // Most hosts live for seconds, and tiered recompilation would take a third of their CPU time. This delays it by
+        // ten seconds (hexadecimal).
+        start.Environment.TryAdd("DOTNET_TC_CallCountingDelayMs", "2710");
+        foreach (var (name, value) in variables)
+            start.Environment[name] = value;
+        _process = TestCosts.StartProcess(start);
+        _process.OutputDataReceived += (_, e) => onLine(e.Data);
+        _process.ErrorDataReceived += (_, e) => onLine(e.Data);
+        _process.BeginOutputReadLine();
+        _process.BeginErrorReadLine();
+        Id = _process.Id;
+        Exited = WaitAsync();
+    }
+
+    public int Id { get; }
+
+    public bool HasExited => Exited.IsCompleted || _process.HasExited;
+
+    public Task<int> Exited { get; }
+
+    public void Signal(int signal)
+    {
+        if (!HasExited && Kill(Id, signal) != 0 && Marshal.GetLastPInvokeError() is var error && !HasExited)
+            throw new InvalidOperationException($"Signal {signal} to process {Id} failed with errno {error}.");
+    }
+
+    public void Abort() => Signal(HostProcess.SigKill);
+
+    public void Dispose() => _process.Dispose();
+
+    async Task<int> WaitAsync()
+    {
+        await _process.WaitForExitAsync();
+        return _process.ExitCode;
+    }
+
+    [DllImport("libc", EntryPoint = "kill", SetLastError = true)]
+    static extern int Kill(int pid, int signal);
+}
