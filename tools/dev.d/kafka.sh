@@ -88,9 +88,12 @@ kafka_start_real() {
   mkdir -p "$folder"
   kafka_settings "$folder" >"$folder/server.properties"
   kafka_logging >"$folder/log4j2.yaml"
-  java=(java -Xmx512m -XX:+UseG1GC "-Dlog4j2.configurationFile=$folder/log4j2.yaml" -cp "$(cat "$STATE/run/kafka.libs")/*")
-  # In a short run, the optimizing compiler costs more CPU time than it saves.
-  case $STATE in */test | */demo) java+=(-XX:TieredStopAtLevel=1) ;; esac
+  java=(java -Xmx512m "-Dlog4j2.configurationFile=$folder/log4j2.yaml" -cp "$(cat "$STATE/run/kafka.libs")/*")
+  # In a short run, the optimizing compiler and a concurrent collector cost more CPU time than they save.
+  case $STATE in
+    */test | */demo) java+=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m) ;;
+    *) java+=(-XX:+UseG1GC) ;;
+  esac
   if [ ! -e "$STATE/run/kafka.made" ] || [ ! -e "$folder/logs/meta.properties" ]; then
     kafka_format "$folder" "${java[@]}"
   fi

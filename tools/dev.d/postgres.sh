@@ -57,8 +57,13 @@ postgres_of_version() {
 # initdb and the server refuse root. As root both run as the package's user, or as nobody, who cannot enter every clone (a
 # home is closed): the data then lies under /var/tmp, in a folder named after this environment.
 postgres_folder() {
-  if is_root; then echo "/var/tmp/pipeline-$(printf %s "$STATE" | sha256sum | cut -c1-16)"; else echo "$STATE/data/postgres"; fi
+  local name
+  name=pipeline-$(printf %s "$STATE" | sha256sum | cut -c1-16)
+  if postgres_in_memory; then echo "/dev/shm/$name"; elif is_root; then echo "/var/tmp/$name"; else echo "$STATE/data/postgres"; fi
 }
+
+# Tests create and drop hundreds of databases, each with hundreds of files. They use shared memory if it holds 8 GiB.
+postgres_in_memory() { [[ $STATE == */test && -w /dev/shm ]] && [ $(($(stat -f -c '%b * %S' /dev/shm))) -ge $((8 << 30)) ]; }
 
 # Whose the data is, or will be.
 postgres_user() {
@@ -81,13 +86,16 @@ postgres_start() {
   if is_root; then set -- --as "$(postgres_user)" "$bin/postgres"; else set -- "$bin/postgres"; fi
   (cd / && spawn postgres "$@" -D "$folder" -p "$(port postgres)" \
     -c listen_addresses=127.0.0.1 -c unix_socket_directories= \
-    -c max_connections=200 -c shared_buffers=256MB -c min_wal_size=1GB -c max_wal_size=4GB -c fsync="$(postgres_fsync)" -c full_page_writes="$(postgres_fsync)" -c synchronous_commit=on \
+    -c max_connections=200 -c shared_buffers=256MB -c min_wal_size=1GB -c max_wal_size=4GB -c fsync="$(postgres_fsync)" -c full_page_writes="$(postgres_fsync)" -c synchronous_commit=on -c jit="$(postgres_jit)" \
     -c password_encryption=scram-sha-256 -c "log_line_prefix=%m [%p] %a " -c timezone=UTC -c log_timezone=UTC)
 }
 
 # Tests make and drop hundreds of databases, each of which would hold everybody's commits up until the disk has it. Nothing
 # of theirs has to outlive the machine.
 postgres_fsync() { case $STATE in */test) echo off ;; *) echo on ;; esac; }
+
+# New databases have no statistics, so the planner overestimates queries and compiles them needlessly.
+postgres_jit() { case $STATE in */test) echo off ;; *) echo on ;; esac; }
 
 postgres_is_free() {
   local pid
@@ -146,4 +154,4 @@ postgres_address() {
   esac
 }
 
-postgres_clean() { if is_root; then rm -rf "$(postgres_folder)" "$(postgres_folder).new" "$(postgres_folder).new.password"; fi; }
+postgres_clean() { rm -rf "$(postgres_folder)" "$(postgres_folder).new" "$(postgres_folder).new.password"; }

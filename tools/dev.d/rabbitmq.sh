@@ -44,6 +44,8 @@ rabbitmq_start() {
     export RABBITMQ_ENABLED_PLUGINS_FILE=$folder/enabled_plugins RABBITMQ_CONF_ENV_FILE=/dev/null
     export RABBITMQ_FEATURE_FLAGS_FILE=$folder/feature_flags RABBITMQ_GENERATED_CONFIG_DIR=$folder/generated
     export RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='-kernel inet_dist_use_interface {127,0,0,1}'
+    # By default, idle schedulers busy-wait.
+    case $STATE in */test | */demo) export RABBITMQ_SERVER_ERL_ARGS='+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none' ;; esac
     spawn rabbitmq "$(rabbitmq_script)"
   )
 }

@@ -3,18 +3,22 @@
 
 TEST_SERVERS=(postgres rabbitmq kafka influx)
 
+# shellcheck disable=SC2034 # test-run.sh reads the variables
 test_command() {
-  local tier='' coverage='' faults='' compose='' deploy='' filters=() options=() projects=() words=()
+  local tier='' coverage='' costs='' verbose='' faults='' compose='' deploy='' filters=() options=() projects=() words=()
   while [ $# -gt 0 ]; do
     case $1 in
       --slow) tier=slow ;;
       --all) tier=all ;;
       --coverage) coverage=yes ;;
-      --faults) faults=yes && TEST_SERVERS=() ;;
+      --costs) costs=yes ;;
+      --verbose) verbose=yes ;;
+      -h | --help) usage && return ;;
+      --faults) faults=yes verbose=yes && TEST_SERVERS=() ;;
       --compose) compose=yes && TEST_SERVERS=() ;;
       --deploy) deploy=yes && TEST_SERVERS=(postgres kafka) ;;
       --) shift && options=("$@") && break ;;
-      -*) die "unknown option $1. test accepts --slow, --all, --coverage, --faults, --compose and --deploy; test runner options go after --" ;;
+      -*) die "unknown option $1. test accepts --slow, --all, --coverage, --costs, --verbose, --faults, --compose and --deploy; test runner options go after --" ;;
       *) filters+=("$1") ;;
     esac
     shift
@@ -45,9 +49,14 @@ test_environment() {
   servers_find "${TEST_SERVERS[@]}"
   if [ "$1" = test ]; then
     own_servers_find
-    [ "$tier" = fast ] || { browser_ensure && faults_find && deploy_tools_ensure; }
+    if [ "$tier" != fast ]; then
+      [ -n "$faults$compose$deploy" ] || browser_ensure
+      [ -n "$compose$deploy" ] || faults_find
+      [ -n "$faults" ] || deploy_tools_ensure
+    fi
   fi
-  [ -z "${deploy:-}" ] || deploy_test_engine
+  [ -z "${deploy:-}${compose:-}" ] || deploy_test_engine
+  # shellcheck disable=SC2034 # read by test-run.sh
   build_started=$SECONDS
   build_solution
   [ "$1" != test ] || test_tuning
@@ -58,7 +67,7 @@ test_environment() {
 # Test runs are limited by the CPU, and most of their processes live for seconds. Benchmarks don't get these settings.
 test_tuning() {
   export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
-  export KAFKA_OPTS=-XX:TieredStopAtLevel=1
+  export DOTNET_TC_CallCountThreshold=0x400
   [ "$tier" = fast ] || [ ${#filters[@]} -gt 0 ] || [ -n "$faults$compose$deploy" ] || precompile_hosts
 }
 
@@ -70,14 +79,6 @@ test_servers() {
   export PIPELINE_TEST_INFLUX_URL=$INFLUX_URL PIPELINE_TEST_INFLUX_TOKEN=$INFLUX_TOKEN
   export PIPELINE_TEST_INFLUX_ORG=$INFLUX_ORG PIPELINE_TEST_INFLUX_API=$INFLUX_API
   say "running on: $(servers_in_words "${TEST_SERVERS[@]}")"
-}
-
-# What the fault suite starts for itself, because it harms it. Without the toolbox it skips and says so.
-faults_find() {
-  [ -n "$PIPELINE_TOOLBOX" ] || return 0
-  postgres_find
-  rabbitmq_find
-  compgen -G '/usr/lib/*/faketime/libfaketime.so.1' >/dev/null || ! is_root || need_package libfaketime -- "libfaketime is missing (the fault suite moves clocks)"
 }
 
 # What single tests start for themselves, with settings that the shared servers must not get. Where something cannot be
@@ -96,6 +97,13 @@ own_servers_find() {
   export PIPELINE_TEST_POSTGRES_BIN=$bin
   # The client programs must not be older than the server.
   [ ! -x "$bin/pg_restore" ] || PATH=$bin:$PATH
+  [ -z "$compose$deploy" ] || return 0
+  # The shared servers may run in containers, or not at all.
+  [[ $(kind kafka) == @(local|embedded) ]] || ! kafka_java || kafka_find ''
+  [[ $(kind influx) == @(local?|none) ]] || (influx_find '') || true
+  PIPELINE_TEST_KAFKA_LIBS=$(cat "$STATE/run/kafka.libs" 2>/dev/null) || true
+  PIPELINE_TEST_INFLUXD=$(cat "$STATE/run/influx.binary" 2>/dev/null) || true
+  export PIPELINE_TEST_KAFKA_LIBS PIPELINE_TEST_INFLUXD
 }
 
 servers_in_words() {
@@ -137,7 +145,8 @@ test_selection() {
     for filter in "$@"; do options+=(-method "*$filter*"); done
     return
   fi
-  for name in "$REPO"/tests/*.Tests "$REPO/tests/Faults"; do projects+=("$(basename "$name")"); done
+  for name in "$REPO"/tests/*.Tests; do projects+=("$(basename "$name")"); done
+  [ "$tier" = fast ] || projects+=(Faults)
   for filter in "$@"; do
     hit=
     for name in "${projects[@]}"; do
@@ -149,86 +158,8 @@ test_selection() {
   [ ${#matched[@]} -eq 0 ] || mapfile -t projects < <(printf '%s\n' "${matched[@]}" | sort -u)
 }
 
-test_run() {
-  local reports=() name
-  export PIPELINE_FAULTS_RESULTS=$STATE/results/Faults
-  for name in "${projects[@]}"; do
-    mkdir -p "$STATE/results/$name"
-    reports+=("$STATE/results/$name/report.$([ -n "$coverage" ] && echo trx || echo xml)")
-  done
-  if [ -n "$coverage" ] || [ ${#projects[@]} -eq 1 ]; then
-    for name in "${projects[@]}"; do
-      say
-      say "== $name"
-      if [ -n "$coverage" ]; then test_covered "$name" || true; else test_project "$name" || true; fi
-    done
-  else
-    test_side_by_side
-  fi
-  say
-  if [ -n "$coverage" ]; then
-    mapfile -t covered < <(find "$STATE/results" -path '*/In/*' -prune -o -name '*.cobertura.xml' -print)
-    devtool coverage "${covered[@]}"
-    say
-  fi
-  say "Tests ($tier) took $((SECONDS - build_started)) s, including the build and excluding installs."
-  devtool test-summary "${reports[@]}" || exit 1
-}
-
-# Runs two projects at a time, longest first, and prints each one's output when it ends. Faults run alone at the end, because
-# they check that a failure is reported within seconds. The subshell has no other jobs that wait could pick up.
-test_side_by_side() (
-  mapfile -t projects < <(for name in "${projects[@]}"; do echo "$(test_rank "$name") $name"; done | sort | cut -d ' ' -f 2)
-  for name in "${projects[@]}"; do
-    while [ "$(jobs -rp | wc -l)" -ge "$([ "$name" = Faults ] && echo 1 || echo 2)" ]; do wait -n || true; done
-    say "running $name …"
-    {
-      test_project "$name" >"$STATE/log/$name.out" 2>&1 || true
-      { say && say "== $name" && cat "$STATE/log/$name.out"; }
-    } &
-  done
-  wait
-)
-
-test_rank() {
-  case $1 in
-    Pipeline.Tests) echo 1 ;;
-    Processors.Tests | Ingest.Tests) echo 2 ;;
-    Analysis.Tests | Operations.Tests | Reporting.Tests | Sinks.Tests) echo 3 ;;
-    Faults) echo 5 ;;
-    *) echo 4 ;;
-  esac
-}
-
-# Printed are the tests that take a second or more, and all of what fails or is skipped. The mark in the environment lets
-# us find and stop the processes that a test left.
-test_project() {
-  local runner log=$STATE/log/$1.log
-  # Made here: tail may come to it before the runner does.
-  : >"$log"
-  (cd "$(built "tests/$1")" && PIPELINE_DEV_PART="$STATE#tests" exec dotnet "Pipeline.$1.dll" -noLogo -noColor -reporter verbose \
-    -xml "$STATE/results/$1/report.xml" "${options[@]}" 9>&-) >"$log" 2>&1 &
-  runner=$!
-  # By way of a file, because a process that a test left behind would hold a pipe open.
-  tail -n +1 -s 0.2 -f --pid "$runner" "$log" |
-    sed -u -e '/\[STARTING\]$/d' -e '/\[NOT RUN\]$/d' -e '/\[FINISHED\] Time: 0/d' -e '/^  Disc/d' -e '/^  Starting:/d' -e '/^  Finished:/d' -e '/^=== TEST EXEC/d'
-}
-
-# Coverage comes from the collector that Microsoft.NET.Test.Sdk brings along; it needs VSTest to run the tests.
-test_covered() {
-  local collector filter=()
-  collector=$(printf '%s\n' "${NUGET_PACKAGES:-$HOME/.nuget/packages}"/microsoft.codecoverage/*/build/netstandard2.0 | sort -V | tail -n 1)
-  [ ${#words[@]} -eq 0 ] || filter+=("($(join '|' "${words[@]/#/FullyQualifiedName~}"))")
-  case $tier in
-    fast) filter+=('Tier!=Slow') ;;
-    slow) filter+=('Tier=Slow') ;;
-  esac
-  [ ${#filter[@]} -eq 0 ] || filter=(--filter "$(join '&' "${filter[@]}")")
-  PIPELINE_DEV_PART="$STATE#tests" tidy_dotnet test "$(built "tests/$1")/Pipeline.$1.dll" --test-adapter-path "$collector" "${filter[@]}" \
-    --collect 'Code Coverage;Format=cobertura' --results-directory "$STATE/results/$1" --logger 'trx;LogFileName=report.trx' 9>&-
-}
-
 bench_command() {
+  case " $* " in *' --help '* | *' -h '*) cat "$REPO/bench/usage.txt" && return ;; esac
   test_environment bench
   if PIPELINE_TEST_KAFKA_PID=$(pid_of kafka); then export PIPELINE_TEST_KAFKA_PID; fi
   if PIPELINE_TEST_INFLUX_PID=$(pid_of influx); then export PIPELINE_TEST_INFLUX_PID; fi
