@@ -2,8 +2,6 @@
 # Runs the test projects that test.sh selected, and reports their results.
 # shellcheck disable=SC2154 # test_command sets the variables
 
-PROJECTS_AT_ONCE=3
-
 test_run() {
   local reports=() name
   export PIPELINE_FAULTS_RESULTS=$STATE/results/Faults
@@ -23,11 +21,12 @@ test_run() {
   devtool test-summary "${reports[@]}" || exit 1
 }
 
-# Starts the longest projects first. The subshell has no other jobs that wait could pick up.
+# Runs two projects at a time, longest first. Faults runs alone at the end: it sends events at a fixed rate, so on a busy
+# machine it takes several times as long and uses more CPU time. The subshell has no other jobs that wait could pick up.
 test_side_by_side() (
   mapfile -t projects < <(for name in "${projects[@]}"; do echo "$(test_rank "$name") $name"; done | sort | cut -d ' ' -f 2)
   for name in "${projects[@]}"; do
-    while [ "$(jobs -rp | wc -l)" -ge "$PROJECTS_AT_ONCE" ]; do wait -n || true; done
+    while [ "$(jobs -rp | wc -l)" -ge "$([ "$name" = Faults ] && echo 1 || echo 2)" ]; do wait -n || true; done
     test_project "$name" &
   done
   wait
@@ -36,9 +35,10 @@ test_side_by_side() (
 test_rank() {
   case $1 in
     Pipeline.Tests) echo 1 ;;
-    Analysis.Tests | Faults | Ingest.Tests | Processors.Tests) echo 2 ;;
+    Analysis.Tests | Ingest.Tests | Processors.Tests) echo 2 ;;
     Console.Tests | Deploy.Tests | Importers.Tests | Operations.Tests) echo 3 ;;
     Reporting.Tests | Sinks.Tests | Tracker.Tests) echo 4 ;;
+    Faults) echo 6 ;;
     *) echo 5 ;;
   esac
 }
@@ -46,12 +46,10 @@ test_rank() {
 # Prints one line, and the runner's output only after a failure. PIPELINE_DEV_PART marks the processes that a test leaves
 # behind. The output goes to a file, because such a process would hold a pipe open.
 test_project() {
-  local log=$STATE/log/$1.log report=$STATE/results/$1/report.xml started=$SECONDS runner session=()
-  # Linux shares the CPU equally among sessions. In its own, the fault suite's hosts aren't starved by other projects.
-  [ "$1" != Faults ] || session=(setsid -w)
+  local log=$STATE/log/$1.log report=$STATE/results/$1/report.xml started=$SECONDS runner
   [ -z "$costs" ] || export PIPELINE_TEST_COSTS=$STATE/results/$1/costs.txt
   : >"$log"
-  (cd "$(built "tests/$1")" && PIPELINE_DEV_PART="$STATE#tests" exec "${session[@]}" dotnet "Pipeline.$1.dll" -noLogo -noColor -reporter verbose \
+  (cd "$(built "tests/$1")" && PIPELINE_DEV_PART="$STATE#tests" exec dotnet "Pipeline.$1.dll" -noLogo -noColor -reporter verbose \
     -xml "$report" "${options[@]}" 9>&-) </dev/null >"$log" 2>&1 &
   runner=$!
   [ -z "$verbose" ] || tail -n +1 -s 0.2 -f --pid "$runner" "$log" | sed -u -E '/\[(STARTING|NOT RUN)\]$/d'
