@@ -79,7 +79,8 @@ public sealed class FailingProcessorTests
     [InlineData("hang")]
     public async Task A_record_that_ends_every_process_is_a_dead_letter_and_the_others_are_done(string fail)
     {
-        await using var queues = RabbitQueues.Create();
+        // Offsets are committed once a second. After an earlier crash, each process would hand the record over again.
+        await using var queues = RabbitQueues.Create(firstDelayMs: 4000);
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         await pipeline.Topic.PublishAsync(
             Enumerable

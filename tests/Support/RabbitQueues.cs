@@ -5,8 +5,6 @@ namespace Pipeline.Support;
 /// <summary>Queues and exchanges of one test, told apart by their prefix, as an outsider sees them.</summary>
 public sealed class RabbitQueues : IAsyncDisposable
 {
-    static readonly int[] DelaysMs = [100, 200, 300, 400];
-
     readonly string _uri,
         _prefix,
         _consumer;
@@ -14,6 +12,8 @@ public sealed class RabbitQueues : IAsyncDisposable
     IConnection? _connection;
 
     RabbitQueues(string uri, string prefix, string consumer) => (_uri, _prefix, _consumer) = (uri, prefix, consumer);
+
+    int[] DelaysMs { get; init; } = [];
 
     public string DeadLetters => _prefix + "dead-letters";
     public string Work => $"{_prefix}pipeline.work.{_consumer}";
@@ -28,18 +28,23 @@ public sealed class RabbitQueues : IAsyncDisposable
     /// <summary>Of the shortest delay.</summary>
     public string Retry => $"{_prefix}pipeline.retry.{DelaysMs[0]}";
 
-    /// <summary>For a host with role failures. Delays of 100 to 400 ms.</summary>
+    /// <summary>For a host with role failures.</summary>
     public (string Name, string Value)[] Settings =>
         [
             ("Pipeline__RabbitMq__Uri", _uri),
             ("Pipeline__RabbitMq__Prefix", _prefix),
-            .. DelaysMs.Select((ms, i) => ($"Pipeline__RabbitMq__RetryDelays__{i}", $"00:00:00.{ms}")),
+            .. DelaysMs.Select(
+                (ms, i) => ($"Pipeline__RabbitMq__RetryDelays__{i}", $"{TimeSpan.FromMilliseconds(ms)}")
+            ),
         ];
 
     /// <param name="own">A server of the test; else the run's.</param>
     /// <param name="consumer">Whose retries they are.</param>
-    public static RabbitQueues Create(OwnRabbit? own = null, string consumer = "failing") =>
-        new(own?.Uri ?? TestServers.RabbitMq, $"t{Guid.NewGuid():N}"[..12] + ".", consumer);
+    public static RabbitQueues Create(OwnRabbit? own = null, string consumer = "failing", int firstDelayMs = 100) =>
+        new(own?.Uri ?? TestServers.RabbitMq, $"t{Guid.NewGuid():N}"[..12] + ".", consumer)
+        {
+            DelaysMs = [.. Enumerable.Range(0, 4).Select(i => firstDelayMs + (100 * i))],
+        };
 
     /// <summary>On a channel of its own, which the server may close.</summary>
     public async Task DoAsync(Func<IChannel, Task> act)
