@@ -35,6 +35,12 @@ static class CommandLine
           pipeline import week.csv --dry-run
         """;
 
+    /// <summary>
+    /// Static options keep a list of every command that they were added to, so each new tree takes longer to build. That
+    /// matters in tests, which run thousands of commands in one process.
+    /// </summary>
+    static readonly Lazy<RootCommand> RootWithoutSettings = new(() => CreateRoot(new([])));
+
     public static async Task<int> RunAsync(string[] args)
     {
         // A host parses its own settings and commands.
@@ -44,8 +50,8 @@ static class CommandLine
             args is ["audit" or "backup" or "demo" or "restore" or "keys" or "tenants", ..]
             || (args is ["doctor", ..] && args.Contains("--python"))
                 ? HostSettings.Take(args)
-                : (args, new([]));
-        var root = CreateRoot(settings);
+                : (args, (HostSettings?)null);
+        var root = settings is null ? RootWithoutSettings.Value : CreateRoot(settings);
         // A word that begins with @ is a name like any other, and no file of more words.
         var parsed = root.Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
         var invocation = new InvocationConfiguration { EnableDefaultExceptionHandler = false };

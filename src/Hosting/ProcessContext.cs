@@ -29,7 +29,7 @@ class ProcessContext
         set => Environment.ExitCode = value;
     }
 
-    public virtual string? GetVariable(string name) => Environment.GetEnvironmentVariable(name);
+    public virtual string? GetEnvironmentVariable(string name) => Environment.GetEnvironmentVariable(name);
 
     public virtual Stream OpenStandardOutput() => Console.OpenStandardOutput();
 

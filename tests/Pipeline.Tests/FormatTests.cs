@@ -92,7 +92,7 @@ public sealed class FormatTests
             var report = JsonElement.Parse(await response.Content.ReadAsStringAsync());
             Assert.True(response.IsSuccessStatusCode, $"{report}");
             Assert.Equal(0, report.GetProperty("refused").GetInt32());
-            Assert.NotEqual(0, report.GetProperty("accepted").GetInt32());
+            Assert.True(report.GetProperty("already_known").GetInt32() > 0, $"{report}");
         }
         // The database also has the offsets of the topic that filled it.
         var sent = (await pipeline.Topic.EndsAsync()).Values.Sum();

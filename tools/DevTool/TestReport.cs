@@ -33,7 +33,7 @@ static class TestReport
             return
             [
                 new TestCase(
-                    Path.GetFileNameWithoutExtension(file),
+                    Path.GetFileName(Path.GetDirectoryName(file)) ?? file,
                     TestResult.Failed,
                     "the test run exited without writing a report"
                 ),

@@ -57,8 +57,8 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
     /// <returns>False if the key or its file is unusable, which is reported.</returns>
     public static bool TryKey(out string? key)
     {
-        key = ProcessContext.Current.GetVariable(KeyVariable);
-        var file = ProcessContext.Current.GetVariable(KeyFileVariable);
+        key = ProcessContext.Current.GetEnvironmentVariable(KeyVariable);
+        var file = ProcessContext.Current.GetEnvironmentVariable(KeyFileVariable);
         try
         {
             key = (string.IsNullOrEmpty(file) ? key : File.ReadAllText(file))?.Trim();
@@ -81,7 +81,10 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
         new([.. $"{Environment.UserName}@{Environment.MachineName}".Select(c => c is > ' ' and <= '~' ? c : '?')]);
 
     public static string Address(ParseResult parsed) =>
-        parsed.GetValue(IngestUrl) ?? parsed.GetValue(Url) ?? ProcessContext.Current.GetVariable(Variable) ?? Default;
+        parsed.GetValue(IngestUrl)
+        ?? parsed.GetValue(Url)
+        ?? ProcessContext.Current.GetEnvironmentVariable(Variable)
+        ?? Default;
 
     /// <summary>Runs a command that asks it, and says in one line why it could not.</summary>
     public static async Task<int> AskAsync(ParseResult parsed, Func<IngestApi, Task<int>> ask)

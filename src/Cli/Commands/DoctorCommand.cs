@@ -53,7 +53,7 @@ static class DoctorCommand
                     return await PythonDoctor.RunAsync(settings, parsed.GetValue(Listing.Json), stop);
                 if (!IngestApi.TryKey(out var key))
                     return CommandLine.WrongUsage;
-                var given = parsed.GetValue(Processors) ?? ProcessContext.Current.GetVariable(Variable);
+                var given = parsed.GetValue(Processors) ?? ProcessContext.Current.GetEnvironmentVariable(Variable);
                 var processors = given ?? Default;
                 // Meanwhile: a server that hangs is waited for.
                 var servers = AskAsync(processors, "health/servers", key, stop);

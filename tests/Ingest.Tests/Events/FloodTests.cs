@@ -39,6 +39,7 @@ public sealed class FloodTests
     }
 
     [Fact]
+    [ChildProcess]
     public async Task While_PostgreSQL_hangs_a_known_flood_is_told_until_its_time_is_over()
     {
         await using var database = await TestDatabase.CreateAsync($"ingest_flood_{Environment.ProcessId}");

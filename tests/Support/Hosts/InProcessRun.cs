@@ -87,6 +87,9 @@ sealed partial class InProcessRun : ProcessContext, IProgramRun, IStartupFilter
     /// <summary>Only a real process can end abruptly, so this fails the test.</summary>
     public override void Exit(int code)
     {
+        // After an abort, this is the shutdown watchdog: the test is over, and may have left a server hanging.
+        if (_shutdownClock.SkipsWaits && _exited.TrySetResult(code))
+            return;
         _exited.TrySetException(
             new InvalidOperationException(
                 $"A host tried to end the test process with code {code}. If that is expected, add [ChildProcess]."
@@ -97,7 +100,7 @@ sealed partial class InProcessRun : ProcessContext, IProgramRun, IStartupFilter
 
     public override void Kill() => Exit(128 + HostProcess.SigKill);
 
-    public override string? GetVariable(string name) => _variables.GetValueOrDefault(name);
+    public override string? GetEnvironmentVariable(string name) => _variables.GetValueOrDefault(name);
 
     public override Stream OpenStandardOutput() => RoutedConsole.AsStream(Output);
 
