@@ -24,6 +24,7 @@ static class HandOverBenchmark
     public static async Task RunAsync(Servers servers, Report report, bool quick)
     {
         var trace = new Trace(servers.Repository);
+        report.Line($"  input: {trace.Description}");
         var (count, rounds) = quick ? (10_000, 2) : (30_000, 5);
         var records = Enumerable.Range(0, count).Select(i => Record(trace.Event(i, 9), i)).ToList();
         report.Line(

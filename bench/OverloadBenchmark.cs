@@ -32,6 +32,7 @@ static class OverloadBenchmark
     public static async Task RunAsync(Servers servers, Report report, bool quick)
     {
         var trace = new Trace(servers.Repository);
+        report.Line($"  input: {trace.Description}");
         var topic = await servers.NewTopicAsync("overload");
         var database = await servers.NewDatabaseAsync();
         await using (

@@ -34,19 +34,31 @@ var known = new Dictionary<string, Func<Task>>
     ["auto-tuning"] = WithServers(TuningBenchmark.RunAsync),
     ["forecast-accuracy"] = () => ForecastBenchmark.RunAsync(report),
 };
+var removed = new Dictionary<string, string>
+{
+    ["after-kills"] = "docs/failure-handling.md",
+    ["failure-cost"] = "docs/failure-handling.md",
+    ["python-in-host"] = "docs/python-workers.md",
+    ["snapshot-cost"] = "docs/architecture.md",
+};
 var usage = Usage.Read(known.Keys);
 if (args.Any(a => a is "--help" or "-h"))
 {
     Console.Write(usage);
     return 0;
 }
-if (names.Find(n => !known.ContainsKey(n)) is { } unknown)
+if (names.Find(n => !known.ContainsKey(n) && !removed.ContainsKey(n)) is { } unknown)
 {
     Console.Error.Write($"Unknown benchmark or option: {unknown}\n\n{usage}");
     return 2;
 }
 foreach (var name in names.Count > 0 ? names : [.. known.Keys])
 {
+    if (removed.TryGetValue(name, out var page))
+    {
+        report.Line($"The benchmark {name} was removed because its experiment is settled. See {page}.");
+        continue;
+    }
     report.Line($"== {name} ({Environment.ProcessorCount} cores, {DateTimeOffset.UtcNow:yyyy-MM-dd})");
     await known[name]();
 }

@@ -25,6 +25,7 @@ static class ReplayBenchmark
     static async Task RunPacesAsync(Servers servers, Report report, bool quick)
     {
         var (trace, count) = (new Trace(servers.Repository), quick ? 60_000 : 400_000);
+        report.Line($"  input: {trace.Description}");
         if (servers.InfluxV2)
             await RunBesideInfluxAsync(servers, report, count);
         var (topic, database) = (await servers.NewTopicAsync("replay"), await servers.NewDatabaseAsync());

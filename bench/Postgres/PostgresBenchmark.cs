@@ -23,6 +23,7 @@ static class PostgresBenchmark
     {
         var step = quick ? 200_000 : 2_000_000;
         var backlog = await Backlog.OfTraceAsync(servers, (10 * step) + (step / 2));
+        report.Line($"  input: {backlog.Description}");
         var (clock, rates) = (Stopwatch.StartNew(), new List<double>());
         (long Stored, TimeSpan At)? last = null;
         // Each rate is that of the step around a multiple of the step.

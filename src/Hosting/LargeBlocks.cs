@@ -6,7 +6,7 @@ namespace Pipeline.Hosting;
 
 /// <summary>
 /// Blocks that the server reads connections into. Its own have 4 KiB, and each of them costs a call of the system, a
-/// wake-up and a piece to copy: of a large body that is more than everything else together (docs/benchmarks.md). One
+/// wake-up and a piece to copy: of a large body that is more than everything else together (docs/analysis-engine.md). One
 /// that waits for data holds none.
 /// </summary>
 public sealed class LargeBlocks(int blockBytes) : IMemoryPoolFactory<byte>

@@ -60,8 +60,8 @@ demo_run() { # KEEP
     total=$(grep -c . "$sample")
     half=$((total / 2))
     sampled=$((total + 1))
-    say "sending $total sample events (half over HTTP, half to the topic) and a batch in"
-    say "Xtreme1's format …"
+    say "sending $total sample events made from public commit logs (half over HTTP,"
+    say "half to the topic) and a batch in Xtreme1's format …"
     {
       devtool send-http --url "$INGEST_URL" --file "$sample" --count "$half"
       devtool send-topic --kafka "$KAFKA" --topic efficiency.events --file "$sample" --from "$half"

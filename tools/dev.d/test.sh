@@ -17,7 +17,7 @@ test_command() {
       --faults) faults=yes verbose=yes && TEST_SERVERS=() ;;
       --compose) compose=yes && TEST_SERVERS=() ;;
       --deploy) deploy=yes && TEST_SERVERS=(postgres kafka) ;;
-      --) shift && options=("$@") && break ;;
+      --) shift && options=("$@") verbose=yes && break ;;
       -*) die "unknown option $1. test accepts --slow, --all, --coverage, --costs, --verbose, --faults, --compose and --deploy; test runner options go after --" ;;
       *) filters+=("$1") ;;
     esac

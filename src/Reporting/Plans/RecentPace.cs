@@ -17,7 +17,10 @@ sealed class RecentPace
     /// <summary>The variation between days counts as much as this many weeks of variation between weeks.</summary>
     const double DailyWeight = 0.5;
 
-    /// <summary>An unsteady pace also drifts more in the future. This factor was fitted to the public trace.</summary>
+    /// <summary>
+    /// An unsteady pace also drifts more in the future. This factor was fitted to public commit logs, not to annotation
+    /// work.
+    /// </summary>
     const double DriftFactor = 7;
 
     /// <summary>A few days of bulk changes would otherwise stretch the range over centuries.</summary>

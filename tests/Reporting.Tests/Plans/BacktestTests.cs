@@ -20,7 +20,7 @@ public sealed class BacktestTests(ITestOutputHelper output)
     static readonly DateOnly Monday = new(2026, 1, 5);
 
     /// <summary>
-    /// Each line of the fixture is a project of the public trace: its first date, and its events on each day from then
+    /// Each line of the fixture is a public repository's commits: its first date, and its events on each day from then
     /// on. The trace has no tasks, so an event counts as one.
     /// </summary>
     [Fact, Slow]

@@ -60,7 +60,7 @@ public sealed record RawEvent(
             : null;
 }
 
-/// <summary>The real events that the tests send.</summary>
+/// <summary>The commit trace: events made from public commit logs, not from annotation work.</summary>
 public static class RealEvents
 {
     static readonly Lazy<IReadOnlyList<RawEvent>> Events = new(ReadAll);
