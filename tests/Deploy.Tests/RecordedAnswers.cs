@@ -13,7 +13,11 @@ static class RecordedAnswers
         var file = TestServers.Fixture($"{Builds.PreviousFormat}/answers.json");
         foreach (var (path, answer) in JsonNode.Parse(await File.ReadAllTextAsync(file))!["answers"]!.AsObject())
             if (!changing.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal)))
-                AssertIncludes(path, answer, await request(path));
+                AssertIncludes(path, answer, await FinalAsync(path));
+
+        // After a restore, the task follower has to catch up.
+        Task<JsonNode> FinalAsync(string path) =>
+            Until.DoneAsync(path, () => request(path), r => r is not JsonObject || r["tasks_complete_to"] is null);
     }
 
     /// <summary>A later release may add fields, and may round differently.</summary>

@@ -64,6 +64,8 @@ deploy_test_previous() {
   rm -rf "$source"
   git clone -q --shared --no-checkout "$REPO" "$source"
   git -C "$source" checkout -q --detach "$PREVIOUS_COMMIT"
+  # Otherwise, MSBuild would find this checkout's file in a parent folder.
+  [ -e "$source/Directory.Build.targets" ] || echo '<Project />' >"$source/Directory.Build.targets"
   PIPELINE_IMAGE=$TEST_IMAGE "$source/dev" release --only archive,chart,images --out "$out" 9>&-
   rm -rf "$source"
 }

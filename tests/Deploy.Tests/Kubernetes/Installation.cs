@@ -171,7 +171,7 @@ sealed partial class Installation : IAsyncDisposable
                 using var response = await _http.SendAsync(request);
                 return (response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
             }
-            catch (HttpRequestException e)
+            catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
             {
                 // The port forwarding is reconnecting.
                 return (false, e.Message);

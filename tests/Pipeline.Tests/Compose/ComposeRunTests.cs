@@ -233,7 +233,7 @@ public sealed class ComposeRunTests
             () =>
                 compose.RunAsync(
                     """
-                    curl -sG "http://127.0.0.1:$PROMETHEUS_PORT/api/v1/query" --data-urlencode 'query=sum(up{job=~"ingest|processors"})'
+                    curl -sG "http://127.0.0.1:$PROMETHEUS_PORT/api/v1/query" --data-urlencode 'query=sum(up{job=~"ingest|processors"})' || true
                     """
                 ),
             answer => answer.Contains("\"2\"", StringComparison.Ordinal)
