@@ -92,7 +92,7 @@ public sealed class Lane : IAsyncDisposable
 
     async Task<OwnPostgres> StartPostgresAsync()
     {
-        var postgres = await TrackAsync(OwnPostgres.StartAsync("max_connections=60"));
+        var postgres = await TrackAsync(OwnPostgres.StartAsync("max_connections=60", "fsync=on"));
         await postgres.ExecuteAsync($"CREATE DATABASE {Template}");
         await using var migrating = new HostProcess(
             "Processors",

@@ -27,6 +27,10 @@ static class OpenedBreaker
     public static Task WaitAsync(FaultRun run) =>
         Until.DoneAsync(
             "PostgreSQL's circuit breaker opens",
+            Patience.OfWork with
+            {
+                Still = TimeSpan.FromSeconds(30),
+            },
             async () => (await HostView.LookAsync(run.Processors)).Field("breakers.postgres.opened") ?? "0",
             opened => opened != "0"
         );

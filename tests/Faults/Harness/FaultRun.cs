@@ -188,7 +188,8 @@ sealed class FaultRun : IAsyncDisposable
     public async Task<int> StopAsync(string host)
     {
         var started = Stopwatch.GetTimestamp();
-        var exitCode = await _current[host].StopAsync(Deadline);
+        // The shutdown watchdog ends a host after 22 seconds.
+        var exitCode = await _current[host].StopAsync(TimeSpan.FromSeconds(40));
         Seeds.Say($"{host} exited {Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s after SIGTERM");
         return exitCode;
     }

@@ -23,7 +23,7 @@ sealed record HostView(bool Answers, JsonElement? Health, string Metrics)
     {
         if (UrlOf(host) is not { } url)
             return Nothing;
-        using var deadline = new CancellationTokenSource(timeout ?? TimeSpan.FromSeconds(15));
+        using var deadline = new CancellationTokenSource(timeout ?? TimeSpan.FromSeconds(10));
         try
         {
             // An unhealthy host answers 503 with the same body.
