@@ -23,7 +23,11 @@ static class TopicRecords
         while (records.Count < ends.Values.Sum())
         {
             Assert.True(DateTime.UtcNow < deadline, $"{records.Count} of {ends.Values.Sum()} records read");
-            if (consumer.Consume(TimeSpan.FromMilliseconds(500)) is { } record)
+            // Other tests may write to a shared topic meanwhile. Their records must not count toward the total.
+            if (
+                consumer.Consume(TimeSpan.FromMilliseconds(500)) is { } record
+                && record.Offset < ends[record.Partition]
+            )
                 records.Add(record.Message);
         }
         consumer.Close();
