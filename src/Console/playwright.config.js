@@ -11,7 +11,7 @@ export default defineConfig({
   expect: { timeout: 60_000 },
   use: {
     baseURL: process.env.INGEST_URL,
-    launchOptions: { executablePath: process.env.PIPELINE_CHROMIUM },
+    launchOptions: { executablePath: process.env.PIPELINE_CHROMIUM, args: ['--disable-gpu'] },
     actionTimeout: 60_000,
     timezoneId: 'UTC',
     viewport: { width: 1360, height: 900 },

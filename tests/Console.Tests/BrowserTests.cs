@@ -4,30 +4,39 @@ namespace Pipeline.Console.Tests;
 
 /// <summary>Runs each Playwright spec of src/Console/tests in Chromium, one at a time, against a real pipeline.</summary>
 [Slow]
-public sealed class BrowserTests(ConsolePipeline pipeline) : IClassFixture<ConsolePipeline>
+public sealed class BrowserTests
 {
     const string SmallTeam = "--users 3 --projects 1 --days 7 --rate 10",
         DefaultsSpec = "defaults.spec.js",
-        PerformanceSpec = "performance.spec.js";
+        PerformanceSpec = "performance.spec.js",
+        ReplaysSpec = "replays.spec.js";
 
-    public static IEnumerable<TheoryDataRow<string>> Specs =>
-        from path in Directory
-            .EnumerateFiles(Path.Combine(TestServers.Repository, "src", "Console", "tests"), "*.spec.js")
-            .Order(StringComparer.Ordinal)
-        where Path.GetFileName(path) is not (DefaultsSpec or PerformanceSpec)
-        select new TheoryDataRow<string>(Path.GetFileName(path));
+    /// <summary>Each start of Playwright and Chromium takes seconds, so these specs share one.</summary>
+    [Fact]
+    public Task The_console_passes_the_specs_that_share_a_pipeline() =>
+        RunAsync(
+            new ConsolePipeline(),
+            from path in Directory.GetFiles(Path.Combine(TestServers.Repository, "src/Console/tests"), "*.spec.js")
+            where Path.GetFileName(path) is not (DefaultsSpec or PerformanceSpec or ReplaysSpec)
+            select $"tests/{Path.GetFileName(path)}"
+        );
 
-    [Theory]
-    [MemberData(nameof(Specs))]
-    public async Task The_console_passes_its_spec(string spec)
+    /// <summary>A replay reads all events again, and its promotion changes all tenants.</summary>
+    [Fact]
+    public Task The_console_runs_replays() =>
+        RunAsync(new ConsolePipeline { Team = SmallTeam }, [$"tests/{ReplaysSpec}"]);
+
+    static async Task RunAsync(ConsolePipeline pipeline, IEnumerable<string> specs)
     {
-        await Npm.RequireAsync();
-        Chromium.Require();
-        // A replay reads all events again, and its promotion changes all tenants.
-        await using var own = spec == "replays.spec.js" ? new ConsolePipeline { Team = SmallTeam } : null;
-        var variables = await (own ?? pipeline).StartOnceAsync();
-
-        await Npm.RunAsync($"test -- tests/{spec}", $"{variables} PIPELINE_CHROMIUM={Chromium.Executable}");
+        await using (pipeline)
+        {
+            await Npm.RequireAsync();
+            Chromium.Require();
+            await Npm.RunAsync(
+                $"test -- {string.Join(' ', specs)}",
+                $"{await pipeline.StartAsync()} PIPELINE_CHROMIUM={Chromium.HeadlessShell}"
+            );
+        }
     }
 
     [Fact]
@@ -45,7 +54,7 @@ public sealed class BrowserTests(ConsolePipeline pipeline) : IClassFixture<Conso
         await Npm.RunAsync(
             $"test -- tests/{PerformanceSpec}",
             $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} DATABASE_URL='{own.Database.Uri}' "
-                + $"PIPELINE_CHROMIUM={Chromium.Executable}"
+                + $"PIPELINE_CHROMIUM={Chromium.HeadlessShell}"
         );
     }
 
@@ -60,7 +69,7 @@ public sealed class BrowserTests(ConsolePipeline pipeline) : IClassFixture<Conso
 
         await Npm.RunAsync(
             $"test -- tests/{DefaultsSpec}",
-            $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} PIPELINE_CHROMIUM={Chromium.Executable}"
+            $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} PIPELINE_CHROMIUM={Chromium.HeadlessShell}"
         );
     }
 }

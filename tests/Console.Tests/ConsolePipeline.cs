@@ -7,23 +7,19 @@ using Pipeline.Support;
 namespace Pipeline.Console.Tests;
 
 /// <summary>
-/// Both hosts with API keys and tokens, and nine simulated weeks of a team in the default tenant. The first test starts
-/// them, so that a missing server skips tests instead of failing the fixture.
+/// Both hosts with API keys and tokens, and nine simulated weeks of a team in the default tenant.
 /// </summary>
 public sealed class ConsolePipeline : IAsyncDisposable
 {
     const int Partitions = 2;
 
-    Task<string>? _started;
     PipelineUnderTest? _pipeline;
 
     /// <summary>The simulator's arguments.</summary>
     public string Team { get; init; } = "--users 9 --projects 3 --days 63 --rate 45";
 
     /// <returns>The environment variables of the specs, in shell syntax.</returns>
-    public Task<string> StartOnceAsync() => _started ??= StartAsync();
-
-    async Task<string> StartAsync()
+    public async Task<string> StartAsync()
     {
         Assert.SkipWhen(
             TestServers.IsEmbedded,

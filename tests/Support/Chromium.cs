@@ -13,6 +13,13 @@ public static class Chromium
                 select Path.Combine(folder, name)
             ).FirstOrDefault(File.Exists);
 
+    /// <summary>
+    /// Chromium without its user interface if that is installed, or else <see cref="Executable"/>. It opens pages in a
+    /// third of the CPU time, but has no user profile.
+    /// </summary>
+    public static string? HeadlessShell =>
+        $"{Executable}-headless-shell" is var shell && File.Exists(shell) ? shell : Executable;
+
     /// <summary>Skips the test if there is no browser.</summary>
     public static void Require() =>
         Assert.SkipWhen(

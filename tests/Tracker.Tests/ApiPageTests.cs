@@ -17,7 +17,7 @@ public sealed class ApiPageTests
         var key = Assert.Single(Regex.Matches(created, "plk_[0-9a-f]{12}_[0-9A-Za-z_-]{43}")).Value;
 
         var (exitCode, output) = await Bash.RunAsync(
-            $"node tests/Tracker.Tests/Browser/apiPage.js {Chromium.Executable} {ingest.Url} {key}",
+            $"node tests/Tracker.Tests/Browser/apiPage.js {Chromium.HeadlessShell} {ingest.Url} {key}",
             Patience.OfWork.InAll
         );
 
