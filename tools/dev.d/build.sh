@@ -1,8 +1,10 @@
 # shellcheck shell=bash
 # Builds what runs, or everything. dotnet decides what is out of date; two builds of one tree at once would trip over each other.
 
-# Analyzers don't change the output, so only ./dev test runs them.
-build_product() { build "the hosts (up to a minute the first time)" tools/product.slnf -p:RunAnalyzers=false; }
+# Analyzers and nullable analysis don't change the output, so only ./dev test runs them.
+build_product() {
+  build "the hosts (up to a minute the first time)" tools/product.slnf -p:RunAnalyzers=false -p:Features=run-nullable-analysis=never
+}
 
 build_solution() { build "everything, including tests and benchmarks (about two minutes the first time)" Pipeline.sln; }
 
@@ -14,7 +16,8 @@ build() { # DESCRIPTION SOLUTION [OPTION…]
   (
     exec 8>"$REPO/.dev/lock/build"
     flock -n 8 || { say "another ./dev is building; waiting for it …" && flock -w 900 8; }
-    cd "$REPO" && with_compiler_server build "$@" >"$log" 2>&1 8>&- 9>&-
+    # Copies of the packages in every output folder would take 3 GB.
+    cd "$REPO" && with_compiler_server build "$@" -p:CreateHardLinksForCopyLocalIfPossible=true >"$log" 2>&1 8>&- 9>&-
   ) || {
     grep -E 'error|warn' "$log" | sort -u | head -n 30 >&2 || true
     die "the build failed; see $log"
@@ -27,12 +30,19 @@ build() { # DESCRIPTION SOLUTION [OPTION…]
 with_compiler_server() ( # DOTNET_COMMAND ARGUMENT…
   pipe=pipeline-build-$BASHPID
   trap 'stop_part build; rm -f "/tmp/$pipe"' EXIT
-  # The compiler and MSBuild exit before profile-guided optimization pays off, and both allocate heavily. They are
-  # precompiled, so only their hottest methods are worth compiling again.
-  export DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 DOTNET_TC_CallCountThreshold=0x1000
-  DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x8000000 PIPELINE_DEV_PART="$STATE#build" \
+  tune_for_short_runs
+  # The compiler and MSBuild allocate heavily. They are precompiled, so only their hottest methods are compiled again.
+  export DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x10000000
+  DOTNET_TC_CallCountThreshold=0x1000 PIPELINE_DEV_PART="$STATE#build" \
     tidy_dotnet "$@" -c Release -v quiet -clp:NoSummary -nodeReuse:false -p:UseSharedCompilation=true -p:SharedCompilationId="$pipe"
 )
+
+# Builds, tests and the demo are limited by the CPU, and their processes exit before the JIT compiler's optimizations pay
+# off. ./dev up and benchmarks don't get these settings.
+tune_for_short_runs() {
+  export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
+  export DOTNET_TC_CallCountThreshold=0x400
+}
 
 # Optional: without it the tests start the hosts as they were built.
 precompile_hosts() {

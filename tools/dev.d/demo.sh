@@ -15,10 +15,10 @@ demo_command() {
   use_state "$REPO/.dev/demo"
   temporary_state
   servers_find "${DEMO_SERVERS[@]}"
-  build_product
+  tune_for_short_runs
+  servers_up_during build_product "${DEMO_SERVERS[@]}"
   # Whoever stays may want to look inside; without the page the demo is the same.
   [ -z "$keep" ] || (telemetry_up) || true
-  servers_up "${DEMO_SERVERS[@]}"
   load_addresses "${DEMO_SERVERS[@]}"
   hosts_up
   eval "$(host_addresses)"
@@ -48,7 +48,8 @@ temporary_end() {
     rm -rf "$REPO/.dev/log.failed" && cp -a "$STATE/log" "$REPO/.dev/log.failed"
     warn "stopping; the logs are kept in .dev/log.failed"
   fi
-  delete_state || warn "some processes could not be stopped; find them with: ps -ef | grep '$STATE'"
+  # The data is deleted, so nothing needs to shut down cleanly.
+  stop_signal=KILL delete_state || warn "some processes could not be stopped; find them with: ps -ef | grep '$STATE'"
   exit "$1"
 }
 

@@ -89,9 +89,13 @@ kafka_start_real() {
   kafka_settings "$folder" >"$folder/server.properties"
   kafka_logging >"$folder/log4j2.yaml"
   java=(java -Xmx512m "-Dlog4j2.configurationFile=$folder/log4j2.yaml" -cp "$(cat "$STATE/run/kafka.libs")/*")
-  # In a short run, the optimizing compiler and a concurrent collector cost more CPU time than they save.
+  # In a short run, the optimizing compiler and a concurrent collector cost more CPU time than they save. Page faults and
+  # bytecode verification slow down the start.
   case $STATE in
-    */test | */demo) java+=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m) ;;
+    */test | */demo)
+      java+=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m -XX:+UseTransparentHugePages)
+      java+=(-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
+      ;;
     *) java+=(-XX:+UseG1GC) ;;
   esac
   if [ ! -e "$STATE/run/kafka.made" ] || [ ! -e "$folder/logs/meta.properties" ]; then

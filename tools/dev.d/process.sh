@@ -82,7 +82,7 @@ gone() { [ "$(start_time "$1")" != "$2" ]; }
 
 # stop_part PART: each server's own polite signal. SIGTERM lets PostgreSQL wait for its clients; SIGINT disconnects them.
 stop_part() {
-  local part=$1 pid start signal=TERM
+  local part=$1 pid start signal=${stop_signal:-TERM}
   [ "$part" != postgres ] || signal=INT
   if { read -r pid start <"$STATE/run/$part.pid"; } 2>/dev/null; then stop_pid "$pid" "$start" 30 "$signal"; fi
   rm -f "$STATE/run/$part.pid"

@@ -17,22 +17,37 @@ servers_find() {
   servers_found="$*"
 }
 
-servers_up() { # PART…
-  local part failed=() composed=()
+servers_up() { servers_up_during true "$@"; }
+
+# servers_up_during BUILD PART…: starts the servers while the function BUILD runs.
+servers_up_during() {
+  local build=$1 part failed=() composed=()
+  shift
   [ "${servers_found:-}" = "$*" ] || servers_find "$@"
   for part in "$@"; do [ "$(kind "$part")" != compose ] || composed+=("$part"); done
   [ ${#composed[@]} -eq 0 ] || compose_up "${composed[@]}"
   # Side by side: each spends most of its start waiting.
   starting=()
+  : >"$STATE/run/building"
   for part in "$@"; do
     (server_up "$part") &
     starting+=($!)
   done
+  "$build"
+  rm "$STATE/run/building"
   for part in "$@"; do
     wait "${starting[0]}" || failed+=("$part")
     starting=("${starting[@]:1}")
   done
   [ ${#failed[@]} -eq 0 ] || die "failed to start: ${failed[*]}"
+}
+
+# The embedded broker and the readiness checks are part of DevTool, which must be built first.
+wait_for_build() {
+  while [ -e "$STATE/run/building" ]; do
+    kill -0 $$ 2>/dev/null || exit 1
+    sleep 0.5
+  done
 }
 
 # After an interruption: those who still start a server must not report its end as a failure.
@@ -72,11 +87,11 @@ servers_missing() {
 }
 
 server_up() {
-  local part=$1 started=$SECONDS what
+  local part=$1 what
   case $(kind "$part") in
     none) ;;
     given) given_answers "$part" ;;
-    compose) compose_ready "$part" ;;
+    compose) wait_for_build && compose_ready "$part" ;;
     *)
       what=$("${part}_title")
       if alive "$part"; then
@@ -87,9 +102,11 @@ server_up() {
       [ ! -e "$STATE/run/$part.pid" ] || say "$part: the process has exited; restarting it"
       # Processes of this part that no pid file names would hold its data.
       stop_part "$part"
+      [ "$(kind "$part")" != embedded ] || wait_for_build
       "${part}_start"
+      wait_for_build
       "${part}_wait"
-      say "$part: up ($what, $((SECONDS - started)) s)"
+      say "$part: up ($what)"
       ;;
   esac
 }

@@ -58,21 +58,20 @@ test_environment() {
   [ -z "${deploy:-}${compose:-}" ] || deploy_test_engine
   # shellcheck disable=SC2034 # read by test-run.sh
   build_started=$SECONDS
+  [ "$1" != test ] || tune_for_short_runs
+  servers_up_during "$1_build" "${TEST_SERVERS[@]}"
+  [ ${#TEST_SERVERS[@]} -eq 0 ] || test_addresses
+}
+
+test_build() {
   build_solution
-  [ "$1" != test ] || test_tuning
-  [ -z "${deploy:-}" ] || deploy_test_builds
-  [ ${#TEST_SERVERS[@]} -eq 0 ] || test_servers
-}
-
-# Test runs are limited by the CPU, and most of their processes live for seconds. Benchmarks don't get these settings.
-test_tuning() {
-  export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
-  export DOTNET_TC_CallCountThreshold=0x400
   [ "$tier" = fast ] || [ ${#filters[@]} -gt 0 ] || [ -n "$faults$compose$deploy" ] || precompile_hosts
+  [ -z "$deploy" ] || deploy_test_builds
 }
 
-test_servers() {
-  servers_up "${TEST_SERVERS[@]}"
+bench_build() { build_solution; }
+
+test_addresses() {
   load_addresses "${TEST_SERVERS[@]}"
   export PIPELINE_TEST_KAFKA=$KAFKA PIPELINE_TEST_KAFKA_KIND=$KAFKA_KIND PIPELINE_TEST_POSTGRES=$POSTGRES
   export PIPELINE_TEST_RABBITMQ=$RABBITMQ
@@ -99,7 +98,7 @@ own_servers_find() {
   [ ! -x "$bin/pg_restore" ] || PATH=$bin:$PATH
   [ -z "$compose$deploy" ] || return 0
   # The shared servers may run in containers, or not at all.
-  [[ $(kind kafka) == @(local|embedded) ]] || ! kafka_java || kafka_find ''
+  [[ $(kind kafka) == @(local|embedded) ]] || { [ -z "$faults" ] && ! kafka_java; } || kafka_find ''
   [[ $(kind influx) == @(local?|none) ]] || (influx_find '') || true
   PIPELINE_TEST_KAFKA_LIBS=$(cat "$STATE/run/kafka.libs" 2>/dev/null) || true
   PIPELINE_TEST_INFLUXD=$(cat "$STATE/run/influx.binary" 2>/dev/null) || true
