@@ -5,7 +5,7 @@ using Pipeline.Support;
 namespace Pipeline.Numerics.Tests;
 
 /// <summary>
-/// Against numpy and scipy (tests/Fixtures/kernels.py) on 10,000 random series. Order statistics, extremes and
+/// Against numpy and scipy (tests/Fixtures/kernels.py) on 2,500 random series. Order statistics, extremes and
 /// histograms must agree to the bit or to the rounding of one interpolation. Figures that add up must come within 4 ulp
 /// times the condition of what is asked: Σ|x| / |Σx| for sums, √(Σx² / Σd²) (Chan and Lewis 1979) for all that is made
 /// of deviations d from the mean.
@@ -15,13 +15,6 @@ public sealed class NumpyTests(ITestOutputHelper output)
     const int Figures = 32;
 
     const double Ulp = 1.0 / (1L << 52);
-
-    /// <summary>
-    /// Once apart: a kurtosis beside an outlier, an autocorrelation at lag 0, a median distance beside infinities.
-    /// </summary>
-    const int Outlier = 1429422336,
-        NoLag = 1942630337,
-        Overflow = 995944993;
 
     static readonly int Any = int.TryParse(
         Environment.GetEnvironmentVariable("PIPELINE_SEED") ?? Environment.GetEnvironmentVariable("PIPELINE_TEST_SEED"),
@@ -36,25 +29,28 @@ public sealed class NumpyTests(ITestOutputHelper output)
 
     readonly List<string> _apart = [];
 
-    /// <summary>New ones, and those among which one was apart: ten thousand take a minute of both cores.</summary>
-    [Theory]
-    [InlineData(false, 2_500)]
-    [InlineData(true, 10_000)]
+    [Fact]
     [Slow]
-    public async Task Series_come_out_as_in_numpy_and_scipy(bool wasApart, int count)
+    public Task Series_come_out_as_in_numpy_and_scipy() => CompareAsync(Any, [.. Enumerable.Range(0, 2_500)]);
+
+    /// <summary>A kurtosis beside an outlier, an autocorrelation at lag 0, a median distance beside infinities.</summary>
+    [Theory]
+    [InlineData(1429422336, new[] { 196, 7719, 8521, 8760 })]
+    [InlineData(1942630337, new[] { 6321 })]
+    [InlineData(995944993, new[] { 3212 })]
+    [Slow]
+    public Task Series_that_once_differed_match(int seed, int[] indexes) => CompareAsync(seed, indexes);
+
+    async Task CompareAsync(int seed, int[] indexes)
     {
-        Seed = wasApart ? new Random(Any).GetItems((int[])[Outlier, NoLag, Overflow], 1)[0] : Any;
+        Seed = seed;
         output.WriteLine($"PIPELINE_SEED={Seed}");
         if (!await RunsAsync("-c", "import numpy, scipy"))
             Assert.Skip("/usr/bin/python3 has no numpy and scipy: apt-get install python3-numpy python3-scipy");
-        var parts = Math.Max(2, Environment.ProcessorCount);
-        var references = await Task.WhenAll(
-            Enumerable.Range(0, parts).Select(p => ReferenceAsync(count * p / parts, count * (p + 1) / parts))
-        );
-        var reference = references.SelectMany(r => r).ToArray();
-        Assert.Equal(count * Figures, reference.Length);
-        for (var i = 0; i < count; i++)
-            Check(i, reference.AsSpan(i * Figures, Figures));
+        var reference = await ReferenceAsync(indexes);
+        Assert.Equal(indexes.Length * Figures, reference.Length);
+        foreach (var (i, index) in indexes.Index())
+            Check(index, reference.AsSpan(i * Figures, Figures));
         foreach (var (figure, worst) in _worst)
             output.WriteLine($"{figure}: at most {worst:F2} ulp × condition");
         Assert.True(
@@ -193,11 +189,11 @@ public sealed class NumpyTests(ITestOutputHelper output)
             );
     }
 
-    async Task<double[]> ReferenceAsync(int from, int to)
+    async Task<double[]> ReferenceAsync(int[] indexes)
     {
         var (input, result) = (Path.GetTempFileName(), Path.GetTempFileName());
         await using (var stream = File.Create(input))
-            for (var i = from; i < to; i++)
+            foreach (var i in indexes)
             {
                 var x = Drawn(i);
                 var (p, bins, lag) = Asked(i, x.Length);
