@@ -71,8 +71,8 @@ static class ArmedRecords
                 for (var taken = new List<byte[]>(); ; taken.Add(GC.AllocateUninitializedArray<byte>(64 * 1024 * 1024)))
                     taken.LastOrDefault()?.AsSpan().Fill(1);
             case "HANG":
-                while (true)
-                    Thread.SpinWait(1000);
+                Thread.Sleep(Timeout.Infinite);
+                break;
             default:
                 throw new InvalidOperationException($"{Variable}: action {action} is unknown");
         }

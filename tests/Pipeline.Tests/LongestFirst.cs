@@ -1,5 +1,4 @@
 using Pipeline.Pipeline.Tests;
-using Pipeline.Pipeline.Tests.Metrics;
 using Pipeline.Pipeline.Tests.Replays;
 using Xunit.Sdk;
 using Xunit.v3;
@@ -17,16 +16,15 @@ public sealed class LongestFirst : ITestCollectionOrderer
     /// <summary>Classes that use the CPU alternate with classes that mostly wait.</summary>
     static readonly Type[] Longest =
     [
+        typeof(LoadedTrace),
         typeof(FailingProcessorTests),
         typeof(ScheduledAnalysesTests),
         typeof(PointRewriteTests),
         typeof(KilledErasureTests),
         typeof(PoisonRecordTests),
-        typeof(WholeTraceTests),
         typeof(MissingServersTests),
         typeof(ReadmeTests),
         typeof(AnalysisDeathsTests),
-        typeof(RealTraceTests),
         typeof(RequestReplayTests),
         typeof(BoundedLogTests),
     ];
@@ -36,7 +34,11 @@ public sealed class LongestFirst : ITestCollectionOrderer
     )
         where TCollection : ITestCollection => [.. testCollections.OrderBy(c => Rank(c.TestCollectionDisplayName))];
 
-    /// <summary>A class's collection is named "Test collection for CLASS (id: ID)".</summary>
+    /// <summary>A class's collection is named "Test collection for CLASS (id: ID)", and a shared one after its fixture.</summary>
     static int Rank(string collection) =>
-        Longest.TakeWhile(type => !collection.Contains($" {type.FullName} ", StringComparison.Ordinal)).Count();
+        Longest
+            .TakeWhile(type =>
+                collection != type.Name && !collection.Contains($" {type.FullName} ", StringComparison.Ordinal)
+            )
+            .Count();
 }

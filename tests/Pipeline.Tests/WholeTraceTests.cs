@@ -9,9 +9,10 @@ namespace Pipeline.Pipeline.Tests;
 
 /// <summary>The whole trace, every event three times in shuffled batches, part of the copies respelled.</summary>
 [Slow]
-public sealed class WholeTraceTests
+[Collection(nameof(LoadedTrace))]
+public sealed class WholeTraceTests(LoadedTrace trace)
 {
-    const int Copies = 3,
+    const int Copies = LoadedTrace.Copies,
         BatchEvents = 500,
         Clients = 4,
         UsersAsked = 25;
@@ -19,15 +20,12 @@ public sealed class WholeTraceTests
     [Fact]
     public async Task Published_to_the_topic_it_is_stored_exactly_once_and_equals_the_oracle()
     {
-        var random = Seeds.Next();
-        await using var pipeline = await PipelineUnderTest.CreateAsync(withInflux: true);
-        await pipeline.StartProcessorsAsync();
+        Assert.SkipUnless(TestServers.HasInflux, "This test needs InfluxDB: apt-get install influxdb");
+        var (pipeline, ingest) = await trace.GetAsync();
         var events = RealEvents.Whole;
-        await pipeline.Topic.PublishAsync(Load.Records(events, Copies, pipeline.Topic.Partitions, random));
         await new Expected(events, (long)events.Count * Copies).AssertStoredAsync(pipeline);
         await AssertPointsAsync(pipeline, Points.Of(events));
-        var ingest = await pipeline.StartIngestAsync();
-        await AssertStatisticsAsync(ingest, events, random);
+        await AssertStatisticsAsync(ingest, events, Seeds.Next());
     }
 
     [Fact]

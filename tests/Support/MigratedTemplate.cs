@@ -17,7 +17,8 @@ public sealed class MigratedTemplate : IAsyncDisposable
     public static async Task<string> OptionsAsync()
     {
         await Made.Value;
-        return $"TEMPLATE {Name}";
+        // The default strategy writes every page to the WAL.
+        return $"TEMPLATE {Name} STRATEGY FILE_COPY";
     }
 
     static async Task<TestDatabase> MakeAsync()

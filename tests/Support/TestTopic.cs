@@ -40,6 +40,8 @@ public sealed class TestTopic : IAsyncDisposable
 
     public string Servers => _servers;
 
+    public bool IsEmbedded => _isEmbedded;
+
     public int Partitions { get; private set; }
 
     /// <param name="servers">Other brokers than the run's.</param>

@@ -23,16 +23,8 @@ public sealed class PythonSuiteTests
     public async Task Mypy_finds_nothing_even_when_strict()
     {
         await NeedsAsync("mypy", "numpy", "pytest");
-        var cache = Directory.CreateTempSubdirectory("pipeline-test-mypy-").FullName;
-        try
-        {
-            var (exit, output) = await RunAsync("-m", "mypy", "--strict", "--cache-dir", cache);
-            Assert.True(exit == 0, output);
-        }
-        finally
-        {
-            Directory.Delete(cache, recursive: true);
-        }
+        var (exit, output) = await RunAsync("-m", "mypy", "--strict", "--cache-dir", "/dev/null");
+        Assert.True(exit == 0, output);
     }
 
     [Fact]

@@ -3,9 +3,10 @@ using Pipeline.Support.Oracle;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
-/// <summary>Panels beside all years of the real trace, with many more persons and projects than one team has.</summary>
+/// <summary>Panels beside all years of the commit trace, with many more persons and projects than one team has.</summary>
 [Slow]
-public sealed class TracePanelTests
+[Collection(nameof(LoadedTrace))]
+public sealed class TracePanelTests(LoadedTrace trace)
 {
     /// <summary>A quarter.</summary>
     const int Days = 92;
@@ -13,12 +14,7 @@ public sealed class TracePanelTests
     [Fact]
     public async Task Every_SQL_answers_about_the_whole_real_trace()
     {
-        await using var pipeline = await PipelineUnderTest.CreateAsync();
-        await pipeline.StartProcessorsAsync(("Pipeline__Processors__DaysInterval", "00:00:05"));
-        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Whole, 1, pipeline.Topic.Partitions, Seeds.Next()));
-        await pipeline.StoredToTheEndAsync();
-        await pipeline.TasksFollowedAsync();
-        await pipeline.DaysAddedUpAsync();
+        var (pipeline, _) = await trace.GetAsync();
         var last = RealEvents.Whole.Max(e => e.Timestamp);
         var viewer = new Viewer(pipeline.Database.Uri) { From = last.AddDays(-Days), To = last };
         foreach (var project in (string[])[Busiest(e => e.ProjectId), Boards.AllValue])

@@ -7,11 +7,12 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Metrics;
 
 /// <summary>
-/// The whole real trace through topic, processors, PostgreSQL and API against the oracle: every figure of all users,
+/// The whole commit trace through topic, processors, PostgreSQL and API against the oracle: every figure of all users,
 /// all projects and all users of all projects, in three windows by the clocks of two zones.
 /// </summary>
 [Slow]
-public sealed class RealTraceTests
+[Collection(nameof(LoadedTrace))]
+public sealed class RealTraceTests(LoadedTrace trace)
 {
     const int Clients = 3,
         DifferencesShown = 20;
@@ -37,14 +38,8 @@ public sealed class RealTraceTests
             TestContext.Current.TestOutputHelper!.WriteLine(
                 $"PIPELINE_TRACE names no file, or the embedded broker could not hold it: its excerpt of {RealEvents.Whole.Count} events stands in for it."
             );
-        await using var pipeline = await PipelineUnderTest.CreateAsync();
-        await pipeline.StartProcessorsAsync(("Pipeline__Processors__DaysInterval", "00:00:20"));
-        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Whole, 1, pipeline.Topic.Partitions, Seeds.Next()));
+        var (_, ingest) = await trace.GetAsync();
         var oracle = MetricsOracle.Of(RealEvents.Whole.Select(e => new TraceEvent(e.Bytes, DateTimeOffset.UtcNow)));
-        var ingest = await pipeline.StartIngestAsync();
-        await pipeline.StoredToTheEndAsync();
-        await pipeline.TasksFollowedAsync();
-        await pipeline.DaysAddedUpAsync();
         var asked = Questions();
         var (users, projects) = (oracle.Users, oracle.Projects);
         await Parallel.ForEachAsync(users, new ParallelOptions { MaxDegreeOfParallelism = Clients }, async (user, _) =>

@@ -77,7 +77,8 @@ public sealed class PointRewriteTests
         await using var pipeline = await PipelineUnderTest.CreateAsync(3, influx: await influx.NewStoreAsync());
         var processor = await pipeline.StartProcessorsAsync(ShortWrites);
         var replays = new ReplayCalls(await pipeline.StartIngestAsync(ReplayCalls.Operations));
-        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Whole, 1, 3, Seeds.Next()));
+        // A range has at most 10,000 events, so there are at least four.
+        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(35_000), 1, 3, Seeds.Next()));
         await FollowsAsync(pipeline);
         // As if an older release had taken other times for them.
         foreach (var year in (int[])[2001, 2013, 2020])
