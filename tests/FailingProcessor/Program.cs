@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Time.Testing;
+using Pipeline.Analysis;
 using Pipeline.FailingProcessor;
 using Pipeline.Hosting;
 using Pipeline.Processors;
@@ -18,6 +20,10 @@ return await (
             host.Add(builder);
             if (Environment.GetEnvironmentVariable("PIPELINE_FAILING") is not null)
                 builder.Services.AddFailingProcessor();
+            if (Environment.GetEnvironmentVariable("PIPELINE_STOPPED_ANALYSIS_CLOCK") is not null)
+                builder.Services.AddSingleton(p =>
+                    ActivatorUtilities.CreateInstance<AlgorithmRuns>(p, new FakeTimeProvider())
+                );
         },
     }
 ).RunAsync(args);

@@ -300,10 +300,15 @@ public sealed class MissingServersTests
         File.Delete(file);
     }
 
+    /// <summary>On a busy machine, the first job of a new process could time out while its code is compiled.</summary>
     static async Task DiesAsync(PipelineUnderTest pipeline, string point) =>
         Assert.Equal(
             128 + HostProcess.SigKill,
-            await pipeline.LaunchProcessors(Settings(("PIPELINE_ARMED", $"{point}:KILL:1"))).ExitAsync(Within)
+            await pipeline
+                .LaunchProcessors(
+                    Settings(("PIPELINE_ARMED", $"{point}:KILL:1"), ("PIPELINE_STOPPED_ANALYSIS_CLOCK", "1"))
+                )
+                .ExitAsync(Within)
         );
 
     /// <summary>

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Pipeline.Operations.Discovery;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Offer;
@@ -41,6 +42,8 @@ static class HttpNames
         foreach (var (host, settings) in Configurations)
         {
             await using var app = await BuildAsync(host, settings, pipeline);
+            // No worker runs here, so each analysis route would wait ten seconds for the first lookup.
+            app.Services.GetService<EngineDirectory>()?.FinishLookup();
             foreach (
                 var endpoint in app.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
             )
