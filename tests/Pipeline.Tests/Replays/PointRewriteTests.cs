@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using Confluent.Kafka;
 using Pipeline.Support;
-using Pipeline.Support.Oracle;
 
 namespace Pipeline.Pipeline.Tests.Replays;
 
@@ -78,7 +77,7 @@ public sealed class PointRewriteTests
         var processor = await pipeline.StartProcessorsAsync(ShortWrites);
         var replays = new ReplayCalls(await pipeline.StartIngestAsync(ReplayCalls.Operations));
         // A range has at most 10,000 events, so there are at least four.
-        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(35_000), 1, 3, Seeds.Next()));
+        await pipeline.Topic.PublishAsync(Enumerable.Range(0, 35_000).Select(OldRecord));
         await FollowsAsync(pipeline);
         // As if an older release had taken other times for them.
         foreach (var year in (int[])[2001, 2013, 2020])
@@ -244,6 +243,15 @@ public sealed class PointRewriteTests
             Headers: new Headers { { "ingest", Encoding.ASCII.GetBytes(header) } }
         );
     }
+
+    /// <summary>An event every three hours, from 2010 on.</summary>
+    static TopicRecord OldRecord(int number) =>
+        new(
+            Encoding.UTF8.GetBytes($"u{number % 50}"),
+            Encoding.UTF8.GetBytes(
+                $$$"""{"event_type":"performance","timestamp":"{{{new DateTime(2010, 1, 1).AddHours(3 * number):s}}}Z","user_id":"u{{{number % 50}}}","project_id":"p","data":{"fps":60}}"""
+            )
+        );
 
     static long Ms(DateTime time) => new DateTimeOffset(time).ToUnixTimeMilliseconds();
 }
