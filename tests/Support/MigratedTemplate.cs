@@ -11,14 +11,15 @@ public sealed class MigratedTemplate : IAsyncDisposable
 {
     static readonly Lazy<Task<TestDatabase>> Made = new(MakeAsync);
 
+    static string? _strategy;
+
     static string Name => $"migrated_{Environment.ProcessId}";
 
     /// <summary>What follows a new database's name.</summary>
     public static async Task<string> OptionsAsync()
     {
         await Made.Value;
-        // The default strategy writes every page to the WAL.
-        return $"TEMPLATE {Name} STRATEGY FILE_COPY";
+        return $"TEMPLATE {Name} STRATEGY {_strategy}";
     }
 
     static async Task<TestDatabase> MakeAsync()
@@ -33,6 +34,9 @@ public sealed class MigratedTemplate : IAsyncDisposable
         settings.Pooling = false;
         await using var source = Npgsql.NpgsqlDataSource.Create(settings);
         await new Migrations(source).ApplyAsync(CancellationToken.None);
+        // Copying files saves writing every page to the WAL, but takes two checkpoints.
+        await using var fsync = source.CreateCommand("SHOW fsync");
+        _strategy = await fsync.ExecuteScalarAsync() is "off" ? "FILE_COPY" : "WAL_LOG";
         return database;
     }
 

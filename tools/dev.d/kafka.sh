@@ -94,7 +94,7 @@ kafka_start_real() {
   case $STATE in
     */test | */demo)
       java+=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m -XX:+UseTransparentHugePages)
-      java+=(-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
+      java+=(-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:-UsePerfData)
       ;;
     *) java+=(-XX:+UseG1GC) ;;
   esac

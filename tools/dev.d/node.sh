@@ -40,7 +40,8 @@ node_from_conda() {
 browser_ensure() {
   node_is_usable || return 0
   if ! chromium_path >/dev/null && is_root; then
-    (need_package chromium chromium-headless-shell -- "Chromium is missing (the tracker is tested in it)") || say "note: no Chromium"
+    (need_package chromium -- "Chromium is missing (the tracker is tested in it)") || say "note: no Chromium"
+    (need_package chromium-headless-shell -- "optional; it runs the console's specs faster") || true
   fi
   PIPELINE_CHROMIUM=$(chromium_path) || { unset PIPELINE_CHROMIUM && return 0; }
   export PIPELINE_CHROMIUM

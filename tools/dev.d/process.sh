@@ -72,7 +72,10 @@ stop_pid() {
     ! gone "$pid" "$start" || return 0
     # A process stopped by SIGSTOP would not see the signal before it is continued.
     kill -s "$signal" "$pid" 2>/dev/null && kill -s CONT "$pid" 2>/dev/null
-    until_true "$limit" gone "$pid" "$start" && return
+    until_true "$limit" gone "$pid" "$start" || continue
+    # A killed .NET process leaves these behind.
+    rm -f "${TMPDIR:-/tmp}"/{clr-debug-pipe,dotnet-diagnostic}-"$pid-$start"-*
+    return
   done
   warn "process $pid did not exit, even after SIGKILL"
   return 1

@@ -23,6 +23,7 @@ servers_up() { servers_up_during true "$@"; }
 servers_up_during() {
   local build=$1 part failed=() composed=()
   shift
+  need_dotnet
   [ "${servers_found:-}" = "$*" ] || servers_find "$@"
   for part in "$@"; do [ "$(kind "$part")" != compose ] || composed+=("$part"); done
   [ ${#composed[@]} -eq 0 ] || compose_up "${composed[@]}"
