@@ -19,6 +19,8 @@ spec:
   containers:
     - name: postgres
       image: postgres:17
+      # Without a request, a server gets almost no CPU time while the hosts start.
+      resources: { requests: { cpu: 200m } }
       # A test stops the server, and keeps it stopped while /tmp/stopped exists.
       command: [sh, -c, "while sleep 1; do [ -e /tmp/stopped ] || docker-entrypoint.sh -c max_connections=400; done"]
       env: [{ name: POSTGRES_USER, value: pipeline }, { name: POSTGRES_PASSWORD, value: secret }]
@@ -35,6 +37,7 @@ spec:
   containers:
     - name: kafka
       image: apache/kafka:4.2.0
+      resources: { requests: { cpu: 200m } }
       env:
         - { name: KAFKA_NODE_ID, value: "1" }
         - { name: KAFKA_PROCESS_ROLES, value: "broker,controller" }
