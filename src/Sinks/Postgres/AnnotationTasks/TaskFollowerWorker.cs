@@ -24,6 +24,7 @@ sealed partial class TaskFollowerWorker(
     const int TimesPauseFactor = 9;
 
     static readonly TimeSpan LockInterval = TimeSpan.FromSeconds(10),
+        PauseMin = TimeSpan.FromSeconds(1),
         PauseMax = TimeSpan.FromSeconds(20);
 
     NpgsqlConnection? _session;
@@ -31,16 +32,23 @@ sealed partial class TaskFollowerWorker(
     TimeSpan _timesTook;
     bool _isCaughtUp = true;
 
-    protected override TimeSpan Interval => TimeSpan.FromSeconds(1);
+    protected override TimeSpan Interval => PauseMin;
 
     protected override string FailureMessage =>
         "Updating annotation tasks failed. Their states will be out of date until it succeeds.";
 
-    /// <summary>Pauses as long as it worked, so that catching up on old events leaves capacity for new ones.</summary>
     protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) =>
-        _session is null
-            ? LockInterval
-            : new(Math.Clamp((elapsed + _timesTook * (TimesPauseFactor - 1)).Ticks, Interval.Ticks, PauseMax.Ticks));
+        _session is null ? LockInterval : PauseAfter(elapsed, _timesTook, timesInterval);
+
+    /// <summary>
+    /// Pauses as long as it worked, so that catching up on old events leaves capacity for new ones. Summing task times
+    /// adds to the pause, but no more than those times may lag behind.
+    /// </summary>
+    internal static TimeSpan PauseAfter(TimeSpan elapsed, TimeSpan timesTook, TimeSpan timesInterval)
+    {
+        var added = Math.Min(timesTook.Ticks * (TimesPauseFactor - 1), timesInterval.Ticks);
+        return new(Math.Clamp(elapsed.Ticks + added, PauseMin.Ticks, PauseMax.Ticks));
+    }
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
