@@ -39,9 +39,15 @@ compose_ready() {
   say "$1: up (Docker Compose)"
 }
 
-compose_down() { compose stop -t 30 "$1" && compose rm -f "$1"; }
+# Prints Compose's output only after a failure, so that the result of a test run or a demo stays the last line.
+compose_quietly() {
+  local output
+  output=$(compose "$@" 2>&1) || { echo "$output" >&2 && return 1; }
+}
+
+compose_down() { compose_quietly stop -t 30 "$1" && compose_quietly rm -f "$1"; }
 
 # Volumes too, if there are any of this environment.
 compose_clean() {
-  if grep -qsx compose "$STATE"/run/*.kind; then compose down -v --remove-orphans; fi
+  if grep -qsx compose "$STATE"/run/*.kind; then compose_quietly down -v --remove-orphans; fi
 }
