@@ -22,9 +22,9 @@ public sealed class Store : IAsyncDisposable
             ConnectTimeout = TimeSpan.FromSeconds(30),
         }.Build("pipeline-under-test");
         settings.MaxPoolSize = 12;
-        Pool = NpgsqlDataSource.Create(settings);
+        Pool = TestDatabase.CreateDataSource(settings);
         settings.Pooling = false;
-        Sessions = NpgsqlDataSource.Create(settings);
+        Sessions = TestDatabase.CreateDataSource(settings);
     }
 
     public TestDatabase Database { get; }

@@ -12,7 +12,7 @@ public sealed class TestDatabase : IAsyncDisposable
     TestDatabase(string name, string server)
     {
         (_name, _server) = (name, server);
-        _source = NpgsqlDataSource.Create(TestServers.PostgresSettings(name, server));
+        _source = CreateDataSource(TestServers.PostgresSettings(name, server));
         var given = new Uri(server);
         Uri = $"{given.Scheme}://{given.UserInfo}@{given.Authority}/{name}{given.Query}";
     }
@@ -28,6 +28,14 @@ public sealed class TestDatabase : IAsyncDisposable
         await AdministerAsync(server, $"CREATE DATABASE {name} {options}");
         return new TestDatabase(name, server);
     }
+
+    /// <summary>
+    /// Knows only PostgreSQL's common built-in types. Reading the type catalog costs more than most tests' queries.
+    /// </summary>
+    public static NpgsqlDataSource CreateDataSource(NpgsqlConnectionStringBuilder settings) =>
+        new NpgsqlDataSourceBuilder(settings.ConnectionString)
+            .ConfigureTypeLoading(types => types.EnableTypeLoading(false))
+            .Build();
 
     public async Task<List<T>> RowsAsync<T>(string sql, Func<NpgsqlDataReader, T> read, params object[] values)
     {

@@ -123,6 +123,7 @@ public static class TestServers
             ApplicationName = "pipeline-tests",
             MaxPoolSize = 6,
             Timeout = 30,
+            GssEncryptionMode = GssEncryptionMode.Disable,
         };
     }
 
