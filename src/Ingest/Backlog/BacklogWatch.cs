@@ -45,7 +45,6 @@ sealed class BacklogWatch(
         }
     }
 
-    /// <summary>Not in <c>Dispose</c>: disposing the Kafka client during a request crashes the process.</summary>
     protected override Task FinishAsync()
     {
         _topic?.Dispose();

@@ -42,18 +42,17 @@ sealed record LogBound(
     /// Asks the broker. One that does not say, for want of the right or of the topic, bounds nothing that we know of.
     /// </summary>
     /// <exception cref="KafkaException">The broker does not answer.</exception>
-    public static async Task<LogBound> ReadAsync(IAdminClient admin, string topic)
+    public static async Task<LogBound> ReadAsync(SharedClient<IAdminClient> admin, string topic)
     {
         // The embedded broker does not know the other question, and the client says so only for a broker that it is
         // connected to.
-        if (await admin.IsEmbeddedBrokerAsync(Timeout))
+        if (await admin.Use(client => client.IsEmbeddedBrokerAsync(Timeout)))
             return Embedded;
         try
         {
             var resource = new ConfigResource { Type = ResourceType.Topic, Name = topic };
-            var answer = await admin.DescribeConfigsAsync(
-                [resource],
-                new DescribeConfigsOptions { RequestTimeout = Timeout }
+            var answer = await admin.Use(client =>
+                client.DescribeConfigsAsync([resource], new DescribeConfigsOptions { RequestTimeout = Timeout })
             );
             return Of(answer[0].Entries.ToDictionary(e => e.Key, e => e.Value.Value));
         }

@@ -8,22 +8,22 @@ namespace Pipeline.Ingest.Backlog;
 sealed record DescribedTopic(string Id, int Partitions);
 
 /// <summary>
-/// Asks about the log of the events topic. By a client of its own: the producer's ends when it is replaced, and with
-/// it, in the middle of a
-/// question, the process. One caller.
+/// Reads the state of the events topic. It has its own client, because the producer's can be replaced while a request
+/// is pending. Not thread-safe.
 /// </summary>
 sealed class TopicLog(KafkaOptions options, TimeProvider clock) : IDisposable
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3),
         DescribedFor = TimeSpan.FromSeconds(1);
 
-    IAdminClient? _admin;
+    SharedClient<IAdminClient>? _admin;
     DescribedTopic? _described;
     long? _describedAt;
 
     public string Topic => options.EventsTopic;
 
-    IAdminClient Admin => _admin ??= new AdminClientBuilder(options.Admin()).SetLogHandler((_, _) => { }).Build();
+    SharedClient<IAdminClient> Admin =>
+        _admin ??= new(new AdminClientBuilder(options.Admin()).SetLogHandler((_, _) => { }).Build());
 
     /// <summary>Which log it is now, within a second.</summary>
     /// <exception cref="KafkaException">The cluster does not say, or does not know the topic.</exception>
@@ -31,7 +31,7 @@ sealed class TopicLog(KafkaOptions options, TimeProvider clock) : IDisposable
     {
         if (_described is not null && _describedAt is { } at && clock.GetElapsedTime(at) < DescribedFor)
             return _described;
-        var metadata = (await Blocking(() => Admin.GetMetadata(Topic, Timeout))).Topics[0];
+        var metadata = (await Blocking(() => Admin.Use(client => client.GetMetadata(Topic, Timeout)))).Topics[0];
         if (metadata.Error.IsError)
             throw new KafkaException(metadata.Error);
         // Confluent.Kafka cannot read the description of a partition without a replica in sync, and ends its client.
@@ -49,7 +49,7 @@ sealed class TopicLog(KafkaOptions options, TimeProvider clock) : IDisposable
             var asked = new DescribeTopicsOptions { RequestTimeout = Timeout };
             // A client that ends over such a partition all the same never answers.
             var answer = await Admin
-                .DescribeTopicsAsync(TopicCollection.OfTopicNames([Topic]), asked)
+                .Use(client => client.DescribeTopicsAsync(TopicCollection.OfTopicNames([Topic]), asked))
                 .WaitAsync(Timeout * 2, clock);
             _described = new DescribedTopic(answer.TopicDescriptions[0].TopicId.ToString(), metadata.Partitions.Count);
         }
@@ -76,7 +76,7 @@ sealed class TopicLog(KafkaOptions options, TimeProvider clock) : IDisposable
 
     public async Task<DateTimeOffset> OldestAsync(Dictionary<int, long> unread, DateTimeOffset now)
     {
-        if (!await Admin.IsEmbeddedBrokerAsync(Timeout))
+        if (!await Admin.Use(client => client.IsEmbeddedBrokerAsync(Timeout)))
             return await TopicQuestions.OldestAsync(Admin, Topic, unread, now);
         var records = await MockCluster.ScanAsync(
             options.Admin(),

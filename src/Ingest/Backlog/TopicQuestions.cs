@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
+using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Ingest.Backlog;
 
@@ -13,7 +14,11 @@ static class TopicQuestions
 
     /// <summary>Partitions whose leader does not answer are missing.</summary>
     /// <exception cref="KafkaException">No broker answers.</exception>
-    public static async Task<Dictionary<int, HeldOffsets>> HeldAsync(IAdminClient admin, string topic, int partitions)
+    public static async Task<Dictionary<int, HeldOffsets>> HeldAsync(
+        SharedClient<IAdminClient> admin,
+        string topic,
+        int partitions
+    )
     {
         var every = Enumerable.Range(0, partitions).ToList();
         // The starts first: a log that goes on in between then looks longer, and not shorter, than it is.
@@ -48,7 +53,7 @@ static class TopicQuestions
     /// <summary>When the oldest of these records was appended, to the second before.</summary>
     /// <param name="unread">An offset for each partition of which there is one.</param>
     public static async Task<DateTimeOffset> OldestAsync(
-        IAdminClient admin,
+        SharedClient<IAdminClient> admin,
         string topic,
         Dictionary<int, long> unread,
         DateTimeOffset now
@@ -71,7 +76,7 @@ static class TopicQuestions
     }
 
     static async Task<Dictionary<int, long>> AskAsync(
-        IAdminClient admin,
+        SharedClient<IAdminClient> admin,
         string topic,
         IEnumerable<int> partitions,
         OffsetSpec offset
@@ -86,7 +91,9 @@ static class TopicQuestions
         try
         {
             answers = (
-                await admin.ListOffsetsAsync(asked, new ListOffsetsOptions { RequestTimeout = Timeout })
+                await admin.Use(client =>
+                    client.ListOffsetsAsync(asked, new ListOffsetsOptions { RequestTimeout = Timeout })
+                )
             ).ResultInfos;
         }
         catch (ListOffsetsException e)

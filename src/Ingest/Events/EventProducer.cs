@@ -53,8 +53,16 @@ sealed class EventProducer : IDisposable
         _ = _producer.Client;
     }
 
-    /// <summary>The client's handle, for questions about the cluster.</summary>
+    /// <summary>The client's handle, for producers of other record types.</summary>
     public Handle Handle => _producer.Client.Handle;
+
+    /// <summary>Requests a topic's metadata over the producer's connections, and blocks until it arrives.</summary>
+    public Metadata GetMetadata(string topic, TimeSpan timeout) =>
+        _producer.Use(client =>
+        {
+            using var admin = new DependentAdminClientBuilder(client.Handle).Build();
+            return admin.GetMetadata(topic, timeout);
+        });
 
     /// <summary>
     /// Produces every event without a fault and waits until the broker acknowledged or refused each. Never throws for
@@ -129,7 +137,7 @@ sealed class EventProducer : IDisposable
     {
         try
         {
-            _producer.InUse?.Flush(stop);
+            _producer.Flush(stop);
         }
         catch (OperationCanceledException)
         {

@@ -32,11 +32,10 @@ static class IngestHealthServices
     {
         public async Task ProbeAsync()
         {
-            using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
             Metadata metadata;
             try
             {
-                metadata = await Task.Run(() => admin.GetMetadata(options.EventsTopic, Dependency.AnswerWithin));
+                metadata = await Task.Run(() => producer.GetMetadata(options.EventsTopic, Dependency.AnswerWithin));
             }
             catch (KafkaException e) when (state.LastError is { } cause)
             {

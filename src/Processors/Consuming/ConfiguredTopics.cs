@@ -6,7 +6,7 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
 
-sealed class ConfiguredTopics(IAdminClient admin, KafkaOptions kafka) : IConfiguredTopics
+sealed class ConfiguredTopics(SharedClient<IAdminClient> admin, KafkaOptions kafka) : IConfiguredTopics
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
@@ -18,7 +18,9 @@ sealed class ConfiguredTopics(IAdminClient admin, KafkaOptions kafka) : IConfigu
     {
         try
         {
-            return await admin.IsEmbeddedBrokerAsync(Timeout).WaitAsync(Timeout * 2, cancellationToken);
+            return await admin
+                .Use(client => client.IsEmbeddedBrokerAsync(Timeout))
+                .WaitAsync(Timeout * 2, cancellationToken);
         }
         catch (Exception e) when (e is KafkaException or TimeoutException or ObjectDisposedException)
         {
@@ -35,9 +37,11 @@ sealed class ConfiguredTopics(IAdminClient admin, KafkaOptions kafka) : IConfigu
         try
         {
             var results = await admin
-                .DescribeConfigsAsync(
-                    topics.Select(name => new ConfigResource { Type = ResourceType.Topic, Name = name }),
-                    new DescribeConfigsOptions { RequestTimeout = timeout }
+                .Use(client =>
+                    client.DescribeConfigsAsync(
+                        topics.Select(name => new ConfigResource { Type = ResourceType.Topic, Name = name }),
+                        new DescribeConfigsOptions { RequestTimeout = timeout }
+                    )
                 )
                 .WaitAsync(timeout * 2, cancellationToken);
             return [.. results.Select(r => Settings(r.ConfigResource, r.Entries))];

@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Operations;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Sinks.Offsets;
@@ -20,9 +21,9 @@ static class ConsumingServices
                 $"{KafkaOptions.Section}: with Pipeline:Auth:Mode=Keys, list every topic in EventTopics and RequestTopics and set its TrustHeaders. A producer whose headers are trusted can write as any tenant."
             );
         services.AddSingleton(p => p.GetRequiredService<KafkaOptions>().Admin());
-        services.AddSingleton(p =>
+        services.AddSingleton(p => new SharedClient<IAdminClient>(
             new AdminClientBuilder(p.GetRequiredService<AdminClientConfig>()).SetLogHandler((_, _) => { }).Build()
-        );
+        ));
         services.AddSingleton(p => new NeededTopics(
             p.GetRequiredService<KafkaOptions>(),
             p.GetRequiredService<KafkaOptions>().NamesFor(roles)

@@ -4,7 +4,8 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
 
-sealed class KafkaTopicCatalog(ITopicLogs logs, IAdminClient admin, TimestampLookup timestamps) : ITopicCatalog
+sealed class KafkaTopicCatalog(ITopicLogs logs, SharedClient<IAdminClient> admin, TimestampLookup timestamps)
+    : ITopicCatalog
 {
     public Task<string> ReadIdAsync(string topic) => logs.ReadIdAsync(topic);
 

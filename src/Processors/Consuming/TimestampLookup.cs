@@ -5,7 +5,7 @@ using Pipeline.Hosting.Kafka;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>Finds offsets by timestamp, on Kafka and on the embedded broker.</summary>
-sealed class TimestampLookup(IAdminClient admin, KafkaOptions kafka)
+sealed class TimestampLookup(SharedClient<IAdminClient> admin, KafkaOptions kafka)
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
@@ -14,20 +14,22 @@ sealed class TimestampLookup(IAdminClient admin, KafkaOptions kafka)
     public async Task<TimedOffset?> FindAsync(TopicPartition partition, DateTime from)
     {
         var time = new DateTimeOffset(from);
-        var response = await admin.ListOffsetsAsync(
-            [
-                new TopicPartitionOffsetSpec
-                {
-                    TopicPartition = partition,
-                    OffsetSpec = OffsetSpec.ForTimestamp(time.ToUnixTimeMilliseconds()),
-                },
-            ],
-            new ListOffsetsOptions { RequestTimeout = Timeout }
+        var response = await admin.Use(client =>
+            client.ListOffsetsAsync(
+                [
+                    new TopicPartitionOffsetSpec
+                    {
+                        TopicPartition = partition,
+                        OffsetSpec = OffsetSpec.ForTimestamp(time.ToUnixTimeMilliseconds()),
+                    },
+                ],
+                new ListOffsetsOptions { RequestTimeout = Timeout }
+            )
         );
         var result = response.ResultInfos[0];
         if (result.TopicPartitionOffsetError.Offset.Value is >= 0 and var offset)
             return new TimedOffset(offset, DateTimeOffset.FromUnixTimeMilliseconds(result.Timestamp).UtcDateTime);
-        if (!await admin.IsEmbeddedBrokerAsync(Timeout))
+        if (!await admin.Use(client => client.IsEmbeddedBrokerAsync(Timeout)))
             return null;
         // Offset.Beginning would delay the first fetch. If offset 0 is gone, the scan starts at the earliest one.
         var scanned = await MockCluster.ScanAsync(kafka.Admin(), [new(partition, 0)], time);

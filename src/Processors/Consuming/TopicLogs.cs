@@ -2,6 +2,7 @@ using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
@@ -11,7 +12,7 @@ namespace Pipeline.Processors.Consuming;
 /// other records.
 /// </summary>
 sealed class TopicLogs(
-    IAdminClient admin,
+    SharedClient<IAdminClient> admin,
     TopicDescriber describer,
     [FromKeyedServices(Dependencies.Kafka)] Breaker breaker,
     TimeProvider clock
@@ -84,7 +85,7 @@ sealed class TopicLogs(
     {
         try
         {
-            admin.GetMetadata(topic, Timeout);
+            admin.Use(client => client.GetMetadata(topic, Timeout));
         }
         catch (KafkaException)
         {
@@ -100,9 +101,11 @@ sealed class TopicLogs(
     async Task<long> AskOffsetAsync(TopicPartition partition, OffsetSpec spec)
     {
         var answer = await admin
-            .ListOffsetsAsync(
-                [new TopicPartitionOffsetSpec { TopicPartition = partition, OffsetSpec = spec }],
-                new ListOffsetsOptions { RequestTimeout = Timeout, IsolationLevel = IsolationLevel.ReadUncommitted }
+            .Use(client =>
+                client.ListOffsetsAsync(
+                    [new TopicPartitionOffsetSpec { TopicPartition = partition, OffsetSpec = spec }],
+                    new ListOffsetsOptions { RequestTimeout = Timeout, IsolationLevel = IsolationLevel.ReadUncommitted }
+                )
             )
             .WaitAsync(Timeout * 2, clock);
         return answer.ResultInfos[0].TopicPartitionOffsetError.Offset;

@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
@@ -11,9 +12,10 @@ static class TopicPartitions
     /// <exception cref="TopicUnavailableException">
     /// None: it is being made anew, or the cluster does not know it yet. That is no reason to do without its partitions.
     /// </exception>
-    public static Task<int> CountPartitionsAsync(this IAdminClient admin, string topic) =>
+    public static Task<int> CountPartitionsAsync(this SharedClient<IAdminClient> admin, string topic) =>
         Task.Run(() =>
-            admin.GetMetadata(topic, Timeout).Topics is [{ Partitions.Count: > 0 and var count }, ..]
+            admin.Use(client => client.GetMetadata(topic, Timeout)).Topics
+                is [{ Partitions.Count: > 0 and var count }, ..]
                 ? count
                 : throw new TopicUnavailableException($"{topic} currently has no partitions")
         );

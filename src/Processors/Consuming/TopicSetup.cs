@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
+using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Processors.Consuming;
 
@@ -9,7 +10,7 @@ namespace Pipeline.Processors.Consuming;
 /// to survive the loss of one.
 /// </summary>
 sealed class TopicSetup(
-    IAdminClient admin,
+    SharedClient<IAdminClient> admin,
     TopicDescriber describer,
     NeededTopics topics,
     TimeProvider clock,
@@ -67,15 +68,17 @@ sealed class TopicSetup(
             configuration[MinInSync] = "2";
         try
         {
-            await admin.CreateTopicsAsync(
-                topics.Names.Select(name => new TopicSpecification
-                {
-                    Name = name,
-                    NumPartitions = topics.Options.Partitions,
-                    ReplicationFactor = replicas,
-                    Configs = configuration,
-                }),
-                new CreateTopicsOptions { RequestTimeout = Timeout }
+            await admin.Use(client =>
+                client.CreateTopicsAsync(
+                    topics.Names.Select(name => new TopicSpecification
+                    {
+                        Name = name,
+                        NumPartitions = topics.Options.Partitions,
+                        ReplicationFactor = replicas,
+                        Configs = configuration,
+                    }),
+                    new CreateTopicsOptions { RequestTimeout = Timeout }
+                )
             );
             return true;
         }
@@ -117,9 +120,11 @@ sealed class TopicSetup(
         try
         {
             foreach (
-                var topic in await admin.DescribeConfigsAsync(
-                    topics.Names.Select(name => new ConfigResource { Type = ResourceType.Topic, Name = name }),
-                    new DescribeConfigsOptions { RequestTimeout = Timeout }
+                var topic in await admin.Use(client =>
+                    client.DescribeConfigsAsync(
+                        topics.Names.Select(name => new ConfigResource { Type = ResourceType.Topic, Name = name }),
+                        new DescribeConfigsOptions { RequestTimeout = Timeout }
+                    )
                 )
             )
                 if (topic.Entries.TryGetValue(TimestampType, out var type) && type.Value != LogAppendTime)
@@ -138,7 +143,7 @@ sealed class TopicSetup(
         {
             foreach (var name in topics.Names)
             {
-                var cluster = await Task.Run(() => admin.GetMetadata(name, Timeout));
+                var cluster = await Task.Run(() => admin.Use(client => client.GetMetadata(name, Timeout)));
                 var partitions = cluster.Topics[0].Partitions;
                 var brokers = cluster
                     .Brokers.Select(b => b.BrokerId)

@@ -8,7 +8,7 @@ namespace Pipeline.Processors.Servers;
 /// Kafka's brokers tell how full their log directories are. The client library has no call for that, so each broker is
 /// asked directly, where it wants neither TLS nor a password.
 /// </summary>
-sealed class KafkaStates(KafkaOptions kafka, IAdminClient admin) : IServerStates
+sealed class KafkaStates(KafkaOptions kafka, SharedClient<IAdminClient> admin) : IServerStates
 {
     static readonly TimeSpan MetadataTimeout = TimeSpan.FromSeconds(3);
 
@@ -16,7 +16,7 @@ sealed class KafkaStates(KafkaOptions kafka, IAdminClient admin) : IServerStates
 
     public async Task<IReadOnlyList<ServerState>> ReadAsync(CancellationToken stop)
     {
-        var brokers = await Task.Run(() => admin.GetMetadata(MetadataTimeout).Brokers, stop);
+        var brokers = await Task.Run(() => admin.Use(client => client.GetMetadata(MetadataTimeout)).Brokers, stop);
         var isPlain =
             !ClientSettings.Named(kafka.Client).TryGetValue("security.protocol", out var protocol)
             || protocol.Equals("plaintext", StringComparison.OrdinalIgnoreCase);

@@ -201,7 +201,7 @@ public sealed class BacklogTests
         var id = (await admin.DescribeTopicsAsync(TopicCollection.OfTopicNames([topic])))
             .TopicDescriptions[0]
             .TopicId.ToString();
-        foreach (var (partition, held) in await TopicQuestions.HeldAsync(admin, topic, Partitions))
+        foreach (var (partition, held) in await TopicQuestions.HeldAsync(new(admin), topic, Partitions))
             await host.Database!.RowsAsync(
                 "INSERT INTO rev_1.offsets (consumer, topic_id, partition, topic, first_offset, next_offset) VALUES ('events-postgres', $1, $2, $3, 0, $4)",
                 _ => 0,

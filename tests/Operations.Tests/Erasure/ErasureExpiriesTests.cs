@@ -79,7 +79,7 @@ public sealed class ErasureExpiriesTests
     static async Task<List<ErasureExpiry>> ReadAsync(IAdminClient admin, string name) =>
         [
             .. await new ErasureExpiries(
-                new ConfiguredTopics(admin, Kafka(name)),
+                new ConfiguredTopics(new(admin), Kafka(name)),
                 new RabbitMqRetention(new RabbitMqOptions { Prefix = "t." })
             ).ReadAsync(Received, Stop),
         ];

@@ -59,7 +59,7 @@ public sealed class TopicRetentionReaderTests
 
         ConfiguredTopics Configured(IAdminClient client, params string[] names) =>
             new(
-                client,
+                new(client),
                 new KafkaOptions { EventTopics = [.. names.Select(n => new TopicOptions { Name = prefix + n })] }
             );
 

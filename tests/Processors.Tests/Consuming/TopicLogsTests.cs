@@ -27,7 +27,7 @@ public sealed class TopicLogsTests
         var servers = new Uri(address).Authority;
         using var admin = Admin(servers);
         using var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = servers }.Admin());
-        var logs = new TopicLogs(admin, describer, Breaker.NeverOpen(Dependencies.Kafka), TimeProvider.System);
+        var logs = new TopicLogs(new(admin), describer, Breaker.NeverOpen(Dependencies.Kafka), TimeProvider.System);
         var first = logs.ReadIdAsync(topic.Name);
         var others = Enumerable.Range(0, 100).Select(_ => logs.ReadIdAsync(topic.Name)).ToList();
         // Asked after the call: none of them may take the answer to the first question, and all take the same.
@@ -66,7 +66,7 @@ public sealed class TopicLogsTests
         await using var topic = await TestTopic.CreateAsync($"logs-anew-{Environment.ProcessId}", 2);
         using var admin = Admin(TestServers.Kafka);
         using var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = TestServers.Kafka }.Admin());
-        var logs = new TopicLogs(admin, describer, Breaker.NeverOpen(Dependencies.Kafka), TimeProvider.System);
+        var logs = new TopicLogs(new(admin), describer, Breaker.NeverOpen(Dependencies.Kafka), TimeProvider.System);
         var before = await logs.ReadIdAsync(topic.Name);
         await topic.MakeAnewAsync();
         Assert.NotEqual(before, await logs.ReadIdAsync(topic.Name));
@@ -79,7 +79,7 @@ public sealed class TopicLogsTests
         await using var topic = await TestTopic.CreateAsync($"logs-extent-{Environment.ProcessId}", 2);
         using var admin = Admin(TestServers.Kafka);
         using var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = TestServers.Kafka }.Admin());
-        var logs = new TopicLogs(admin, describer, Breaker.NeverOpen(Dependencies.Kafka), TimeProvider.System);
+        var logs = new TopicLogs(new(admin), describer, Breaker.NeverOpen(Dependencies.Kafka), TimeProvider.System);
         var place = new TopicPartition(topic.Name, 1);
         Assert.Equal(new PartitionExtent(0, 0), await logs.ReadExtentAsync(place));
         await topic.PublishAsync(Enumerable.Range(0, 5).Select(i => new TopicRecord([1], [(byte)i], 1)));
@@ -128,7 +128,7 @@ public sealed class TopicLogsTests
         using (var admin = Admin(TestServers.Kafka))
         using (var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = TestServers.Kafka }.Admin()))
         {
-            var logs = new TopicLogs(admin, describer, Breaker.NeverOpen(Dependencies.Kafka), TimeProvider.System);
+            var logs = new TopicLogs(new(admin), describer, Breaker.NeverOpen(Dependencies.Kafka), TimeProvider.System);
             var name = $"logs-missing-{Environment.ProcessId}";
             if (!TestServers.IsEmbedded)
             {
@@ -139,7 +139,7 @@ public sealed class TopicLogsTests
         }
         using var away = Admin("127.0.0.1:1");
         var none = new TopicLogs(
-            away,
+            new(away),
             new TopicDescriber(new KafkaOptions { BootstrapServers = "127.0.0.1:1" }.Admin()),
             Breaker.NeverOpen(Dependencies.Kafka),
             TimeProvider.System

@@ -77,9 +77,13 @@ public sealed class TopicSetupTests : IDisposable
     }
 
     Task EnsureAsync(string topic, CancellationToken stop) =>
-        new TopicSetup(_admin, _describer, new NeededTopics(_options, [topic]), TimeProvider.System, _log).EnsureAsync(
-            stop
-        );
+        new TopicSetup(
+            new(_admin),
+            _describer,
+            new NeededTopics(_options, [topic]),
+            TimeProvider.System,
+            _log
+        ).EnsureAsync(stop);
 
     public void Dispose()
     {

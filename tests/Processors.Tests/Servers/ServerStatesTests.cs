@@ -18,14 +18,14 @@ public sealed class ServerStatesTests
         TestServers.NeedsRealKafka("log directories");
         var kafka = new KafkaOptions { BootstrapServers = TestServers.Kafka };
         using var admin = new AdminClientBuilder(kafka.Admin()).Build();
-        var states = await new KafkaStates(kafka, admin).ReadAsync(Stop);
+        var states = await new KafkaStates(kafka, new(admin)).ReadAsync(Stop);
         Assert.NotEmpty(states);
         Assert.All(states, s =>
             Assert.True(s is { Problem: null, FreeBytes: > 0 } && s.TotalBytes > s.FreeBytes, s.ToString())
         );
 
         kafka.Client["security.protocol"] = "SASL_SSL";
-        states = await new KafkaStates(kafka, admin).ReadAsync(Stop);
+        states = await new KafkaStates(kafka, new(admin)).ReadAsync(Stop);
         Assert.All(states, s => Assert.Equal((null, true), (s.FreeBytes, s.Problem?.Contains("SASL"))));
     }
 

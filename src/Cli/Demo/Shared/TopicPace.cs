@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Confluent.Kafka;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Backlog;
 
 namespace Pipeline.Cli.Demo.Shared;
@@ -16,7 +17,7 @@ sealed class TopicPace : IDisposable
         Patience = TimeSpan.FromSeconds(60);
 
     readonly IConsumer<Ignore, Ignore> _group;
-    readonly IAdminClient _admin;
+    readonly SharedClient<IAdminClient> _admin;
     readonly string _topic;
     TopicRoom? _room;
     Dictionary<int, long> _stored = [];
@@ -28,7 +29,7 @@ sealed class TopicPace : IDisposable
         _group = TopicQuestions.GroupReader(
             new ClientConfig { BootstrapServers = servers, LogConnectionClose = false }
         );
-        _admin = new DependentAdminClientBuilder(_group.Handle).Build();
+        _admin = new(new DependentAdminClientBuilder(_group.Handle).Build());
         _topic = topic;
     }
 
@@ -42,7 +43,10 @@ sealed class TopicPace : IDisposable
         var pace = new TopicPace(servers, topic);
         if ((await LogBound.ReadAsync(pace._admin, topic)) is { Bytes: { } bytes } bound)
         {
-            var partitions = pace._admin.GetMetadata(topic, Timeout).Topics.Single().Partitions.Count;
+            var partitions = pace
+                ._admin.Use(client => client.GetMetadata(topic, Timeout))
+                .Topics.Single()
+                .Partitions.Count;
             pace._room = new TopicRoom(topic, partitions, bytes, bound.InMemory, TimeProvider.System);
             await pace.LookAsync();
         }

@@ -42,7 +42,7 @@ sealed partial class TaskFollowerWorker(
 
     /// <summary>
     /// Pauses as long as it worked, so that catching up on old events leaves capacity for new ones. Summing task times
-    /// adds to the pause, but no more than those times may lag behind.
+    /// adds at most <paramref name="timesInterval"/> to the pause.
     /// </summary>
     internal static TimeSpan PauseAfter(TimeSpan elapsed, TimeSpan timesTook, TimeSpan timesInterval)
     {
