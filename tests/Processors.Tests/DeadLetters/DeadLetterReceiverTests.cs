@@ -69,9 +69,10 @@ public sealed class DeadLetterReceiverTests
         for (var stops = 0; stops < 6; stops++)
         {
             // PostgreSQL is away, so that it holds the dead letter until it is stopped, and gives it back.
+            var restarts = failures.Work.States.GetValueOrDefault(queue)?.Restarts ?? 0;
             var receiver = await failures.StartReceiverAsync("postgres://nobody@127.0.0.1:1/none");
             await Until.TrueAsync("it holds the dead letter", TimeSpan.FromSeconds(60), () =>
-                failures.Work.States.TryGetValue(queue, out var state) && state.Restarts > stops
+                failures.Work.States.TryGetValue(queue, out var state) && state.Restarts > restarts
             );
             await failures.StopAsync(receiver);
             await failures.Rabbit.HoldsAsync(queue, 1);

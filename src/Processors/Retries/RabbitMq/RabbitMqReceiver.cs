@@ -274,10 +274,20 @@ sealed class RabbitMqReceiver(
         {
             var message = (RabbitMqReceiveContext)context;
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping, context.CancellationToken);
-            await handle(
-                new Delivery(queue, message.Properties, context.Body.GetBytes(), ending.Token),
-                context.CancellationToken
-            );
+            try
+            {
+                await handle(
+                    new Delivery(queue, message.Properties, context.Body.GetBytes(), ending.Token),
+                    context.CancellationToken
+                );
+            }
+            catch when (stopping.IsCancellationRequested)
+            {
+                // MassTransit is about to cancel the subscription, and doesn't report when it has. Until then, a returned
+                // message would come straight back, and every round would count towards its delivery limit.
+                await Task.Delay(Pause, context.CancellationToken);
+                throw;
+            }
         }
     }
 }
