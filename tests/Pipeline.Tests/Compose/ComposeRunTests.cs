@@ -5,7 +5,7 @@ namespace Pipeline.Pipeline.Tests.Compose;
 
 /// <summary>
 /// The whole product as Docker Compose runs it, by the manual's own commands. It needs an engine that may fetch images,
-/// and a quarter of an hour. Therefore only <c>./dev test --compose</c> runs it.
+/// and half an hour. Therefore only <c>./dev test --compose</c> runs it.
 /// </summary>
 [Slow]
 public sealed class ComposeRunTests
