@@ -96,7 +96,8 @@ toolbox_engine() {
     *) return 0 ;;
   esac
   say "using the toolbox's container engine, with stand-ins for the official images (the first run builds them) …"
-  variables=$("$containers" up 9>&-) || die "the toolbox's container engine did not start; see above"
+  # The engine outlives this clone, and "docker run" fails once the engine's working directory is deleted.
+  variables=$(env -C / "$(realpath -s "$containers")" up 9>&-) || die "the toolbox's container engine did not start; see above"
   "$containers" "$@" 9>&- || die "the toolbox could not build its images; see above"
   eval "$variables"
 }
