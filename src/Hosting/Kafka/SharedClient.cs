@@ -3,8 +3,8 @@ using Confluent.Kafka;
 namespace Pipeline.Hosting.Kafka;
 
 /// <summary>
-/// Owns a Kafka client that may still be in use when its owner is disposed. Confluent.Kafka frees the native client even
-/// while another thread is inside a call such as <c>GetMetadata</c>, which can crash the process. This class defers
+/// Owns a Kafka client that may still be in use when its owner is disposed. Confluent.Kafka frees the native client
+/// even while another thread is inside a call such as <c>GetMetadata</c>, which can crash the process. This class defers
 /// disposal until the last call has returned.
 /// </summary>
 sealed class SharedClient<TClient>(TClient client) : IDisposable

@@ -283,8 +283,8 @@ sealed class RabbitMqReceiver(
             }
             catch when (stopping.IsCancellationRequested)
             {
-                // MassTransit is about to cancel the subscription, and doesn't report when it has. Until then, a returned
-                // message would come straight back, and every round would count towards its delivery limit.
+                // MassTransit is about to cancel the subscription, and doesn't report when it has. Until then, a
+                // returned message would come straight back, and every round would count towards its delivery limit.
                 await Task.Delay(Pause, context.CancellationToken);
                 throw;
             }
