@@ -3,7 +3,7 @@
 
 # Analyzers and nullable analysis don't change the output, so only ./dev test runs them.
 build_product() {
-  build "the hosts (up to a minute the first time)" tools/product.slnf -p:RunAnalyzers=false -p:Features=run-nullable-analysis=never
+  build "the hosts (about a minute the first time)" tools/product.slnf -p:RunAnalyzers=false -p:Features=run-nullable-analysis=never
 }
 
 build_solution() { build "everything, including tests and benchmarks (about two minutes the first time)" Pipeline.sln; }
