@@ -192,8 +192,11 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
     [Fact]
     public async Task A_cancelled_call_is_called_so_and_its_worker_replaced()
     {
-        using var stop = new CancellationTokenSource(TimeSpan.FromMilliseconds(300));
-        var outcome = await _engine.CallAsync(PythonCall.Of("sleeps", new double[] { 1 }, Plenty), stop.Token);
+        using var stop = new CancellationTokenSource();
+        var running = _engine.CallAsync(PythonCall.Of("sleeps_visibly", new double[] { 1 }, Plenty), stop.Token);
+        await _running.Folder.WaitForSleepingWorkerAsync();
+        await stop.CancelAsync();
+        var outcome = await running;
         Assert.Equal(PythonErrorCode.Cancelled, outcome.Error?.Code);
         await ReplacedAsync(outcome.Worker);
     }

@@ -41,13 +41,14 @@ public sealed class PythonFaultTests
         await using var folder = new PythonFolder();
         var engine = await folder.NeededAsync();
         var before = folder.Processes();
-        var running = CallAsync(engine, "sleeps");
-        await Until.TrueAsync("it runs", Plenty, () => engine.Pool.Idle == 1);
+        var running = CallAsync(engine, "sleeps_visibly");
+        await folder.WaitForSleepingWorkerAsync();
         using (var outer = Process.GetProcessById(engine.State.Process!.Value))
             outer.Kill();
         Assert.Equal(PythonErrorCode.Crashed, (await running).Error?.Code);
         // This one waits for the next zygote.
         Assert.Null((await CallAsync(engine, "echo")).Error);
+        await Until.TrueAsync("Python is ready", Plenty, () => engine.State.Status == PythonStatus.Ready);
         Assert.Equal((PythonStatus.Ready, 1), (engine.State.Status, engine.State.Restarts));
         await Until.TrueAsync("nothing of the first is left", TimeSpan.FromSeconds(10), () =>
             !folder.Processes().Intersect(before).Any()

@@ -77,16 +77,25 @@ sealed class PythonFolder : IAsyncDisposable
         [
             .. from process in Directory.EnumerateDirectories("/proc")
             let name = Path.GetFileName(process)
-            where char.IsAsciiDigit(name[0]) && CommandLine(process).Contains(Folder, StringComparison.Ordinal)
+            where char.IsAsciiDigit(name[0]) && Read(process, "cmdline").Contains(Folder, StringComparison.Ordinal)
             select int.Parse(name, System.Globalization.CultureInfo.InvariantCulture),
         ];
 
-    static string CommandLine(string process)
+    /// <summary>
+    /// Waits until a worker runs <c>sleeps_visibly</c>. A busy pool does not prove that: the worker may not have read
+    /// the call yet, and if it dies then, the engine retries the call on another worker.
+    /// </summary>
+    public Task WaitForSleepingWorkerAsync() =>
+        Until.TrueAsync("a worker has started the call", ReadyWithin, () =>
+            Processes().Any(id => Read($"/proc/{id}", "comm") == "sleeping\n")
+        );
+
+    static string Read(string process, string file)
     {
         try
         {
-            // A process that has ended and was not waited for has none.
-            return File.ReadAllText(Path.Combine(process, "cmdline"));
+            // A process that has ended and was not waited for has no command line.
+            return File.ReadAllText(Path.Combine(process, file));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -79,6 +79,14 @@ def sleeps(data, params):
     return {"version": 1}
 
 
+def sleeps_visibly(data, params):
+    # A worker cannot write files, so it shows that the call has started by changing its process name.
+    pr_set_name = 15
+    ctypes.CDLL(None).prctl(pr_set_name, b"sleeping", 0, 0, 0)
+    time.sleep(600)
+    return {}
+
+
 def sleeps_in_c(data, params):
     ctypes.CDLL(None).sleep(600)
     return {}
