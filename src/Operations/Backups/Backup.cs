@@ -1,5 +1,6 @@
 using System.Data;
 using Pipeline.Sinks.Postgres.Schema;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Operations.Backups;
 
@@ -23,21 +24,6 @@ sealed class Backup(
 
     /// <summary>A migration waits for a lock for at least a second, so polling can't miss it.</summary>
     static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(0.3);
-
-    /// <summary>
-    /// Without the row in <c>live</c>, no host uses a partly restored database. The other tables describe revisions and
-    /// Kafka offsets that no longer exist after a restore, or the performance of earlier processes.
-    /// </summary>
-    static readonly string[] SchemaOnlyTables =
-    [
-        "live",
-        "replays",
-        "replay_logs",
-        "earlier_days",
-        "acceptances",
-        "snapshots",
-        "tuning_steps",
-    ];
 
     const string Snapshot = """
         SET LOCAL idle_in_transaction_session_timeout = 0; SELECT pg_export_snapshot(), revision FROM control.live
@@ -112,7 +98,7 @@ sealed class Backup(
             $"--snapshot={snapshot}",
             "--schema=control",
             $"--schema={revision}",
-            .. SchemaOnlyTables.Select(t => $"--exclude-table-data=control.{t}"),
+            .. DeclaredTables.All.Where(t => !t.IsBackedUp).Select(t => $"--exclude-table-data={t.NameIn(revision)}"),
             $"--file={file}",
         ];
 

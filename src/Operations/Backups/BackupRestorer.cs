@@ -5,6 +5,7 @@ using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Replays;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Schema;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Operations.Backups;
 
@@ -35,26 +36,8 @@ sealed partial class BackupRestorer(
     /// </summary>
     const string CleanUp = """
         DELETE FROM control.migrations WHERE schema NOT IN ('control', '{0}');
-        DELETE FROM control.retention WHERE revision <> '{0}';
         COMMENT ON SCHEMA control IS '{1}'; COMMIT;
 
-        """;
-
-    /// <summary>
-    /// Corrects state that is outdated in a backup. Running processes may know epochs and tombstone versions from after
-    /// the backup, so both jump to the Unix time, which exceeds any real count. Stores must not look absent just
-    /// because they were last seen before the backup. A traffic rule that has since ended would drop events again.
-    /// InfluxDB may hold the only copy of the points that came after a promotion, so they are not rewritten.
-    /// </summary>
-    const string Refresh = """
-        UPDATE {0}.offsets SET epoch = greatest(epoch + 1, extract(epoch FROM clock_timestamp())::bigint),
-            owner = NULL, backend_pid = NULL, backend_start = NULL, trying = NULL, trying_before = NULL, tries = 0;
-        UPDATE control.tombstone_state
-            SET version = greatest(version + 1, extract(epoch FROM clock_timestamp())::bigint);
-        UPDATE control.erasing_stores SET seen_at = clock_timestamp();
-        UPDATE control.switches SET ended_at = clock_timestamp(), ended_by = 'restore'
-            WHERE kind <> 'pause' AND ended_at IS NULL AND expires_at > clock_timestamp();
-        UPDATE control.point_rewrites SET written_from = least(written_from, requested_at) WHERE finished_at IS NULL
         """;
 
     /// <summary>Records the restore in the restored audit log, in the final transaction.</summary>
@@ -95,8 +78,9 @@ sealed partial class BackupRestorer(
         int restored;
         await using (var refresh = await session.BeginTransactionAsync(cancellationToken))
         {
-            await Migrations.RunAsync(session, Refresh.In(revision), cancellationToken);
-            restored = await new ErasureRestorer(session, cipher).RestoreAsync(erasures, cancellationToken);
+            foreach (var sql in Corrections(revision))
+                await Migrations.RunAsync(session, sql, cancellationToken);
+            restored = await new ErasureRestorer(session, revision, cipher).RestoreAsync(erasures, cancellationToken);
             await refresh.CommitAsync(cancellationToken);
         }
         foreach (
@@ -118,6 +102,19 @@ sealed partial class BackupRestorer(
             [.. applied.Where(a => !a.StartsWith("pipeline/", StringComparison.Ordinal))],
             isChecked
         );
+    }
+
+    /// <summary>The statements that correct what is outdated in a backup.</summary>
+    static IEnumerable<string> Corrections(string revision)
+    {
+        // Like a batch, lock the revision's rows before those in control.
+        foreach (var table in DeclaredTables.All.OrderByDescending(t => t.IsInRevision))
+        {
+            if (table.RevisionColumn is { } column)
+                yield return $"DELETE FROM {table.FullName} WHERE {column} <> '{revision}'";
+            if (table.AfterRestore?.SqlFor(table.NameIn(revision)) is { } sql)
+                yield return sql;
+        }
     }
 
     static async Task<string> RevisionAsync(PostgresTools tools, string file, CancellationToken cancellationToken)

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Pipeline.Contracts.Ids;
 using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Backups;
@@ -10,27 +11,8 @@ namespace Pipeline.Operations.Backups;
 /// who is listed only by hash is looked up among the users in the database. If there is no match, nothing needs
 /// deleting, and the tombstone blocks the user's events when they are read from Kafka again.
 /// </summary>
-sealed class ErasureRestorer(NpgsqlConnection session, DeadLetterCipher? cipher)
+sealed class ErasureRestorer(NpgsqlConnection session, string revision, DeadLetterCipher? cipher)
 {
-    /// <summary>Every user id in a tenant's columns. Events and dead letters must be parsed separately.</summary>
-    const string SelectUsers = """
-        SELECT user_id FROM pipeline.members WHERE tenant = $1
-        UNION SELECT assignee FROM pipeline.task_steps WHERE tenant = $1 AND assignee IS NOT NULL
-        UNION SELECT id FROM control.names WHERE tenant = $1 AND kind = 'user'
-        UNION SELECT user_id FROM control.import_notes WHERE tenant = $1 AND user_id IS NOT NULL
-        UNION SELECT user_id FROM control.scheduled_runs WHERE tenant = $1 AND user_id IS NOT NULL
-        UNION SELECT metadata ->> 'user_id' FROM control.tasks WHERE tenant = $1 AND metadata ->> 'user_id' IS NOT NULL
-        UNION SELECT jsonb_path_query(metadata::jsonb, '$.users[*]') #>> '{}'
-            FROM control.tasks WHERE tenant = $1 AND metadata IS NOT NULL
-        UNION SELECT unnest(users) FROM control.replayed_requests WHERE tenant = $1
-        UNION SELECT user_id FROM control.imported_rows WHERE tenant = $1
-        UNION SELECT user_id FROM control.switches WHERE coalesce(tenant, $1) = $1 AND user_id <> ''
-        UNION SELECT jsonb_path_query(convert_from(body, 'UTF8')::jsonb, path) #>> '{}'
-            FROM control.waiting_batches,
-                unnest(ARRAY['$.events[*].user_id', '$.events[*].data.assignee ? (@ != null)']::jsonpath[]) AS path
-            WHERE tenant = $1
-        """;
-
     const string Insert = """
         WITH next AS (UPDATE control.tombstone_state SET version = version + 1 RETURNING version),
         erasure AS (
@@ -82,13 +64,28 @@ sealed class ErasureRestorer(NpgsqlConnection session, DeadLetterCipher? cipher)
         return row;
     }
 
+    async Task<HashSet<string>> DeclaredUsersAsync(string tenant, CancellationToken cancellationToken)
+    {
+        var users = new HashSet<string>();
+        foreach (var table in DeclaredTables.All)
+        foreach (var column in table.Users)
+        {
+            var ids = $"SELECT {column.Ids} AS id FROM {table.NameIn(revision)} WHERE {table.TenantFilter}";
+            var select = session.Command($"SELECT DISTINCT id FROM ({ids}) AS ids WHERE id <> ''", tenant);
+            select.CommandTimeout = 0;
+            users.UnionWith(await select.ToListAsync<string>(cancellationToken));
+        }
+        return users;
+    }
+
     /// <summary>All users of a tenant, by their hexadecimal hashes.</summary>
     async Task<ILookup<string, string>> UsersAsync(string tenant, CancellationToken cancellationToken)
     {
         var key = await session
             .Command("SELECT key FROM control.tombstone_state")
             .SingleAsync<byte[]>(cancellationToken);
-        HashSet<string> users = [.. await session.Command(SelectUsers, tenant).ToListAsync<string>(cancellationToken)];
+        var users = await DeclaredUsersAsync(tenant, cancellationToken);
+        // SQL can't read the ids inside events and dead letters.
         var events = session.Command(
             $"SELECT value FROM pipeline.events WHERE tenant = $1 AND {Assignees.MayHaveOne}",
             tenant

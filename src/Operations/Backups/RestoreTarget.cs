@@ -1,5 +1,5 @@
-using Pipeline.Operations.Audit;
 using Pipeline.Sinks.Postgres.Schema;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Operations.Backups;
 
@@ -17,24 +17,11 @@ sealed class RestoreTarget(NpgsqlConnection session) : IAsyncDisposable
     const string UnfinishedBackup =
         "SELECT coalesce(obj_description(to_regnamespace('control')::oid, 'pg_namespace'), '')";
 
-    /// <summary>
-    /// The tables that must be empty. The exceptions are those that a host fills when it starts on an empty database.
-    /// Every stored event also leaves a row in another table.
-    /// </summary>
     const string Tables = """
-        SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-        WHERE (n.nspname = 'control' OR n.nspname ~ '^rev_\d+$') AND c.relkind = 'r' AND c.relname <> ALL (ARRAY[
-            'migrations', 'live', 'tombstone_state', 'erasing_stores', 'counting', 'counting_rules', 'days_state',
-            'offsets', 'followed', 'followed_logs', 'places', 'retention', 'cached_results', 'instances',
-            'snapshots', 'tuning_steps', 'baseline'])
+        SELECT n.nspname::text, format('%I.%I', n.nspname, c.relname)
+        FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+        WHERE (n.nspname = 'control' OR n.nspname ~ '^rev_\d+$') AND c.relkind = 'r'
         """;
-
-    /// <summary>
-    /// Only audit entries of the operations API show that the database is in use. The log also records backups, and
-    /// failed logins with keys that are valid only after the restore.
-    /// </summary>
-    const string Audit = "control.audit",
-        OperatorEntries = $"WHERE method NOT IN ('{NewAuditEntry.Login}', '{NewAuditEntry.Command}', '')";
 
     /// <summary>
     /// Processors would store events in the schemas that are dropped. Ingest stores none and may keep running.
@@ -127,18 +114,24 @@ sealed class RestoreTarget(NpgsqlConnection session) : IAsyncDisposable
 
     async Task AssertUnusedAsync(CancellationToken cancellationToken)
     {
-        var tables = await QueryAsync(Tables, cancellationToken);
+        var tables = new List<(string Name, string Filter)>();
+        foreach (var (schema, name) in await session.Command(Tables).ToListAsync<(string, string)>(cancellationToken))
+        {
+            // A table without a declaration, such as a week of events, must be empty.
+            var declared = DeclaredTables.All.FirstOrDefault(t =>
+                t.IsInRevision == (schema != "control") && t.NameIn(schema) == name
+            );
+            if ((declared is null ? "true" : declared.InUseFilter) is { } filter)
+                tables.Add((name, filter));
+        }
         // Block inserts between this check and the drop.
-        await RunAsync($"LOCK TABLE {string.Join(", ", tables)} IN ACCESS EXCLUSIVE MODE", cancellationToken);
-        foreach (var table in tables)
-            if (
-                await QueryAsync(
-                    $"SELECT 'x' FROM {table} {(table == Audit ? OperatorEntries : "")} LIMIT 1",
-                    cancellationToken
-                )
-                is [_]
-            )
-                throw NotEmpty($"rows in {table}");
+        await RunAsync(
+            $"LOCK TABLE {string.Join(", ", tables.Select(t => t.Name))} IN ACCESS EXCLUSIVE MODE",
+            cancellationToken
+        );
+        foreach (var (name, filter) in tables)
+            if (await QueryAsync($"SELECT 'x' FROM {name} WHERE {filter} LIMIT 1", cancellationToken) is [_])
+                throw NotEmpty($"rows in {name}");
     }
 
     BackupException NotEmpty(string content) =>

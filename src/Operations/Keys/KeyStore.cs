@@ -65,11 +65,6 @@ sealed class KeyStore(NpgsqlDataSource database)
         FROM unnest($1::text[], $2::timestamptz[]) AS u(id, at) WHERE k.id = u.id
         """;
 
-    const string Erase = """
-        UPDATE control.keys SET user_id = '', name = '', expires_at = least(expires_at, clock_timestamp())
-        WHERE user_id = $2 AND (tenant = $1 OR tenant IS NULL)
-        """;
-
     /// <summary>Reads the active keys.</summary>
     public Task<List<StoredKey>> ReadAsync(CancellationToken cancellationToken) =>
         database
@@ -119,12 +114,4 @@ sealed class KeyStore(NpgsqlDataSource database)
 
     public Task RecordUseAsync(IReadOnlyDictionary<string, DateTime> used, CancellationToken cancellationToken) =>
         database.Command(RecordUse, used.Keys.ToArray(), used.Values.ToArray()).RunAsync(cancellationToken);
-
-    /// <summary>Revokes and anonymizes the keys that are limited to an erased user.</summary>
-    internal static Task EraseAsync(
-        NpgsqlConnection session,
-        string tenant,
-        string userId,
-        CancellationToken cancellationToken
-    ) => session.Command(Erase, tenant, userId).RunAsync(cancellationToken);
 }

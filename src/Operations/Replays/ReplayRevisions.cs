@@ -2,6 +2,7 @@ using NpgsqlTypes;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Replays.History;
 using Pipeline.Sinks.Postgres.Schema;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Replays;
@@ -163,14 +164,16 @@ sealed class ReplayRevisions(NpgsqlConnection session)
             // If it was promoted since its state was read, it is live and stays.
             if (!await session.Command(IsDiscarding, replay.Revision).FirstOrDefaultAsync<bool>(cancellationToken))
                 return false;
+            var deletes =
+                from table in DeclaredTables.All
+                where table.RevisionColumn is not null
+                select $"DELETE FROM {table.FullName} WHERE {table.RevisionColumn} = '{replay.Revision}'";
             await Migrations.RunAsync(
                 session,
                 $"""
                 SET LOCAL lock_timeout = {LockTimeoutMs}; DROP SCHEMA IF EXISTS {replay.Revision} CASCADE;
                 DELETE FROM control.migrations WHERE schema = '{replay.Revision}';
-                DELETE FROM control.retention WHERE revision = '{replay.Revision}';
-                DELETE FROM control.replay_logs WHERE revision = '{replay.Revision}';
-                DELETE FROM control.replays WHERE revision = '{replay.Revision}'
+                {string.Join("; ", deletes)}
                 """,
                 cancellationToken
             );

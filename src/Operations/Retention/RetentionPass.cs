@@ -1,5 +1,6 @@
 using Pipeline.Hosting;
 using Pipeline.Sinks.Offsets;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Operations.Retention;
 
@@ -43,10 +44,8 @@ sealed class RetentionPass(
             if (isComplete)
                 status.Update(s => s with { RowsHeldBy = null });
             if (options.Rows is { } rows)
-                foreach (var table in (string[])["import_notes", "imported_rows"])
-                    await session
-                        .Command($"DELETE FROM control.{table} WHERE received_at < $1", now - rows)
-                        .RunAsync(cancellationToken);
+                foreach (var sql in DeclaredDeletes(revisions))
+                    await session.Command(sql, now - rows).RunAsync(cancellationToken);
             var slowest = now;
             foreach (var revision in revisions)
             {
@@ -74,6 +73,12 @@ sealed class RetentionPass(
         status.Update(s => s with { Revisions = states });
         return isComplete;
     }
+
+    static IEnumerable<string> DeclaredDeletes(List<string> revisions) =>
+        DeclaredTables
+            .All.SelectMany(table => revisions.Select(r => table.Retention?.SqlFor(table.NameIn(r))))
+            .OfType<string>()
+            .Distinct();
 
     async Task<bool> DropWeeksAsync(
         WeekRetention weeks,

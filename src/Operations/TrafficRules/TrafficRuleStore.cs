@@ -107,23 +107,4 @@ sealed class TrafficRuleStore(NpgsqlDataSource database)
             .Command($"SELECT {Columns} FROM control.switches s WHERE id = $1", id)
             .FirstOrDefaultAsync<StoredTrafficRule>(cancellationToken);
     }
-
-    /// <summary>Ends and anonymizes the rules for an erased user. The empty user id matches no event.</summary>
-    internal static Task EraseAsync(
-        NpgsqlConnection session,
-        string tenant,
-        string userId,
-        CancellationToken cancellationToken
-    ) =>
-        session
-            .Command(
-                """
-                UPDATE control.switches SET user_id = '', reason = NULL, ended_by = coalesce(ended_by, 'erasure'),
-                    ended_at = coalesce(ended_at, least(expires_at, clock_timestamp()))
-                WHERE user_id = $2 AND coalesce(tenant, $1) = $1
-                """,
-                tenant,
-                userId
-            )
-            .RunAsync(cancellationToken);
 }

@@ -100,16 +100,6 @@ sealed class NameStore(NpgsqlDataSource database)
             .Command("SELECT kind, id, name FROM control.names WHERE tenant = $1 ORDER BY kind, id", tenant)
             .ToListAsync<NamedId>(cancellationToken);
 
-    public static Task EraseAsync(
-        NpgsqlConnection session,
-        string tenant,
-        string userId,
-        CancellationToken cancellationToken
-    ) =>
-        session
-            .Command("DELETE FROM control.names WHERE tenant = $1 AND kind = 'user' AND id = $2", tenant, userId)
-            .RunAsync(cancellationToken);
-
     static object[] Parameters(string tenant, IReadOnlyCollection<NamedId> names) =>
         [
             tenant,

@@ -1,6 +1,9 @@
 using Npgsql;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.Backups;
+using Pipeline.Operations.Erasure;
+using Pipeline.Operations.Erasure.Postgres;
+using Pipeline.Operations.Keys;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Sinks.Redaction;
@@ -140,6 +143,46 @@ public sealed class BackupTests : IDisposable
         );
     }
 
+    [Fact]
+    public async Task The_keys_of_erased_users_without_events_stay_revoked_after_a_restore()
+    {
+        await using var store = await Store.MigratedAsync();
+        await using var other = await Store.MigratedAsync();
+        // A command's entry in the audit log doesn't make the target a used database.
+        await using (var session = await other.Pool.OpenConnectionAsync(Stop))
+        await using (var transaction = await session.BeginTransactionAsync(Stop))
+        {
+            await Audit(other)
+                .RecordAsync(session, new NewAuditEntry("a test", NewAuditEntry.Command, "backup", ""), Stop);
+            await transaction.CommitAsync(Stop);
+        }
+        await store.ExecuteAsync(
+            """
+            INSERT INTO control.keys (id, tenant, user_id, name, hash, role, made_by)
+            SELECT *, 'A name', '', 'reader', 'admin' FROM (VALUES
+                ('erased', 't', 'ann'), ('all tenants', NULL, 'bob'), ('other tenant', 'u', 'ann'),
+                ('other user', 't', 'eve')) AS k
+            """
+        );
+        await BackUpAsync(store);
+        var requests = new ErasureRequests(store.Pool);
+        foreach (var user in (string[])["ann", "bob"])
+            await requests.CreateAsync("t", user, null, null, Stop);
+        foreach (var request in await requests.PendingAsync(ErasureRequests.Postgres, Stop))
+        {
+            var deleted = await new PostgresErasure(store.Sessions).EraseAsync(request, Stop);
+            await requests.RecordAttemptAsync(request.Id, ErasureRequests.Postgres, deleted, null, true, Stop);
+        }
+        Assert.Equal(0, await store.CountAsync("control.erasures WHERE user_id IS NOT NULL"));
+        await ErasureList.WriteAsync(store.Pool, _folder, Stop);
+
+        await RestoreAsync(other);
+
+        var active = await new KeyStore(other.Pool).ReadAsync(Stop);
+        Assert.Equal(["other tenant", "other user"], active.Select(key => key.Id).Order());
+        Assert.Equal(2, await other.CountAsync("control.keys WHERE user_id = '' AND name = ''"));
+    }
+
     /// <summary>The live revision is the second one, and a third is being written.</summary>
     [Fact]
     public async Task Replays_are_not_backed_up_and_their_numbers_are_not_reused()
@@ -155,6 +198,7 @@ public sealed class BackupTests : IDisposable
             );
         }
         await store.ExecuteAsync("UPDATE control.live SET revision = 'rev_2'");
+        await store.ExecuteAsync("INSERT INTO control.retention (revision) VALUES ('rev_2'), ('rev_3')");
         await BackUpAsync(store);
 
         Assert.Equal("rev_2", (await RestoreAsync(other)).Revision);
@@ -169,6 +213,7 @@ public sealed class BackupTests : IDisposable
             )
         );
         Assert.Equal(0, await other.CountAsync("pipeline.conservation"));
+        Assert.Equal("rev_2", await other.Database.ValueAsync<string>("SELECT revision FROM control.retention"));
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Metrics;
 using Pipeline.Operations.Replays;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Erasure.Postgres;
@@ -39,16 +40,6 @@ sealed class AnnotationTaskErasure(NpgsqlConnection session, Guid salt)
     /// <summary>The user's steps in the range, except those received after the tombstone.</summary>
     const string Erased =
         "tenant = $1 AND user_id = $2 AND occurred_at >= $3 AND occurred_at < $4 AND event_id <> ALL ($5)";
-
-    /// <summary>
-    /// Steps <c>s</c> that assign a task to the user, except those whose event was received after the tombstone.
-    /// <c>{0}</c> is a schema with its dot, or nothing.
-    /// </summary>
-    internal const string Assigned = """
-        tenant = $1 AND assignee = $2 AND occurred_at >= $4 AND occurred_at < $5 AND NOT EXISTS (
-            SELECT FROM {0}event_ledger l JOIN {0}events e USING (log_id, "offset", logged_at)
-            WHERE l.event_id = s.event_id AND l.tenant = s.tenant AND e.received_at > $3)
-        """;
 
     const string Who = $"{TaskStepRows.WhoOf}::uuid";
 
@@ -117,7 +108,8 @@ sealed class AnnotationTaskErasure(NpgsqlConnection session, Guid salt)
             cancellationToken
         );
         await CollectAsync(
-            $"UPDATE task_steps s SET assignee = NULL WHERE {Assigned.In("")}",
+            "UPDATE task_steps SET assignee = NULL WHERE tenant = $1 AND "
+                + DeclaredTables.StepAssignsErasedUser.In(""),
             request.Parameters,
             tasks,
             cancellationToken

@@ -1,9 +1,7 @@
-using Pipeline.Operations.Keys;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.History;
-using Pipeline.Operations.TrafficRules;
 using Pipeline.Sinks.DeadLetters;
-using Pipeline.Sinks.Names;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Erasure.Postgres;
@@ -35,60 +33,7 @@ sealed class PostgresErasure(
 {
     readonly DeadLetterCipher _cipher = cipher ?? DeadLetterCipher.None;
 
-    /// <summary>
-    /// The rows that must be gone if no event of the user remains. This lists every column that holds a user id.
-    /// </summary>
-    static readonly string[] Traces =
-    [
-        "events WHERE tenant = $1 AND user_id = $2",
-        "activity WHERE tenant = $1 AND user_id = $2",
-        "members WHERE tenant = $1 AND user_id = $2",
-        "activity_days WHERE tenant = $1 AND user_id = $2",
-        "changed_days WHERE tenant = $1 AND user_id = $2",
-        "objects WHERE tenant = $1 AND $2 IN ((created).user_id, (completed).user_id, (deleted).user_id, (saved).user_id)",
-        "tasks WHERE tenant = $1 AND $2 IN (submitted_by, item_by)",
-        "task_steps WHERE tenant = $1 AND user_id = $2",
-        $"task_steps s WHERE {AnnotationTaskErasure.Assigned.In("{0}.")}",
-        "task_marks WHERE tenant = $1 AND user_id = $2",
-        "task_times WHERE tenant = $1 AND user_id = $2",
-        "changed_task_days WHERE tenant = $1 AND user_id = $2",
-        "task_states WHERE tenant = $1 AND $2 IN (user_id, submitted_by)",
-        "task_moves WHERE tenant = $1 AND user_id = $2",
-        "task_outcomes WHERE tenant = $1 AND $2 IN (user_id, judged_by)",
-    ];
-
-    /// <summary>
-    /// Results of analyses of stored events list the users that they cover. They are deleted whole and whatever their
-    /// time, because jobs submitted after the request can read the events until those are deleted.
-    /// </summary>
-    const string Analyses = """
-        control.tasks WHERE tenant = $1 AND metadata IS NOT NULL AND ((metadata::jsonb -> 'users') ? $2
-            OR metadata ->> 'user_id' = $2)
-        """;
-
-    const string ImportedRows = """
-        control.imported_rows WHERE tenant = $1 AND user_id = $2 AND received_at <= $3 AND ends_at >= $4
-            AND begins_at < $5
-        """;
-
-    /// <summary>The old and new results that job replays keep about the user.</summary>
-    const string Replayed = "control.replayed_requests WHERE tenant = $1 AND $2 = ANY(users)";
-
-    const string Scheduled = "control.scheduled_runs WHERE tenant = $1 AND user_id = $2";
-
-    /// <summary>An importer's notes about what the user did.</summary>
-    const string NotedUser = """
-        tenant = $1 AND user_id = $2 AND received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5
-        """;
-
-    const string ImportNotes = $"control.import_notes WHERE {NotedUser}";
-
-    const string DeleteScheduled = $"""
-        WITH run AS (DELETE FROM {Scheduled} RETURNING tenant, request_id),
-            task AS (DELETE FROM control.tasks t USING run WHERE t.tenant = run.tenant
-            AND t.request_id = run.request_id)
-        SELECT count(*) FROM run
-        """;
+    public IReadOnlyList<TableDeclaration> Tables { get; init; } = DeclaredTables.All;
 
     /// <returns>The counts of deleted data by kind, which are already in the receipt.</returns>
     public async Task<IReadOnlyDictionary<string, long>> EraseAsync(
@@ -111,7 +56,7 @@ sealed class PostgresErasure(
             {
                 await using var own = await sessions.OpenConnectionAsync(cancellationToken);
                 var others = revisions.FindAll(r => r != revision);
-                var eraser = new RevisionEraser(own, revision, others, _cipher, failpoint)
+                var eraser = new RevisionEraser(own, revision, others, Tables, _cipher, failpoint)
                 {
                     IsCounted = revision == live,
                 };
@@ -189,31 +134,14 @@ sealed class PostgresErasure(
         if (deadLetters.Redacted > 0)
             deleted["assignees"] = deadLetters.Redacted;
         Add(kept, [new("dead_letters", deadLetters.Kept)]);
-        object[] user = [request.Tenant, request.UserId];
-        await control.Command($"DELETE FROM {ImportedRows}", request.Parameters).RunAsync(cancellationToken);
-        deleted["analyses"] = await control.Command($"DELETE FROM {Analyses}", user).RunAsync(cancellationToken);
-        // The list of scheduled runs says whom they are about. The result itself, a series of days, has no user id.
-        deleted["scheduled_runs"] = await control.Command(DeleteScheduled, user).SingleAsync<long>(cancellationToken);
-        if (await control.Command($"DELETE FROM {Replayed}", user).RunAsync(cancellationToken) is > 0 and var replayed)
-            deleted["replayed_requests"] = replayed;
-        if (await PendingBatchErasure.EraseAsync(control, request, cancellationToken) is > 0 and var waiting)
-            deleted["waiting_batches"] = waiting;
-        await control
-            .Command($"UPDATE control.import_notes SET user_id = NULL WHERE {NotedUser}", request.Parameters)
-            .RunAsync(cancellationToken);
-        if (request is { From: null, To: null })
-        {
-            await NameStore.EraseAsync(control, request.Tenant, request.UserId, cancellationToken);
-            await TrafficRuleStore.EraseAsync(control, request.Tenant, request.UserId, cancellationToken);
-            await KeyStore.EraseAsync(control, request.Tenant, request.UserId, cancellationToken);
-        }
+        await new DeclaredErasure(control, "control", Tables).EraseAsync(request, deleted, cancellationToken);
         await ErasureCounts.AddAsync(control, request.Id, deleted, cancellationToken);
         await transaction.CommitAsync(cancellationToken);
         return deleted;
     }
 
     /// <summary>
-    /// Scans every table of every revision. An erased user without newer events must not appear in any.
+    /// Scans every table that declares user ids. An erased user without newer events must not appear in any.
     /// </summary>
     /// <returns>The counts of rows that should be gone, by table. Empty if the erasure is complete.</returns>
     public async Task<IReadOnlyDictionary<string, long>> FindAsync(
@@ -225,63 +153,32 @@ sealed class PostgresErasure(
         var found = new Dictionary<string, long>();
         await using var session = await sessions.OpenConnectionAsync(cancellationToken);
         foreach (var spelling in request.PerSpelling)
-            await FindAsync(session, spelling, found, cancellationToken);
-        return found;
-    }
-
-    static async Task FindAsync(
-        NpgsqlConnection session,
-        ErasureRequest request,
-        Dictionary<string, long> found,
-        CancellationToken cancellationToken
-    )
-    {
-        foreach (var revision in await RevisionSql.AllAsync(session, cancellationToken))
         {
-            var erased = await CountAsync(
-                session,
-                $"{revision}.events WHERE tenant = $1 AND user_id = $2 AND received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5",
-                request,
+            foreach (var revision in await RevisionSql.AllAsync(session, cancellationToken))
+            {
+                var mayHaveEvents =
+                    spelling is not { From: null, To: null }
+                    || await session
+                        .Command(
+                            $"SELECT EXISTS (SELECT FROM {revision}.events WHERE tenant = $1 AND user_id = $2)",
+                            spelling.Tenant,
+                            spelling.UserId
+                        )
+                        .SingleAsync<bool>(cancellationToken);
+                await new DeclaredErasure(session, revision, Tables).FindAsync(
+                    spelling,
+                    mayHaveEvents,
+                    found,
+                    cancellationToken
+                );
+            }
+            await new DeclaredErasure(session, "control", Tables).FindAsync(
+                spelling,
+                mayHaveEvents: false,
+                found,
                 cancellationToken
             );
-            if (erased > 0)
-                found[$"{revision}.events"] = erased;
-            else if (
-                request is { From: null, To: null }
-                && await CountAsync(
-                    session,
-                    $"{revision}.events WHERE tenant = $1 AND user_id = $2",
-                    request,
-                    cancellationToken
-                ) == 0
-            )
-                foreach (var trace in Traces)
-                    if (
-                        await CountAsync(session, $"{revision}.{trace.In(revision)}", request, cancellationToken)
-                        is > 0
-                            and var n
-                    )
-                        found[$"{revision}.{trace.Split(' ')[0]}"] = n;
         }
-        foreach (
-            var control in (string[])
-                [Analyses, Replayed, Scheduled, ImportNotes, ImportedRows, PendingBatchErasure.Erased]
-        )
-            if (await CountAsync(session, control, request, cancellationToken) is > 0 and var n)
-                found[control.Split(' ')[0]] = n;
+        return found;
     }
-
-    /// <param name="from">Uses either the first two of <see cref="ErasureRequest.Parameters"/> or all five.</param>
-    static Task<long> CountAsync(
-        NpgsqlConnection session,
-        string from,
-        ErasureRequest request,
-        CancellationToken cancellationToken
-    ) =>
-        session
-            .Command(
-                $"SELECT count(*) FROM {from}",
-                from.Contains("$5", StringComparison.Ordinal) ? request.Parameters : request.Parameters[..2]
-            )
-            .SingleAsync<long>(cancellationToken);
 }

@@ -1,5 +1,6 @@
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Erasure.Postgres;
@@ -16,6 +17,7 @@ sealed class RevisionEraser(
     NpgsqlConnection session,
     string revision,
     IReadOnlyList<string> others,
+    IReadOnlyList<TableDeclaration> tables,
     DeadLetterCipher cipher,
     Action<ErasurePoint>? failpoint
 )
@@ -151,6 +153,8 @@ sealed class RevisionEraser(
         await RollupErasure.DeleteAsync(session, request, begin, buckets, cancellationToken);
         // 8. Erase from the tables of annotation tasks.
         await _tasks.EraseAsync(request, begin, scan, rules, cancellationToken);
+        // 9. Erase from the tables that declare a statement for it.
+        await new DeclaredErasure(session, revision, tables).EraseAsync(request, counts, cancellationToken);
         if (IsCounted)
             await ErasureCounts.AddAsync(session, request.Id, counts, cancellationToken);
         failpoint?.Invoke(ErasurePoint.InsidePostgres);

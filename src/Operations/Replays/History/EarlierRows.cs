@@ -1,5 +1,6 @@
 using System.Globalization;
 using Pipeline.Sinks.Postgres.Schema;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Operations.Replays.History;
 
@@ -10,26 +11,6 @@ namespace Pipeline.Operations.Replays.History;
 /// <param name="before">The cutoff.</param>
 sealed class EarlierRows(NpgsqlConnection session, string revision, string live, DateTime before)
 {
-    /// <summary>The tables of sums, with their time columns.</summary>
-    static readonly (string Table, string Time)[] Sums =
-    [
-        ("activity", "bucket"),
-        ("quality", "bucket"),
-        ("readings", "bucket"),
-        ("unknown_words", "day"),
-    ];
-
-    /// <summary>The tables of annotation tasks, which the task follower fills.</summary>
-    static readonly string[] TaskTables =
-    [
-        "task_steps",
-        "task_marks",
-        "task_states",
-        "task_moves",
-        "task_outcomes",
-        "task_times",
-    ];
-
     /// <summary>
     /// As with objects, tasks that began before the cutoff are copied whole. So are tasks that an erased person worked
     /// on, because those anonymous steps have no rows either.
@@ -52,22 +33,11 @@ sealed class EarlierRows(NpgsqlConnection session, string revision, string live,
         FROM {0}.offsets o JOIN {1}.offsets l USING (consumer, topic_id, partition) LEFT JOIN {1}.followed_logs lf
             ON lf.log_id = l.log_id WHERE o.log_id = f.log_id;
         UPDATE {0}.followed SET complete_from = l.complete_from FROM {1}.followed l;
-        INSERT INTO {0}.changed_task_days SELECT * FROM {1}.changed_task_days ON CONFLICT DO NOTHING;
         INSERT INTO {0}.changed_task_days (tenant, user_id, project_id, day)
         SELECT DISTINCT tenant, user_id, project_id, date_trunc('day', bucket + reach, 'UTC') FROM {0}.task_marks
             CROSS JOIN (VALUES (interval '0'), (interval '8 hours')) AS r (reach)
         WHERE bucket >= {2} - interval '8 hours' AND date_trunc('day', bucket + reach, 'UTC') >= {2}
         ON CONFLICT DO NOTHING
-        """;
-
-    /// <summary>The daily rollup starts again from the first day.</summary>
-    const string Others = """
-        INSERT INTO {0}.members SELECT * FROM {1}.members ON CONFLICT DO NOTHING;
-        INSERT INTO {0}.running_totals AS t SELECT * FROM {1}.running_totals ON CONFLICT (key) DO UPDATE
-            SET total_us = greatest(t.total_us, excluded.total_us);
-        DELETE FROM {0}.activity_days; DELETE FROM {0}.changed_days;
-        UPDATE {0}.days_state SET noted_before = '2000-01-01 00:00Z', added_up_before = '2000-01-01 00:00Z',
-            objects_page = 0
         """;
 
     /// <summary>
@@ -146,57 +116,45 @@ sealed class EarlierRows(NpgsqlConnection session, string revision, string live,
         FROM {1}.outcomes JOIN earlier_logs USING (consumer, topic_id, partition) WHERE outcome <> 'dead_lettered'
         """;
 
-    /// <summary>Duplicates have no row, so a replay doesn't see those that Kafka no longer has.</summary>
-    const string OrDuplicate = " OR outcome IN ('duplicate', 'conflicting_duplicate')";
-
     public static string Literal(DateTime time) =>
         string.Create(CultureInfo.InvariantCulture, $"timestamptz '{time:yyyy-MM-dd HH:mm:ss}Z'");
 
     public async Task CopyAsync(CancellationToken cancellationToken)
     {
-        foreach (var (table, time) in Sums)
-            await ReplaceAsync(
-                table,
-                $"{time} < {Literal(before)}{(table == "quality" ? OrDuplicate : "")}",
-                cancellationToken
-            );
         await RunAsync(EarlierTasks, cancellationToken);
-        foreach (var table in TaskTables)
-            await ReplaceAsync(
-                table,
-                "(task_id, project_id, tenant) IN (SELECT task_id, project_id, tenant FROM earlier_annotation_tasks)",
-                cancellationToken
-            );
-        foreach (var sql in (string[])[Follow, Others, Positions])
-            await RunAsync(sql, cancellationToken);
-        var columns = await ColumnsAsync("dead_letters", cancellationToken);
+        foreach (var table in DeclaredTables.All)
+            await CopyAsync(table, cancellationToken);
+        await RunAsync(Follow, cancellationToken);
+        await RunAsync(Positions, cancellationToken);
+        var columns = await ColumnsAsync("dead_letters", [], cancellationToken);
         await RunAsync(Conflicts.Replace("{3}", columns, StringComparison.Ordinal), cancellationToken);
         await RunAsync(RemovedDeadLetters, cancellationToken);
         await RunAsync(Outcomes, cancellationToken);
     }
 
-    async Task ReplaceAsync(string table, string filter, CancellationToken cancellationToken)
+    async Task CopyAsync(TableDeclaration table, CancellationToken cancellationToken)
     {
-        var columns = await ColumnsAsync(table, cancellationToken);
+        if (table.Replay?.SqlFor(table.NameIn(revision)) is not { } sql)
+            return;
+        var columns = await ColumnsAsync(table.Name, table.Replay.Except, cancellationToken);
         await RunAsync(
-            $"DELETE FROM {{0}}.{table} WHERE {filter}; INSERT INTO {{0}}.{table} ({columns}) SELECT {columns} FROM {{1}}.{table} WHERE {filter}",
+            sql.Replace("{live}", table.NameIn(live), StringComparison.Ordinal)
+                .Replace("{columns}", columns, StringComparison.Ordinal)
+                .Replace("{cutoff}", Literal(before), StringComparison.Ordinal),
             cancellationToken
         );
     }
 
-    /// <summary>
-    /// Revisions have the same columns, but not always in the same order. <c>activity.since</c> is left out: it marks a
-    /// row that the partition's owner may add to.
-    /// </summary>
-    Task<string> ColumnsAsync(string table, CancellationToken cancellationToken) =>
+    /// <summary>Revisions have the same columns, but not always in the same order.</summary>
+    Task<string> ColumnsAsync(string table, string[] except, CancellationToken cancellationToken) =>
         session
             .Command(
                 """
                 SELECT string_agg(quote_ident(attname), ', ' ORDER BY attnum) FROM pg_attribute
-                WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped AND (attname <> 'since' OR $2)
+                WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped AND attname::text <> ALL ($2)
                 """,
                 $"{revision}.{table}",
-                table != "activity"
+                except
             )
             .SingleAsync<string>(cancellationToken);
 

@@ -1,4 +1,5 @@
 using Npgsql;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 
@@ -12,14 +13,21 @@ static class TaskTableStatistics
     const string Outdated = """
         SELECT relname::text FROM pg_class
         WHERE relnamespace = current_schema()::text::regnamespace
-            AND relname IN ('task_steps', 'task_marks', 'task_states', 'task_moves', 'task_outcomes', 'task_times')
+            AND relname::text = ANY ($1)
             AND pg_relation_size(oid) / current_setting('block_size')::int > 4 * greatest(relpages, 2)
         """;
+
+    static readonly string[] TaskTables =
+    [
+        .. DeclaredTables.All.Where(t => t.Replay?.Sql == ReplayRule.CopyWithTask.Sql).Select(t => t.Name),
+    ];
 
     /// <param name="session">Outside a transaction. Its search_path must be the revision.</param>
     public static async Task RefreshAsync(NpgsqlConnection session, CancellationToken cancellationToken)
     {
-        foreach (var table in await session.Command(Outdated).ToListAsync<string>(cancellationToken))
+        foreach (
+            var table in await session.Command(Outdated, (object)TaskTables).ToListAsync<string>(cancellationToken)
+        )
             await session.Command($"ANALYZE (SKIP_LOCKED) {table}").RunAsync(cancellationToken);
     }
 }

@@ -1,0 +1,23 @@
+namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+
+static partial class DeclaredTables
+{
+    static TableDeclaration RequestReplays =>
+        new("control.request_replays", TableKind.State, "Replays of analysis jobs");
+
+    static TableDeclaration RequestReplayLogs =>
+        new("control.request_replay_logs", TableKind.State, "A job replay's progress in each partition");
+
+    static TableDeclaration ReplayedRequests =>
+        new("control.replayed_requests", TableKind.Derived, "The old and new result of each replayed job")
+        {
+            Users = [UserColumn.InArray("users")],
+            PersonalData = ["result_before", "result_now", "value_before", "value_now"],
+            Erasure = ErasureRule.Delete with
+            {
+                Range = ErasureRule.AnyTime,
+                CountedAs = "replayed_requests",
+                Order = 40,
+            },
+        };
+}

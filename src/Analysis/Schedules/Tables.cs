@@ -1,0 +1,26 @@
+namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+
+static partial class DeclaredTables
+{
+    static TableDeclaration ScheduledRuns =>
+        new("control.scheduled_runs", TableKind.State, "The analysis jobs that schedules created")
+        {
+            Users = ["user_id"],
+            // Only the run says whom a job is about. Its result, a series of days, has no user id.
+            Erasure = new(
+                "Deleted with their jobs",
+                """
+                WITH jobs AS (DELETE FROM control.tasks
+                    WHERE (tenant, request_id) IN (SELECT tenant, request_id FROM {table} WHERE {rows}))
+                DELETE FROM {table} WHERE {rows}
+                """
+            )
+            {
+                Range = ErasureRule.AnyTime,
+                CountedAs = "scheduled_runs",
+                ReportsZero = true,
+                Order = 30,
+            },
+            Retention = RetentionRule.By("ScheduledRunCleanupWorker", "`Analysis:TasksFor`"),
+        };
+}

@@ -1,0 +1,42 @@
+namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+
+static partial class DeclaredTables
+{
+    static TableDeclaration Replays =>
+        new("control.replays", TableKind.State, "Replays and their revisions")
+        {
+            // A backup has only the live revision.
+            IsBackedUp = false,
+            RevisionColumn = "revision",
+        };
+
+    static TableDeclaration ReplayLogs =>
+        new("control.replay_logs", TableKind.State, "A replay's range in each partition")
+        {
+            IsBackedUp = false,
+            RevisionColumn = "revision",
+        };
+
+    static TableDeclaration EarlierDays =>
+        new("control.earlier_days", TableKind.State, "The day before which a replay copies the live metrics")
+        {
+            IsBackedUp = false,
+            RevisionColumn = "revision",
+        };
+
+    static TableDeclaration OwnCounting =>
+        new("revision.own_counting", TableKind.State, "A replay's own duration limit")
+        {
+            Replay = ReplayRule.By("ReplayRevisions", "Set at the start"),
+        };
+
+    static TableDeclaration PointRewrites =>
+        new("control.point_rewrites", TableKind.State, "The rewrite of InfluxDB points after a promotion")
+        {
+            // InfluxDB may hold the only copy of the points that came after the promotion.
+            AfterRestore = new(
+                "Later points are not rewritten",
+                "UPDATE {table} SET written_from = least(written_from, requested_at) WHERE finished_at IS NULL"
+            ),
+        };
+}

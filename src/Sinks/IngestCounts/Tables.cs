@@ -1,0 +1,13 @@
+namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+
+static partial class DeclaredTables
+{
+    static TableDeclaration IngestCounts =>
+        new("control.ingest_counts", TableKind.Fact, "Counts of what Ingest rejected and clients dropped");
+
+    static TableDeclaration CountedDrops =>
+        new("control.counted_drops", TableKind.State, "The batches whose dropped events are already counted")
+        {
+            Retention = RetentionRule.By("IngestCountWriter", "30 days"),
+        };
+}

@@ -1,0 +1,13 @@
+namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+
+static partial class DeclaredTables
+{
+    static TableDeclaration Names =>
+        new("control.names", TableKind.Decision, "Display names of users and projects")
+        {
+            Users = ["id"],
+            TenantFilter = "tenant = $1 AND kind = 'user'",
+            PersonalData = ["name"],
+            Erasure = ErasureRule.Delete with { Order = 70 },
+        };
+}

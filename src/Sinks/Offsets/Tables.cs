@@ -1,0 +1,53 @@
+namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+
+static partial class DeclaredTables
+{
+    static TableDeclaration Offsets =>
+        new("revision.offsets", TableKind.State, "The next offset and the owner of each partition")
+        {
+            InUseFilter = null,
+            // Running processes may know epochs from after the backup. The Unix time exceeds any real count.
+            AfterRestore = new(
+                "Owners are fenced out",
+                """
+                UPDATE {table} SET epoch = greatest(epoch + 1, extract(epoch FROM clock_timestamp())::bigint),
+                    owner = NULL, backend_pid = NULL, backend_start = NULL, trying = NULL, trying_before = NULL,
+                    tries = 0
+                """
+            ),
+            Replay = ReplayRule.Rebuild,
+        };
+
+    static TableDeclaration Acceptances =>
+        new("control.acceptances", TableKind.Decision, "Permissions to continue a stopped partition")
+        {
+            // They refer to Kafka offsets that no longer apply after a restore.
+            IsBackedUp = false,
+        };
+
+    static TableDeclaration Places =>
+        new("control.places", TableKind.State, "Copies of consumer groups' offsets, in case Kafka expires them")
+        {
+            InUseFilter = null,
+        };
+
+    static TableDeclaration PartitionHeads =>
+        new("control.partition_heads", TableKind.State, "How far any consumer has read each Kafka partition")
+        {
+            InUseFilter = null,
+        };
+
+    static TableDeclaration RecordChecksums =>
+        new("control.record_checksums", TableKind.State, "Checksums of the records that were read, to detect a loss")
+        {
+            InUseFilter = null,
+            Retention = new("14 days"),
+        };
+
+    static TableDeclaration Incidents =>
+        new("control.incidents", TableKind.Decision, "Records that Kafka lost, and who acknowledged the loss")
+        {
+            PersonalData = ["acknowledged_by"],
+            Erasure = ErasureRule.Keep("it names only operators"),
+        };
+}

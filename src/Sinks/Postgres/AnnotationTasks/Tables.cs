@@ -1,0 +1,88 @@
+namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+
+static partial class DeclaredTables
+{
+    /// <summary>
+    /// Steps that assign a task to an erased user, except those whose event was received after the tombstone.
+    /// <c>{0}</c> is a schema with its dot, or nothing.
+    /// </summary>
+    public const string StepAssignsErasedUser = """
+        assignee = $2 AND occurred_at >= $4 AND occurred_at < $5 AND NOT EXISTS (
+            SELECT FROM {0}event_ledger l JOIN {0}events e USING (log_id, "offset", logged_at)
+            WHERE l.event_id = task_steps.event_id AND l.tenant = task_steps.tenant AND e.received_at > $3)
+        """;
+
+    static TableDeclaration TaskSteps =>
+        new("revision.task_steps", TableKind.Derived, "The contents of each `task_status` event")
+        {
+            Users = ["user_id", new("assignee", "assignee", StepAssignsErasedUser)],
+            // It distinguishes erased people within one task, and its salt is not stored.
+            NotPersonal = ["who"],
+            Erasure = ErasureRule.By("AnnotationTaskErasure", "Anonymized"),
+            Replay = ReplayRule.CopyWithTask,
+        };
+
+    static TableDeclaration TaskMarks =>
+        new("revision.task_marks", TableKind.Derived, "When a person worked on a task and changed its objects")
+        {
+            Users = ["user_id"],
+            Erasure = ErasureRule.By("AnnotationTaskErasure", "Anonymized"),
+            Replay = ReplayRule.CopyWithTask,
+        };
+
+    static TableDeclaration TaskStates =>
+        new("revision.task_states", TableKind.Derived, "The current state of each annotation task")
+        {
+            Users = ["user_id", "submitted_by"],
+            // A copy from task_steps, where it is verified. An assignment after the erasure may stay.
+            PersonalData = ["assignee"],
+            Erasure = ErasureRule.By("AnnotationTaskErasure", "Recomputed"),
+            Replay = ReplayRule.CopyWithTask,
+        };
+
+    static TableDeclaration TaskMoves =>
+        new("revision.task_moves", TableKind.Derived, "The state changes of each task")
+        {
+            Users = ["user_id"],
+            Erasure = ErasureRule.By("AnnotationTaskErasure", "Recomputed"),
+            Replay = ReplayRule.CopyWithTask,
+        };
+
+    static TableDeclaration TaskOutcomes =>
+        new("revision.task_outcomes", TableKind.Derived, "Submissions with their verdicts, and skips")
+        {
+            Users = ["user_id", "judged_by"],
+            Erasure = ErasureRule.By("AnnotationTaskErasure", "Recomputed"),
+            Replay = ReplayRule.CopyWithTask,
+        };
+
+    static TableDeclaration TaskTimes =>
+        new("revision.task_times", TableKind.Derived, "Active time per person, task and UTC day")
+        {
+            Users = ["user_id"],
+            Erasure = ErasureRule.By("AnnotationTaskErasure", "Recomputed"),
+            Replay = ReplayRule.CopyWithTask,
+        };
+
+    static TableDeclaration ChangedTaskDays =>
+        new("revision.changed_task_days", TableKind.State, "The days whose task times must be recomputed")
+        {
+            Users = ["user_id"],
+            Erasure = ErasureRule.By("AnnotationTaskErasure", "Recomputed"),
+            Replay = ReplayRule.Merge(),
+        };
+
+    static TableDeclaration FollowedLogs =>
+        new("revision.followed_logs", TableKind.State, "The task follower's offset in each partition")
+        {
+            InUseFilter = null,
+            Replay = ReplayRule.By("EarlierRows", "Rewound to the live offsets"),
+        };
+
+    static TableDeclaration Followed =>
+        new("revision.followed", TableKind.State, "The period for which the task tables are complete")
+        {
+            InUseFilter = null,
+            Replay = ReplayRule.By("EarlierRows", "The start is copied"),
+        };
+}

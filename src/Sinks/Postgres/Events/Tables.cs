@@ -1,0 +1,115 @@
+namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+
+static partial class DeclaredTables
+{
+    static TableDeclaration Events =>
+        new("revision.events", TableKind.Fact, "The stored events, in weekly partitions")
+        {
+            Users = ["user_id"],
+            PersonalData = ["header", "value", "packed"],
+            Erasure = ErasureRule.By("RevisionEraser", "Deleted, or the assignee is removed") with
+            {
+                Range = "received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5",
+            },
+            Replay = ReplayRule.Rebuild,
+            Retention = RetentionRule.By("WeekRetention", "`Retention:Rows`"),
+        };
+
+    static TableDeclaration EventLedger =>
+        new("revision.event_ledger", TableKind.Derived, "The id and digest of each event, to detect duplicates")
+        {
+            PersonalData = ["digest"],
+            Erasure = ErasureRule.By("RevisionEraser", "The digest is emptied"),
+            Replay = ReplayRule.By("EarlierDays", "Earlier ids are copied"),
+            Retention = RetentionRule.By("LedgerRetention", "`Retention:Ledger`"),
+        };
+
+    static TableDeclaration Outcomes =>
+        new("revision.outcomes", TableKind.Derived, "How many of a partition's records had each outcome")
+        {
+            Replay = ReplayRule.By("EarlierRows", "Live counts are kept"),
+        };
+
+    static TableDeclaration Activity =>
+        new("revision.activity", TableKind.Derived, "Sums per user, project and 15-minute bucket")
+        {
+            Users = ["user_id"],
+            Erasure = ErasureRule.By("ActivityErasure", "Recomputed"),
+            // The column since marks a row that the partition's owner may add to.
+            Replay = ReplayRule.CopyBefore("bucket") with { Except = ["since"] },
+        };
+
+    static TableDeclaration Members =>
+        new("revision.members", TableKind.Derived, "Which user was seen in which project")
+        {
+            Users = ["user_id"],
+            Erasure = ErasureRule.By("ActivityErasure", "Recomputed"),
+            Replay = ReplayRule.Merge(),
+        };
+
+    static TableDeclaration Objects =>
+        new("revision.objects", TableKind.Derived, "The state of each annotated object")
+        {
+            Users =
+            [
+                UserColumn.InComposite("created"),
+                UserColumn.InComposite("completed"),
+                UserColumn.InComposite("deleted"),
+                UserColumn.InComposite("saved"),
+            ],
+            Erasure = ErasureRule.By("ActivityErasure", "Recomputed"),
+            Replay = ReplayRule.By("EarlierObjects", "Earlier objects are copied"),
+        };
+
+    static TableDeclaration Tasks =>
+        new("revision.tasks", TableKind.Derived, "The first submission of each annotation task, for the sums")
+        {
+            Users = ["submitted_by", "item_by"],
+            Erasure = ErasureRule.By("ActivityErasure", "Recomputed"),
+            Replay = ReplayRule.By("EarlierObjects", "Earlier tasks are copied"),
+        };
+
+    static TableDeclaration RunningTotals =>
+        new("revision.running_totals", TableKind.Derived, "The highest total time reported for each object")
+        {
+            Replay = ReplayRule.Merge("(key) DO UPDATE SET total_us = greatest(t.total_us, excluded.total_us)") with
+            {
+                Handler = "LiveCarryOver",
+            },
+        };
+
+    static TableDeclaration Quality =>
+        new("revision.quality", TableKind.Derived, "Data quality counts per 15-minute bucket")
+        {
+            // Duplicates have no row, so a replay doesn't see those that Kafka no longer has.
+            Replay = ReplayRule.Copy(
+                "Earlier days and duplicates are copied",
+                "bucket < {cutoff} OR outcome IN ('duplicate', 'conflicting_duplicate')"
+            ) with
+            {
+                Handler = "LiveCarryOver",
+            },
+        };
+
+    static TableDeclaration Readings =>
+        new("revision.readings", TableKind.Derived, "Counts of fields that were corrected on reading")
+        {
+            Replay = ReplayRule.CopyBefore("bucket") with { Handler = "LiveCarryOver" },
+        };
+
+    static TableDeclaration UnknownWords =>
+        new("revision.unknown_words", TableKind.Derived, "Unknown values of enumerated fields, per day")
+        {
+            Replay = ReplayRule.CopyBefore("day") with { Handler = "LiveCarryOver" },
+        };
+
+    static TableDeclaration Counting =>
+        new("control.counting", TableKind.Decision, "The longest duration that counts as work") { InUseFilter = null };
+
+    static TableDeclaration CountingRules =>
+        new("revision.counting_rules", TableKind.State, "Which duration limit applied from which offset")
+        {
+            InUseFilter = null,
+            Replay = ReplayRule.Rebuild,
+        };
+}

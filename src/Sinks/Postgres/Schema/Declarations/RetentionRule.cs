@@ -1,0 +1,11 @@
+namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+
+/// <summary>When rows expire. In the SQL, <c>$1</c> is the time before which events have expired.</summary>
+sealed record RetentionRule(string Description, string? Sql = null) : TableRule(Description, Sql)
+{
+    /// <summary>Rows are kept as long as raw events.</summary>
+    public static RetentionRule WithEvents(string timeColumn) =>
+        new("`Retention:Rows`", $"DELETE FROM {{table}} WHERE {timeColumn} < $1");
+
+    public static RetentionRule By(string handler, string description) => new(description) { Handler = handler };
+}

@@ -1,0 +1,16 @@
+namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+
+/// <summary>A column with user ids. For a column of type text, its name is enough.</summary>
+/// <param name="Ids">An SQL expression that returns the id, or the set of ids, in a row.</param>
+/// <param name="Matches">
+/// True if the row names the user <c>$2</c>. <c>{0}</c> stands for the table's schema and a dot.
+/// </param>
+sealed record UserColumn(string Name, string Ids, string Matches)
+{
+    public static implicit operator UserColumn(string name) => new(name, name, $"{name} = $2");
+
+    public static UserColumn InArray(string name) => new(name, $"unnest({name})", $"$2 = ANY ({name})");
+
+    /// <summary>A column of a composite type with the field <c>user_id</c>.</summary>
+    public static UserColumn InComposite(string name) => new(name, $"({name}).user_id", $"({name}).user_id = $2");
+}

@@ -1,0 +1,19 @@
+namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+
+static partial class DeclaredTables
+{
+    static TableDeclaration AppliedMigrations =>
+        new("control.migrations", TableKind.State, "The applied migrations, with their checksums")
+        {
+            InUseFilter = null,
+            AfterRestore = new("Other revisions are removed") { Handler = "BackupRestorer" },
+        };
+
+    static TableDeclaration Live =>
+        new("control.live", TableKind.State, "The revision that is read and written")
+        {
+            // Without this row, no host uses a partly restored database.
+            IsBackedUp = false,
+            InUseFilter = null,
+        };
+}
