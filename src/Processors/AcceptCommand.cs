@@ -1,6 +1,7 @@
 using Npgsql;
 using Pipeline.Hosting;
 using Pipeline.Processors.Consuming;
+using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors;
@@ -45,8 +46,11 @@ static class AcceptCommand
         var affected = new List<int>();
         var open = database.Command(Open, Roles.EventsPostgres, topic, partition);
         foreach (var stored in await open.ToListAsync<StoredLog>(CancellationToken.None))
-            if (await IsAffectedAsync(logs, kind, topic, stored))
+            if (await DescribeLossAsync(logs, kind, topic, stored) is { } loss)
+            {
                 affected.Add(stored.Partition);
+                Console.WriteLine($"{topic}[{stored.Partition}]: {loss}");
+            }
         await database
             .Command(Accept, Roles.EventsPostgres, topic, kind, affected.ToArray())
             .RunAsync(CancellationToken.None);
@@ -58,14 +62,18 @@ static class AcceptCommand
         return affected.Count > 0 ? 0 : 1;
     }
 
-    static async Task<bool> IsAffectedAsync(ITopicLogs logs, string kind, string topic, StoredLog stored)
+    /// <returns>What the operator gives up. Null if the partition isn't stopped for this reason.</returns>
+    static async Task<string?> DescribeLossAsync(ITopicLogs logs, string kind, string topic, StoredLog stored)
     {
-        var isNewLog = await logs.ReadIdAsync(topic) != stored.TopicId;
-        return kind == "new_log"
-            ? isNewLog
-            : !isNewLog
-                && (await logs.ReadExtentAsync(new Confluent.Kafka.TopicPartition(topic, stored.Partition))).Start
-                    > stored.NextOffset;
+        var isNewLog = await logs.ReadIdAsync(topic) != PartitionHistory.KafkaIdOf(stored.TopicId);
+        if (isNewLog != (kind == "new_log"))
+            return null;
+        if (isNewLog)
+            return $"any records of the old topic from offset {stored.NextOffset} on are not stored, and can't be counted";
+        var extent = await logs.ReadExtentAsync(new Confluent.Kafka.TopicPartition(topic, stored.Partition));
+        return extent.Start > stored.NextOffset
+            ? $"{extent.Start - stored.NextOffset} expired records are skipped"
+            : null;
     }
 
     sealed record StoredLog(int Partition, string TopicId, long NextOffset);

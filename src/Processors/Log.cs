@@ -20,7 +20,7 @@ static partial class Log
     [LoggerMessage(
         4,
         LogLevel.Error,
-        "{Consumer}: {Partition} stopped, {Code}: {Message} It stays stopped until an operator runs pipeline process --accept."
+        "{Consumer}: {Partition} stopped, {Code}: {Message} Run pipeline doctor to see how to resume it."
     )]
     public static partial void PartitionStopped(
         this ILogger log,

@@ -283,6 +283,9 @@ public sealed class TestTopic : IAsyncDisposable
         Assert.Null(failed);
     }
 
+    /// <summary>The next records are published by a new producer.</summary>
+    public void CloseProducer() => Interlocked.Exchange(ref _producer, null)?.Dispose();
+
     public static ProducerConfig ProducerSettings(string? servers = null) =>
         new()
         {

@@ -32,6 +32,8 @@ sealed class JobCleanupWorker(
         // In batches, so that no statement locks many rows.
         while (await results.AbandonUnreadAsync(settings.UnreadAfter, cancellationToken) is > 0 and var abandoned)
             Logger.UnreadJobsAbandoned(abandoned);
+        while (await results.AbandonLostAsync(settings.UnreadAfter, cancellationToken) is > 0 and var lost)
+            Logger.UnreadJobsAbandoned(lost);
         while (await results.DeleteFinishedAsync(settings.TasksFor, cancellationToken) is > 0 and var deleted)
             Logger.OldJobsDeleted(deleted);
         Overdue = await results.CountOverdueAsync(OverdueAfter, settings.TasksFor, cancellationToken);

@@ -27,13 +27,27 @@ sealed class JobResultStore(NpgsqlDataSource database)
         WHERE t.tenant = g.tenant AND t.request_id = g.request_id AND t.state < 7
         """;
 
-    static readonly string AbandonUnreadSql = $"""
-        UPDATE control.tasks t SET {JobColumns.Finish("8")}, error_code = '{NotRead}', error_path = '',
-            error_message = 'No processor read the job from its Kafka topic in time. Send the same request again.'
-        WHERE (tenant, request_id) IN (
-            SELECT tenant, request_id FROM control.tasks WHERE state = 1 AND submitted_at < clock_timestamp() - $1
-            ORDER BY submitted_at LIMIT {BatchSize} FOR UPDATE SKIP LOCKED)
-        """;
+    static readonly string AbandonUnreadSql = AbandonSql(
+        "No processor read the job from its Kafka topic in time.",
+        "state = 1 AND submitted_at < clock_timestamp() - $1"
+    );
+
+    static readonly string AbandonLostSql = AbandonSql(
+        "Kafka lost the request or the result of the job.",
+        """
+        state BETWEEN 2 AND 6 AND (lease_until > clock_timestamp()) IS NOT TRUE
+            AND submitted_at < $1 AND entered[cardinality(entered)] < $1
+        """
+    );
+
+    static string AbandonSql(string cause, string condition) =>
+        $"""
+            UPDATE control.tasks t SET {JobColumns.Finish("8")}, error_code = '{NotRead}', error_path = '',
+                error_message = '{cause} Send the same request again.'
+            WHERE (tenant, request_id) IN (
+                SELECT tenant, request_id FROM control.tasks WHERE {condition}
+                ORDER BY submitted_at LIMIT {BatchSize} FOR UPDATE SKIP LOCKED)
+            """;
 
     static readonly string DeleteSql = $"""
         DELETE FROM control.tasks WHERE (tenant, request_id) IN (
@@ -68,6 +82,20 @@ sealed class JobResultStore(NpgsqlDataSource database)
     /// </summary>
     public Task<int> AbandonUnreadAsync(TimeSpan age, CancellationToken cancellationToken) =>
         database.Command(AbandonUnreadSql, age).RunAsync(cancellationToken);
+
+    /// <summary>
+    /// Abandons a batch of jobs that haven't changed since Kafka lost records, at least this long ago. Any topic
+    /// counts, because the loss of an unread result isn't detected.
+    /// </summary>
+    public async Task<int> AbandonLostAsync(TimeSpan age, CancellationToken cancellationToken)
+    {
+        const string LastLoss = """
+            SELECT max(detected_at) FROM control.incidents WHERE generation > 0 AND detected_at < clock_timestamp() - $1
+            """;
+        return await database.Command(LastLoss, age).SingleAsync<DateTime?>(cancellationToken) is { } lostAt
+            ? await database.Command(AbandonLostSql, lostAt).RunAsync(cancellationToken)
+            : 0;
+    }
 
     /// <summary>Deletes a batch of jobs that finished at least this long ago.</summary>
     public Task<int> DeleteFinishedAsync(TimeSpan age, CancellationToken cancellationToken) =>

@@ -66,7 +66,10 @@ sealed class JobReplayRunner(
         {
             if (await catalog.ReadIdAsync(range.Topic) != range.TopicId)
                 return $"The topic {range.Topic} was recreated, so the remaining jobs can't be replayed.";
-            var next = Math.Min((await catalog.ReadExtentAsync(range.Topic, range.Partition)).Start, range.End);
+            var extent = await catalog.ReadExtentAsync(range.Topic, range.Partition);
+            if (extent.End < range.End)
+                return $"Kafka has lost records of {range.Topic}[{range.Partition}], so the remaining jobs can't be replayed.";
+            var next = Math.Min(extent.Start, range.End);
             if (next <= range.Next)
                 continue;
             await claims.SetNoteAsync(

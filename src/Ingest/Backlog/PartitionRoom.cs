@@ -38,9 +38,10 @@ sealed class PartitionRoom(long keptBytes, bool keepsNoMore)
     readonly long _inFlightMax = keptBytes / 16;
 
     readonly Lock _sync = new();
-    readonly UnreadRecords _own = new();
+    UnreadRecords _own = new();
     long _next,
         _end,
+        _endAtLastLook,
         _inFlight;
     long _ownRecords,
         _ownBytes;
@@ -118,7 +119,10 @@ sealed class PartitionRoom(long keptBytes, bool keepsNoMore)
     {
         lock (_sync)
         {
-            _end = Math.Max(_end, held.End);
+            // Kafka has lost records. They will never be stored, so they must not keep the partition closed.
+            if (held.End < _endAtLastLook)
+                (_end, _own) = (held.End, new UnreadRecords());
+            _endAtLastLook = _end = Math.Max(_end, held.End);
             _averageMax = keptBytes / Math.Max(1, held.End - held.Start);
             // A log that keeps no more than its bound and has dropped records.
             _isFull = keepsNoMore && held.Start > 0;

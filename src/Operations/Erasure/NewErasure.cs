@@ -9,8 +9,7 @@ namespace Pipeline.Operations.Erasure;
 static class NewErasure
 {
     /// <summary>The row lock makes versions become visible in order.</summary>
-    const string NextVersion =
-        "UPDATE control.tombstone_state SET version = version + 1 RETURNING version, key, clock_timestamp()";
+    const string NextVersion = $"{Tombstones.RaiseVersion} RETURNING version, key, clock_timestamp()";
 
     const string InsertErasure = """
         INSERT INTO control.erasures (erasure_id, tenant, user_id, user_hash, occurred_from, occurred_to, requested_at,

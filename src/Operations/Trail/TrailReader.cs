@@ -1,6 +1,7 @@
 using System.Text;
 using Pipeline.Contracts;
 using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Operations.Trail;
 
@@ -23,12 +24,16 @@ sealed class TrailReader(NpgsqlDataSource database)
         """;
 
     /// <summary>
-    /// Reads only the current incarnation of the topic. In an earlier one, offsets meant other records.
+    /// Reads only the current incarnation of the topic. In an earlier one, offsets meant other records. Of its
+    /// generations, the latest one that reaches back to the offset has the record that is now there.
     /// </summary>
-    const string SelectOffset = """
+    static readonly string SelectOffset = $"""
         SELECT o.topic_id, o.first_offset, o.next_offset, e.tenant, e.event_id FROM pipeline.offsets o
         LEFT JOIN pipeline.events e ON e.log_id = o.log_id AND e."offset" = $3
-        WHERE o.consumer = 'events-postgres' AND o.topic = $1 AND o.partition = $2 AND o.closed_at IS NULL
+        JOIN pipeline.offsets latest ON (latest.consumer, latest.partition) = (o.consumer, o.partition)
+            AND {PartitionHistory.KafkaIdSql("latest.topic_id")} = {PartitionHistory.KafkaIdSql("o.topic_id")}
+        WHERE o.consumer = 'events-postgres' AND o.topic = $1 AND o.partition = $2 AND latest.closed_at IS NULL
+        ORDER BY o.first_offset <= $3 DESC, o.log_id DESC LIMIT 1
         """;
 
     public async Task<EventTrail> FindAsync(string tenant, Guid eventId, CancellationToken cancellationToken)

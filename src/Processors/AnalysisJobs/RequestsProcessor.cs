@@ -6,6 +6,7 @@ using Pipeline.Hosting;
 using Pipeline.Processors.AnalysisJobs.Fallback;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Retries;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.AnalysisJobs;
@@ -55,6 +56,7 @@ sealed class RequestsPartition(
     TopicOptions topic,
     IRecordSource source,
     [FromKeyedServices(Roles.Analysis)] CommittedPlace offsets,
+    NewPartitionVerifier newVerifier,
     JobBatchHandler handler,
     RecordReading reading,
     JobMetrics metrics,
@@ -72,9 +74,11 @@ sealed class RequestsPartition(
 
     public PartitionCounts Counts { get; private set; } = PartitionCounts.None;
 
+    public PartitionVerifier Verifier { get; } = newVerifier(partition, BeyondHead.MoveHead);
+
     public async Task<long> AcquireAsync(CancellationToken stop)
     {
-        var found = await offsets.FindAsync(partition, source, stop);
+        var found = await offsets.FindAsync(partition, source, Verifier, stop);
         Counts += new PartitionCounts(LostOffsets: found.Lost);
         _partition = new ConsumerPartition(Roles.Analysis, partition.Topic, found.TopicId, partition.Partition.Value);
         return found.Offset;
@@ -82,6 +86,7 @@ sealed class RequestsPartition(
 
     public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop)
     {
+        await Verifier.VerifyAsync(batch, stop);
         for (var from = 0; from < batch.Records.Count; from += BatchSize)
         {
             // A stop waits only for the current jobs. The next consumer reads the rest.

@@ -9,6 +9,7 @@ using Pipeline.Hosting.Health;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Retries;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
@@ -41,6 +42,7 @@ sealed class ResultsPartition(
     TopicPartition partition,
     IRecordSource source,
     [FromKeyedServices(Roles.ResultsPostgres)] CommittedPlace offsets,
+    NewPartitionVerifier newVerifier,
     JobResultStore store,
     DeadLetterStore deadLetterStore,
     [FromKeyedServices(Dependencies.Postgres)] Breaker postgres,
@@ -53,9 +55,11 @@ sealed class ResultsPartition(
 
     public PartitionCounts Counts { get; private set; } = PartitionCounts.None;
 
+    public PartitionVerifier Verifier { get; } = newVerifier(partition, BeyondHead.MoveHead);
+
     public async Task<long> AcquireAsync(CancellationToken stop)
     {
-        var found = await offsets.FindAsync(partition, source, stop);
+        var found = await offsets.FindAsync(partition, source, Verifier, stop, followsDatabase: true);
         Counts += new PartitionCounts(LostOffsets: found.Lost);
         _partition = new ConsumerPartition(
             Roles.ResultsPostgres,
@@ -69,6 +73,7 @@ sealed class ResultsPartition(
     public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop)
     {
         using var trace = MessageTraces.Process(_partition!.Traced(batch.Records.Count), batch.Records.TracesOf());
+        await Verifier.VerifyAsync(batch, stop);
         var deadLetters = new List<DeadLetter>();
         var results = await reading.TogetherAsync(_partition!.ToString(), () => Read(batch.Records, deadLetters), stop);
         var stored = await WriteAsync(results, stop);
@@ -79,6 +84,9 @@ sealed class ResultsPartition(
         Counts += new PartitionCounts(DeadLetters: deadLetters.Count, Duplicates: results.Count - stored);
         return batch.Next;
     }
+
+    public Task CheckAsync(long nextOffset, CancellationToken cancellationToken) =>
+        Verifier.CheckPositionAsync(nextOffset, cancellationToken);
 
     readonly record struct ResultRecord(JobResult Result, ConsumeResult<byte[], byte[]> Record);
 

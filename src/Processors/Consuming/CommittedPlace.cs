@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using Confluent.Kafka;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
 
+/// <param name="TopicId">The id of the generation at that offset.</param>
 /// <param name="Offset">From where to consume.</param>
 /// <param name="End">The log's end when it was asked.</param>
 /// <param name="Lost">Offsets between the group's place and the log's start.</param>
@@ -24,27 +26,46 @@ sealed class CommittedPlace(
     ILogger<CommittedPlace> log
 )
 {
-    readonly ConcurrentDictionary<TopicPartition, ConsumerPartition> _found = new();
+    readonly ConcurrentDictionary<TopicPartition, (ConsumerPartition Place, int Generation)> _found = new();
 
-    public async Task<FoundPlace> FindAsync(TopicPartition partition, IRecordSource source, CancellationToken stop)
+    /// <param name="followsDatabase">Whether to read again what PostgreSQL has lost by going back in time.</param>
+    public async Task<FoundPlace> FindAsync(
+        TopicPartition partition,
+        IRecordSource source,
+        PartitionVerifier verifier,
+        CancellationToken stop,
+        bool followsDatabase = false
+    )
     {
         var topicId = await logs.ReadIdAsync(partition.Topic);
-        var extent = await logs.ReadExtentAsync(partition);
+        // Before the history, whose head is then at least this offset.
+        var committed = await source.CommittedAsync(partition, stop);
+        var (history, extent) = await verifier.OpenAsync(topicId, stop);
         var place = new ConsumerPartition(kafka.GroupOf(consumer), partition.Topic, topicId, partition.Partition.Value);
-        var stored = await source.CommittedAsync(partition, stop) ?? await kept.ReadAsync(place, stop);
-        _found[partition] = place;
-        if (stored is not { } offset)
-            return new FoundPlace(topicId, extent.Start, extent.End, 0);
+        var saved = await kept.ReadAsync(place, stop);
+        _found[partition] = (place, history.Generation);
+        var offset = history.ResumeGroup(committed ?? saved?.AfterExpiry ?? extent.Start, saved);
+        if (
+            verifier.FinishedId is { } finished
+            && history.EndOf(finished) is var end
+            && end <= history.Head
+            && PartitionHistory.KafkaIdOf(finished) == topicId
+        )
+            offset = Math.Max(offset, end);
+        if (followsDatabase && offset > history.Head)
+            offset = Math.Min(offset, Math.Max(extent.Start, saved?.NextOffset ?? 0));
         if (offset >= extent.Start && offset <= extent.End)
-            return new FoundPlace(topicId, offset, extent.End, 0);
+            return new FoundPlace(history.IdAt(offset), offset, extent.End, 0);
         // Of another log nobody can count what is missing.
         var lost = Math.Max(0, extent.Start - offset);
         metrics.PlaceLost(consumer, lost);
         log.PlaceLost(consumer, partition.ToString(), offset, extent.Start, extent.End);
-        return new FoundPlace(topicId, extent.Start, extent.End, lost);
+        return new FoundPlace(history.IdAt(extent.Start), extent.Start, extent.End, lost);
     }
 
     /// <summary>Notes how far a partition is processed that was found here.</summary>
     public Task KeepAsync(TopicPartition partition, long nextOffset, CancellationToken stop) =>
-        _found.TryGetValue(partition, out var place) ? kept.SaveAsync(place, nextOffset, stop) : Task.CompletedTask;
+        _found.TryGetValue(partition, out var found)
+            ? kept.SaveAsync(found.Place, found.Generation, nextOffset, stop)
+            : Task.CompletedTask;
 }

@@ -4,6 +4,7 @@ using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Operations;
 using Pipeline.Operations.TrafficRules;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
@@ -35,6 +36,7 @@ static class ConsumingServices
             RecordReading.Of(p.GetRequiredService<ProcessorsOptions>(), p.GetRequiredService<TimeProvider>())
         );
         services.AddSingleton<GroupOffsetStore>().AddKeyedSingleton<CommittedPlace>(KeyedService.AnyKey);
+        services.AddVerification();
         services.AddTrafficRuleMonitor();
         services.AddSingleton<ProcessEnd>();
     }

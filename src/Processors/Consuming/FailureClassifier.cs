@@ -2,6 +2,7 @@ using Confluent.Kafka;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Processors.Retries.RabbitMq;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
@@ -44,6 +45,7 @@ public static class FailureClassifier
         {
             DependencyUnavailableException open => new Failure(FailureKind.Transient, open.Dependency),
             LogMismatchException => new Failure(FailureKind.Stopped),
+            RecordsChangedException => new Failure(FailureKind.Fenced, Dependencies.Kafka),
             FencedException => new Failure(FailureKind.Fenced, Dependencies.Postgres),
             TopicUnavailableException or KafkaException => new Failure(FailureKind.Transient, Dependencies.Kafka),
             RabbitMqUnavailableException => new Failure(FailureKind.Transient, Dependencies.RabbitMq),

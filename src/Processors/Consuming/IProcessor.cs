@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using Pipeline.Processors.Verification;
 
 namespace Pipeline.Processors.Consuming;
 
@@ -48,6 +49,14 @@ interface IPartitionProcessor : IAsyncDisposable
     /// <summary>Becomes the owner and says from which offset to consume. Called again after every failure.</summary>
     /// <exception cref="LogMismatchException">The partition stops until an operator decides.</exception>
     Task<long> AcquireAsync(CancellationToken stop);
+
+    /// <summary>The processor opens it and passes each batch to it. The worker starts it.</summary>
+    PartitionVerifier? Verifier => null;
+
+    /// <summary>
+    /// Called every few seconds without a batch. It throws if PostgreSQL has lost what was stored before this offset.
+    /// </summary>
+    Task CheckAsync(long nextOffset, CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Whether somebody waits for this partition: then no batch waits to fill.</summary>
     bool IsAwaited => false;

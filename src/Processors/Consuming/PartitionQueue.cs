@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
@@ -16,6 +17,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
     readonly Queue<QueuedRecord> _records = new();
     readonly QueuedRecord.Writer _writer = new();
     TaskCompletionSource _changed = NewSignal();
+    OverlapCheck _overlap = new(default);
     long _bytes;
     long _position;
     long _end;
@@ -36,13 +38,15 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
     }
 
     /// <summary>Opens the queue; the next record is expected at or after <paramref name="position"/>.</summary>
-    public void Restart(long position)
+    /// <param name="anchor">Where the client starts, if that is before the position.</param>
+    public void Restart(long position, Anchor? anchor = null)
     {
         lock (_sync)
         {
             _records.Clear();
             _bytes = 0;
             _position = _end = position;
+            _overlap = new OverlapCheck(anchor ?? new Anchor(position, null));
             _open = true;
             _broken = false;
         }
@@ -55,13 +59,19 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
         {
             if (!_open)
                 return false;
+            if (!_overlap.Accepts(record, _end))
+            {
+                _changed.TrySetResult();
+                return false;
+            }
             if (record.IsPartitionEOF)
             {
-                _end = Math.Max(_end, record.Offset);
+                _end = record.Offset;
             }
-            else if (record.Offset >= _end)
+            else
             {
                 var queued = _writer.Add(record);
+                _overlap.Advance(queued.Offset, queued.Checksum);
                 _records.Enqueue(queued);
                 _bytes += Size(queued);
                 _end = record.Offset + 1;
@@ -70,6 +80,13 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
             return _records.Count >= recordsMax || _bytes >= bytesMax;
         }
     }
+
+    /// <summary>Whether <see cref="Rewind"/> must be called. For the poll thread only.</summary>
+    public bool NeedsRewind => _overlap.NeedsRewind;
+
+    /// <summary>Expects the last record again before any other. For the poll thread only.</summary>
+    /// <returns>The offset to seek to.</returns>
+    public long Rewind() => _overlap.Rewind();
 
     /// <summary>The log cannot be read on from here: the worker is to acquire it again.</summary>
     public void Break()
@@ -155,6 +172,8 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
 
     void ThrowIfBroken()
     {
+        if (_open && _overlap.HasFailed)
+            throw new RecordsChangedException(_overlap.Anchor.Offset);
         if (_broken)
             throw new TopicUnavailableException("the partition cannot be read from the current offset");
     }

@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Hosting;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.Consuming;
@@ -75,6 +76,9 @@ sealed class PartitionWorker(
 
     public long NextOffset { get; private set; }
 
+    /// <summary>Where the client starts to read after the last acquisition.</summary>
+    public Anchor Anchor { get; private set; }
+
     /// <summary>Whether <see cref="NextOffset"/> is known: from the first acquisition on, also after failures.</summary>
     public bool HasPlace { get; private set; }
 
@@ -128,6 +132,9 @@ sealed class PartitionWorker(
                 Attempt++;
                 NextOffset = await processor.AcquireAsync(_end.Token);
                 HasPlace = true;
+                Anchor = processor.Verifier is { } verifier
+                    ? await verifier.StartAsync(NextOffset, _end.Token)
+                    : new Anchor(NextOffset, null);
                 settings.Metrics.Acquired(settings.Consumer);
                 source.Start(this, NextOffset);
                 await ProcessAsync(() => failures = 0);
@@ -151,12 +158,19 @@ sealed class PartitionWorker(
     /// </summary>
     async Task ProcessAsync(Action succeeded)
     {
+        var tended = settings.Clock.GetTimestamp();
         while (true)
         {
-            using var due = new CancellationTokenSource(settings.TendEvery, settings.Clock);
+            var from = NextOffset;
+            using var due = new CancellationTokenSource(settings.CheckEvery, settings.Clock);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(due.Token, _end.Token);
             if (!await ProcessUntilAsync(either.Token, succeeded))
                 return;
+            if (NextOffset == from)
+                await processor.CheckAsync(NextOffset, settings.Abort);
+            if (settings.Clock.GetElapsedTime(tended) < settings.TendEvery)
+                continue;
+            tended = settings.Clock.GetTimestamp();
             await processor.TendAsync(settings.Abort);
         }
     }
@@ -165,6 +179,7 @@ sealed class PartitionWorker(
     async Task<bool> ProcessUntilAsync(CancellationToken due, Action succeeded)
     {
         var options = settings.Options;
+        var end = processor.Verifier?.End ?? long.MaxValue;
         while (true)
         {
             long before;
@@ -180,7 +195,7 @@ sealed class PartitionWorker(
                     processor.IsAwaited ? TimeSpan.Zero : settings.Linger,
                     due
                 );
-                before = await processor.LimitAsync(NextOffset, due);
+                before = Math.Min(end, await processor.LimitAsync(NextOffset, due));
                 if (settings.IsPaused(partition))
                     continue;
             }
@@ -205,7 +220,9 @@ sealed class PartitionWorker(
             settings.Metrics.Processed(settings.Consumer, batch.Records.Count);
             succeeded();
             source.Store(this, NextOffset);
-            if (NextOffset != batch.Next)
+            if (NextOffset == end)
+                processor.Verifier!.FinishGeneration();
+            if (NextOffset != batch.Next || NextOffset == end)
                 return false;
         }
     }
@@ -238,6 +255,8 @@ sealed class PartitionWorker(
         LastError = e is LogMismatchException mismatch ? $"{e.Message} ({mismatch.Code})" : e.Message;
         _processingMs = null;
         Failures = new PartitionFailures(Failures.Count + 1, e.Message, settings.Clock.GetUtcNow());
+        if (e is RecordsChangedException)
+            processor.Verifier?.DistrustAnchor();
         var failure = FailureClassifier.Classify(e);
         settings.Metrics.Failure(settings.Consumer, failure);
         switch (failure.Kind)
@@ -329,6 +348,9 @@ sealed record WorkerSettings(
 
     /// <summary>Whether an operator holds a partition.</summary>
     public Func<TopicPartition, bool> IsPaused { get; init; } = _ => false;
+
+    /// <summary>How often an idle partition is checked.</summary>
+    public TimeSpan CheckEvery { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How often a partition is tended.</summary>
     public TimeSpan TendEvery { get; init; } = TimeSpan.FromHours(1);

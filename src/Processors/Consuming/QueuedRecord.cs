@@ -2,6 +2,7 @@ using System.Collections;
 using System.Runtime.InteropServices;
 using Confluent.Kafka;
 using Pipeline.Contracts;
+using Pipeline.Processors.Verification;
 
 namespace Pipeline.Processors.Consuming;
 
@@ -19,6 +20,7 @@ readonly struct QueuedRecord
     {
         (_large, _chunk, _start) = (chunk is null ? record : null, chunk, chunk?.Length ?? 0);
         (Offset, Timestamp, ValueBytes) = (record.Offset, record.Message.Timestamp, record.Message.Value?.Length ?? 0);
+        Checksum = RecordChecksum.Of(record.Message);
     }
 
     public long Offset { get; }
@@ -26,6 +28,8 @@ readonly struct QueuedRecord
     public Timestamp Timestamp { get; }
 
     public int ValueBytes { get; }
+
+    public int Checksum { get; }
 
     /// <summary>Each call makes new objects.</summary>
     public ConsumeResult<byte[], byte[]> Read()
@@ -109,6 +113,8 @@ readonly struct QueuedRecord
         public int Count => records.Count;
 
         public ConsumeResult<byte[], byte[]> this[int index] => records[index].Read();
+
+        public (long Offset, int Checksum) ChecksumAt(int index) => (records[index].Offset, records[index].Checksum);
 
         public IEnumerator<ConsumeResult<byte[], byte[]>> GetEnumerator() =>
             records.Select(record => record.Read()).GetEnumerator();

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Confluent.Kafka;
+using Pipeline.Processors.Verification;
 
 namespace Pipeline.Processors.Consuming;
 
@@ -24,6 +25,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
     readonly ConcurrentDictionary<TopicPartition, PartitionWorker> _workers = new();
     readonly ConcurrentDictionary<PartitionWorker, Task> _ending = new();
     readonly HashSet<TopicPartition> _unpaused = [];
+    readonly BrokerConnections _connections = new();
     IReadOnlyList<PartitionWorker> _last = [];
     volatile GroupState _group = GroupState.Unknown;
 
@@ -39,13 +41,13 @@ sealed class RecordPoller : IRecordSource, IDisposable
         _newWorker = newWorker;
         _metrics = metrics;
         _log = log;
-        _consumer = new ConsumerBuilder<byte[], byte[]>(config)
+        _consumer = new ConsumerBuilder<byte[], byte[]>(BrokerConnections.WithLog(config))
             .SetPartitionsAssignedHandler((_, assigned) => assigned.Select(Assign).ToList())
             .SetPartitionsRevokedHandler((_, revoked) => End(revoked))
             .SetPartitionsLostHandler((_, lost) => End(lost))
             .SetErrorHandler((_, error) => NoteError(error))
             .SetStatisticsHandler((_, statistics) => _group = GroupState.Read(statistics) ?? _group)
-            .SetLogHandler((_, _) => { })
+            .SetLogHandler((_, message) => _connections.OnLog(message))
             .Build();
     }
 
@@ -150,14 +152,35 @@ sealed class RecordPoller : IRecordSource, IDisposable
         try
         {
             var record = _consumer.Consume(PollTimeout);
+            if (_connections.TakeNew())
+            {
+                // The broker may have restarted with older data. The record is fetched again.
+                foreach (var started in _workers.Values.Where(w => w.Started))
+                    Rewind(started);
+                return;
+            }
             if (record is null || !_workers.TryGetValue(record.TopicPartition, out var worker) || !worker.Started)
                 return;
             if (worker.Queue.Add(record) && _unpaused.Remove(worker.Partition))
                 _consumer.Pause([worker.Partition]);
+            else if (worker.Queue.NeedsRewind)
+                Rewind(worker);
         }
         catch (ConsumeException e) when (!e.Error.IsFatal)
         {
             Survive(e);
+        }
+    }
+
+    void Rewind(PartitionWorker worker)
+    {
+        try
+        {
+            _consumer.Seek(new TopicPartitionOffset(worker.Partition, worker.Queue.Rewind()));
+        }
+        catch (KafkaException)
+        {
+            Halt(worker);
         }
     }
 
@@ -214,7 +237,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
             return;
         try
         {
-            var from = new TopicPartitionOffset(worker.Partition, offset);
+            var from = new TopicPartitionOffset(worker.Partition, worker.Anchor.Offset);
             if (worker.Unreadable)
                 Reassign(from);
             else
@@ -235,7 +258,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
             return;
         }
         worker.Unreadable = false;
-        worker.Queue.Restart(offset);
+        worker.Queue.Restart(offset, worker.Anchor);
         worker.Started = true;
         worker.NoteRunning();
         // Never a partition that runs: resuming it makes the client forget what it has fetched and start again from its

@@ -33,7 +33,7 @@ static class EventServices
         );
         services.AddDailyRollup(p => p.GetRequiredService<ProcessorsOptions>().DaysInterval);
         services.AddTaskFollower(p => p.GetRequiredService<ProcessorsOptions>().TaskTimesInterval);
-        services.AddHostedService<ConservationWatch>();
+        services.AddHostedService<ConservationWatch>().AddHostedService<ChecksumCleanupWorker>();
         services.AddRetention();
         services.AddSingleton<PoisonRecords>().AddSingleton<LiveOutcomes>();
         services.AddHostedService<ReplayConsumers>().AddReplays();

@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Verification;
 
 namespace Pipeline.Processors.Events;
 
@@ -11,6 +12,7 @@ namespace Pipeline.Processors.Events;
 sealed class EventsInfluxProcessor(
     KafkaOptions kafka,
     [FromKeyedServices(Roles.EventsInflux)] CommittedPlace place,
+    NewPartitionVerifier newVerifier,
     PointWriter points,
     EventsPostgresState postgres,
     RecordReading reading,
@@ -28,6 +30,7 @@ sealed class EventsInfluxProcessor(
             kafka.Events.First(t => t.Name == partition.Topic),
             source,
             place,
+            newVerifier(partition, BeyondHead.Continue),
             points,
             postgres,
             reading,

@@ -4,6 +4,7 @@ using Pipeline.Hosting.Health;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Replays;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors.Events;
@@ -13,6 +14,7 @@ namespace Pipeline.Processors.Events;
 /// </summary>
 /// <param name="postgres">The circuit breaker that every use of PostgreSQL goes through.</param>
 /// <param name="reporter">Null for a replay, whose batches don't count in any metric.</param>
+/// <param name="newVerifier">Null for a replay, which verifies only the records that it reads from Kafka.</param>
 sealed class EventsPostgresProcessor(
     KafkaOptions kafka,
     ITopicLogs logs,
@@ -23,7 +25,8 @@ sealed class EventsPostgresProcessor(
     TimeProvider clock,
     ILogger<EventsPostgresProcessor> logger,
     StoredBatchReporter? reporter = null,
-    TrafficRuleMonitor? rules = null
+    TrafficRuleMonitor? rules = null,
+    NewPartitionVerifier? newVerifier = null
 ) : IProcessor
 {
     public string Name => Roles.EventsPostgres;
@@ -57,7 +60,8 @@ sealed class EventsPostgresProcessor(
             logger,
             reporter,
             rules,
-            Live
+            Live,
+            newVerifier?.Invoke(partition, BeyondHead.Reacquire)
         );
     }
 }

@@ -3,6 +3,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Hosting;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
@@ -17,6 +18,7 @@ sealed class InfluxPartition(
     TopicOptions topic,
     IRecordSource source,
     CommittedPlace place,
+    PartitionVerifier verifier,
     PointWriter points,
     EventsPostgresState postgres,
     RecordReading reading,
@@ -40,9 +42,11 @@ sealed class InfluxPartition(
 
     public PartitionCounts Counts { get; private set; } = PartitionCounts.None;
 
+    public PartitionVerifier Verifier => verifier;
+
     public async Task<long> AcquireAsync(CancellationToken stop)
     {
-        var (topicId, offset, end, lost) = await place.FindAsync(partition, source, stop);
+        var (topicId, offset, end, lost) = await place.FindAsync(partition, source, verifier, stop);
         Counts += new PartitionCounts(LostOffsets: lost);
         _log = new ConsumerPartition(Roles.EventsInflux, partition.Topic, topicId, partition.Partition.Value);
         _record = new EventRecord(topic, topicId, clock);
@@ -54,6 +58,7 @@ sealed class InfluxPartition(
     public async Task<long> ProcessAsync(RecordBatch records, CancellationToken stop)
     {
         using var trace = MessageTraces.Process(_log!.Traced(records.Records.Count), records.Records.TracesOf());
+        await verifier.VerifyAsync(records, stop);
         // A write of points that were read before a tombstone came ends within its timeout: the erasure waits for that.
         if (await postgres.RefreshAsync(_tombstones, stop))
             await _times!.RenewAsync(stop);

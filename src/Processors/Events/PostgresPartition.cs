@@ -5,6 +5,7 @@ using Pipeline.Hosting;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Replays;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
@@ -26,7 +27,8 @@ sealed class PostgresPartition(
     ILogger logger,
     StoredBatchReporter? reporter,
     TrafficRuleMonitor? rules,
-    LiveOutcomes? live
+    LiveOutcomes? live,
+    PartitionVerifier? verifier
 ) : IPartitionProcessor
 {
     readonly PoisonGuard _guard = new(options.BatchEventsMax);
@@ -39,15 +41,27 @@ sealed class PostgresPartition(
 
     public PartitionCounts Counts { get; private set; } = PartitionCounts.None;
 
+    public PartitionVerifier? Verifier => verifier;
+
     public async Task<long> AcquireAsync(CancellationToken stop)
     {
         var topicId = await logs.ReadIdAsync(partition.Topic);
-        var extent = await logs.ReadExtentAsync(partition);
+        (PartitionHistory? history, var extent) = verifier is null
+            ? (null, await logs.ReadExtentAsync(partition))
+            : await verifier.OpenAsync(topicId, stop);
         // Asked again, so that the extent is known to be that of this log and not of one made in between.
         await AssertIsTopicsAsync(topicId);
-        _log = new ConsumerPartition(Roles.EventsPostgres, partition.Topic, topicId, partition.Partition.Value);
-        _builder = new PostgresBatchBuilder(topic, topicId, reader, clock);
-        var fence = await AcquireAsync(_log, extent, stop);
+        var log = new ConsumerPartition(Roles.EventsPostgres, partition.Topic, topicId, partition.Partition.Value);
+        if (history?.Losses.FirstOrDefault(loss => loss.StopsPartition) is { } unsafeLoss)
+            throw new LogMismatchException(
+                log,
+                "ledger_expired",
+                $"{log}: Kafka has lost records. Those from offset {unsafeLoss.FromOffset} on must be read again, "
+                    + "but retention has removed their ids or rows, so some may be stored twice."
+            );
+        var fence = await AcquireAsync(log with { History = history }, extent, stop);
+        _log = log with { TopicId = fence.Log.TopicId };
+        _builder = new PostgresBatchBuilder(topic, _log.TopicId, reader, clock);
         _guard.Acquired(
             fence,
             extent.End,
@@ -90,7 +104,9 @@ sealed class PostgresPartition(
         var topicId = logs.ReadIdAsync(partition.Topic);
         if (records is { HasGaps: true, IsComplete: false })
             records = await ReadableAsync(records);
-        if (await topicId != _log!.TopicId)
+        if (verifier is not null)
+            await verifier.VerifyAsync(records, stop);
+        if (PartitionHistory.KafkaIdOf(await topicId) != PartitionHistory.KafkaIdOf(_log!.TopicId))
             throw new TopicUnavailableException($"{partition.Topic} was recreated");
         for (var rest = records; rest.From < rest.Next; )
         {
@@ -235,6 +251,9 @@ sealed class PostgresPartition(
                 : $"offset {gap} appears to have no record; reading it again to confirm"
         );
     }
+
+    public Task CheckAsync(long nextOffset, CancellationToken cancellationToken) =>
+        postgres.RunAsync(writer.CheckAsync, cancellationToken);
 
     public Task TendAsync(CancellationToken stop) => postgres.RunAsync(writer.TendAsync, stop);
 

@@ -4,6 +4,7 @@ using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Events;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Offsets;
 
@@ -27,7 +28,8 @@ sealed class ReplayPartition(
     ReplayPositions positions,
     ReplayPace pace,
     Turns rowBatches,
-    TimeProvider clock
+    TimeProvider clock,
+    PartitionVerifier verifier
 ) : IPartitionProcessor
 {
     static readonly TimeSpan Look = TimeSpan.FromMilliseconds(50),
@@ -46,14 +48,17 @@ sealed class ReplayPartition(
 
     public bool IsAwaited => pace.IsAwaited;
 
+    public PartitionVerifier Verifier => verifier;
+
     public async Task<long> AcquireAsync(CancellationToken stop)
     {
         await WhileOverAsync(stop);
-        _topicId = await logs.Kafka.ReadIdAsync(partition.Topic);
+        var kafkaId = await logs.Kafka.ReadIdAsync(partition.Topic);
         var stored = (await rows.PartitionsAsync(partition.Topic, stop))
             .Where(l => l.Partition == partition.Partition.Value)
             .ToList();
-        var log = stored.Find(l => l.TopicId == _topicId);
+        // Earlier generations are read from their rows, which include the records that Kafka has lost.
+        var log = stored.FindLast(l => PartitionHistory.KafkaIdOf(l.TopicId) == kafkaId);
         // Before anything is read, so that live's rows of this log stay.
         var span = log is null ? default : await positions.ReadAsync(replay, log, stop);
         await ReadEarlierAsync(_events, partition.Topic, stored.TakeWhile(l => l != log), stop);
@@ -62,12 +67,17 @@ sealed class ReplayPartition(
             throw new TopicUnavailableException(
                 $"The replay is waiting for the live consumer to start storing {partition}."
             );
-        _startsAt = span.StartsAt ?? log.FirstOffset;
-        logs.ReadKafkas(_startsAt);
+        (_topicId, _startsAt) = (log.TopicId, span.StartsAt ?? log.FirstOffset);
+        logs.ReadKafkas(_topicId, _startsAt);
         var next = await _events.AcquireAsync(stop);
         next = await ReadLostAsync(log, next, span.EndsAt ?? long.MaxValue, stop);
         await UntilMoreAsync(log, next, stop);
-        return next;
+        var (history, _) = await verifier.OpenAsync(kafkaId, stop);
+        return history.IdAt(next) == _topicId
+            ? next
+            : throw new TopicUnavailableException(
+                $"The replay is waiting for the live consumer to recover {partition}."
+            );
     }
 
     /// <summary>Live needs the processor when a replay has taken its place. A session is opened afterwards.</summary>
@@ -85,7 +95,7 @@ sealed class ReplayPartition(
         {
             var span = await positions.ReadAsync(replay, log, stop);
             if (span.IsClosed)
-                throw new TopicUnavailableException($"Topic {partition.Topic} was recreated.");
+                throw new TopicUnavailableException($"Topic {partition.Topic} was recreated or has lost records.");
             if (span.Limit > next)
                 return;
             await Task.Delay(next >= span.EndsAt ? LookWhenDone : Look, clock, stop);
@@ -211,7 +221,18 @@ sealed class ReplayPartition(
         }
     }
 
-    public Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop) => StoreAsync(_events, batch, stop);
+    public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop)
+    {
+        await verifier.VerifyAsync(batch, stop);
+        return await StoreAsync(_events, batch, stop);
+    }
+
+    /// <summary>Also notices a new generation, whose lost records the replay must read from their rows.</summary>
+    public async Task CheckAsync(long nextOffset, CancellationToken cancellationToken)
+    {
+        await verifier.CheckPositionAsync(nextOffset, cancellationToken);
+        await _events.CheckAsync(nextOffset, cancellationToken);
+    }
 
     /// <summary>At its pace, which may be part after part.</summary>
     async Task<long> StoreAsync(IPartitionProcessor to, RecordBatch batch, CancellationToken stop)
@@ -260,7 +281,7 @@ sealed class ReplayPartition(
         if (replay.IsPartial)
             return;
         await ReadAbandonedAsync(stop);
-        logs.ReadKafkas(_startsAt);
+        logs.ReadKafkas(_topicId, _startsAt);
     }
 
     public Task ReleaseAsync(CancellationToken stop) => _events.ReleaseAsync(stop);

@@ -4,6 +4,7 @@ using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Events;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Replays;
@@ -21,6 +22,7 @@ sealed class ReplayProcessor(
     LiveOutcomes liveOutcomes,
     LiveWork liveWork,
     ITopicCatalog catalog,
+    NewPartitionVerifier newVerifier,
     StoredRecords records,
     ReplayPositions positions,
     ProcessorsOptions options,
@@ -75,7 +77,8 @@ sealed class ReplayProcessor(
             positions,
             _pace,
             _rowBatches,
-            clock
+            clock,
+            newVerifier(partition, BeyondHead.Continue)
         );
     }
 }

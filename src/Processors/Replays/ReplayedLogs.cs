@@ -14,16 +14,23 @@ sealed class ReplayedLogs(ITopicCatalog kafka) : ITopicLogs
 {
     StoredPartition? _earlier;
     long? _startsAt;
+    string _generationId = "";
 
     public ITopicCatalog Kafka => kafka;
 
     public void ReadEarlier(StoredPartition log) => _earlier = log;
 
     /// <param name="startsAt">Where the replay's log begins.</param>
-    public void ReadKafkas(long startsAt) => (_earlier, _startsAt) = (null, startsAt);
+    public void ReadKafkas(string generationId, long startsAt) =>
+        (_earlier, _generationId, _startsAt) = (null, generationId, startsAt);
 
-    public Task<string> ReadIdAsync(string topic) =>
-        _earlier is { } log ? Task.FromResult(log.TopicId) : kafka.ReadIdAsync(topic);
+    public async Task<string> ReadIdAsync(string topic)
+    {
+        if (_earlier is { } log)
+            return log.TopicId;
+        var id = await kafka.ReadIdAsync(topic);
+        return id == PartitionHistory.KafkaIdOf(_generationId) ? _generationId : id;
+    }
 
     public async Task<PartitionExtent> ReadExtentAsync(TopicPartition partition)
     {

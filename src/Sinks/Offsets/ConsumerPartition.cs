@@ -1,3 +1,5 @@
+using Pipeline.Sinks.Postgres;
+
 namespace Pipeline.Sinks.Offsets;
 
 /// <summary>
@@ -12,6 +14,23 @@ sealed record ConsumerPartition(string Consumer, string Topic, string TopicId, i
     /// the new incarnation.
     /// </summary>
     public string? Replaces { get; init; }
+
+    /// <summary>
+    /// For an acquisition: chooses the generation, whose id the fence then has. Null if <see cref="TopicId"/> already
+    /// names one, as in a replay.
+    /// </summary>
+    public PartitionHistory? History { get; init; }
+
+    /// <summary>The generation to acquire, given the open row's id, if any, and the partition's first offset.</summary>
+    /// <exception cref="FencedException">The row is in a generation that the caller doesn't know yet.</exception>
+    public ConsumerPartition InGeneration(string? storedId, long start)
+    {
+        if (storedId is null || PartitionHistory.KafkaIdOf(storedId) != PartitionHistory.KafkaIdOf(TopicId))
+            return this with { TopicId = History?.IdAt(start) ?? TopicId };
+        if (PartitionHistory.GenerationOf(storedId) > (History?.Generation ?? PartitionHistory.GenerationOf(TopicId)))
+            throw new FencedException($"{this} is already in a later generation");
+        return History is null ? this : this with { TopicId = storedId };
+    }
 
     public override string ToString() => $"{Topic}[{Partition}]";
 }

@@ -37,7 +37,8 @@ sealed class PartitionOwnership(OwnershipRules rules)
         {
             try
             {
-                return await TryAcquireAsync(session, source, extent, cancellationToken);
+                if (await TryAcquireAsync(session, source, extent, cancellationToken) is { } fence)
+                    return fence;
             }
             catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.LockNotAvailable)
             {
@@ -64,13 +65,26 @@ sealed class PartitionOwnership(OwnershipRules rules)
     }
 
     /// <summary>
+    /// Fails if PostgreSQL has gone back in time. A failover ends the session, so usually the query itself fails.
+    /// </summary>
+    public static async Task CheckAsync(NpgsqlConnection session, Fence fence, CancellationToken cancellationToken)
+    {
+        var stored = await session
+            .Command("SELECT next_offset FROM offsets WHERE log_id = $1", fence.LogId)
+            .FirstOrDefaultAsync<long>(cancellationToken);
+        if (stored < fence.NextOffset)
+            throw new FencedException($"{fence.Log} went back from offset {fence.NextOffset} to {stored}");
+    }
+
+    /// <summary>
     /// A replay commits asynchronously, which leaves the disk to the live consumer. If PostgreSQL crashes, the last
     /// batches are lost with their offsets and are read again. Anything that depends on a batch, such as a promotion,
     /// commits later and synchronously, which also flushes all earlier commits.
     /// </summary>
     string Durability => rules.Replay is null ? "" : "; SET synchronous_commit = off";
 
-    async Task<Fence> TryAcquireAsync(
+    /// <returns>Null if the partition has moved to its next generation, which must now be acquired.</returns>
+    async Task<Fence?> TryAcquireAsync(
         NpgsqlConnection session,
         ConsumerPartition source,
         PartitionExtent extent,
@@ -87,10 +101,23 @@ sealed class PartitionOwnership(OwnershipRules rules)
             await path.ExecuteNonQueryAsync(cancellationToken);
 
         var stored = await FindAsync(session, source, cancellationToken);
+        source = source.InGeneration(stored?.TopicId, extent.Start);
         if (stored is { } row && row.TopicId != source.TopicId)
         {
-            await CloseForNewLogAsync(session, source, row, cancellationToken);
+            await CloseForNewLogAsync(session, source, row, extent, cancellationToken);
             stored = null;
+        }
+        if (
+            stored is { } open
+            && source.History?.Resume(open.TopicId, open.NextOffset) is var (id, offset)
+            && id != open.TopicId
+        )
+        {
+            // Committed by itself, so that an operator sees the new row if its records have expired.
+            await CloseAsync(session, open, cancellationToken);
+            await InsertAsync(session, source with { TopicId = id }, offset, cancellationToken);
+            await transaction.CommitAsync(cancellationToken);
+            return null;
         }
         if (stored is null)
             await InsertAsync(session, source, extent.Start, cancellationToken);
@@ -157,6 +184,7 @@ sealed class PartitionOwnership(OwnershipRules rules)
         NpgsqlConnection session,
         ConsumerPartition source,
         StoredLog stored,
+        PartitionExtent extent,
         CancellationToken cancellationToken
     )
     {
@@ -168,11 +196,18 @@ sealed class PartitionOwnership(OwnershipRules rules)
                 source,
                 "topic_changed",
                 $"{source}: the topic was recreated (its id changed from {stored.TopicId} to {source.TopicId}). "
-                    + $"The old topic is stored up to offset {stored.NextOffset}."
+                    + $"The old topic is stored up to offset {stored.NextOffset}, and its later records are gone. "
+                    + $"The new partition has {extent.End - extent.Start} records. If they are mirrored copies, "
+                    + "those without an event_id may be stored twice: see docs/guides/server-restores.md."
             )
             {
                 StoredTopicId = stored.TopicId,
             };
+        await CloseAsync(session, stored, cancellationToken);
+    }
+
+    static async Task CloseAsync(NpgsqlConnection session, StoredLog stored, CancellationToken cancellationToken)
+    {
         await using var command = session.Command(
             "UPDATE offsets SET closed_at = now(), epoch = epoch + 1, "
                 + "owner = NULL, backend_pid = NULL, backend_start = NULL WHERE log_id = $1",

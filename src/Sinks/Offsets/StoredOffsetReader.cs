@@ -6,9 +6,9 @@ namespace Pipeline.Sinks.Offsets;
 /// <summary>Reads how much of a topic events-postgres has stored in the live revision.</summary>
 sealed class StoredOffsetReader(NpgsqlDataSource database)
 {
-    const string Sql = """
+    static readonly string Sql = $"""
         SELECT partition, next_offset FROM pipeline.offsets
-        WHERE consumer = 'events-postgres' AND topic_id = $1 AND closed_at IS NULL
+        WHERE consumer = 'events-postgres' AND {PartitionHistory.KafkaIdSql("topic_id")} = $1 AND closed_at IS NULL
         """;
 
     /// <returns>The first offset that is not stored, for each partition that has ever had an owner.</returns>

@@ -17,7 +17,9 @@ sealed class LogMismatchException(ConsumerPartition log, string code, string mes
     /// <summary>The partition that stops.</summary>
     public ConsumerPartition Log { get; } = log;
 
-    /// <summary><c>topic_changed</c>, <c>records_expired</c> or <c>offset_beyond_end</c>.</summary>
+    /// <summary>
+    /// <c>topic_changed</c>, <c>records_expired</c>, <c>ledger_expired</c> or <c>offset_beyond_end</c>.
+    /// </summary>
     public string Code { get; } = code;
 
     /// <summary>For <c>topic_changed</c>: the id of the open log that is stored.</summary>

@@ -33,6 +33,15 @@ sealed class Tombstones
 {
     public const string ReadVersion = "SELECT version FROM control.tombstone_state";
 
+    /// <summary>
+    /// Versions follow the clock, so that none repeats after PostgreSQL has gone back in time. A cache would take the
+    /// new erasure for one that it has.
+    /// </summary>
+    public const string RaiseVersion = """
+        UPDATE control.tombstone_state
+        SET version = greatest(version + 1, (extract(epoch FROM clock_timestamp()) * 1000000)::bigint)
+        """;
+
     /// <summary>The cache of user hashes is cleared when it reaches this size.</summary>
     const int HashesMax = 20_000;
 

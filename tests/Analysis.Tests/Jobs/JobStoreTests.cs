@@ -356,6 +356,28 @@ public sealed class JobStoreTests
     }
 
     [Fact]
+    public async Task Jobs_that_have_not_changed_since_Kafka_lost_records_are_abandoned()
+    {
+        await using var store = await Store.MigratedAsync();
+        var results = new JobResultStore(store.Pool);
+        await Process(store, "one").AdmitAsync([(Task("before"), false)], Stop);
+        Assert.Equal(0, await results.AbandonLostAsync(TimeSpan.Zero, Stop));
+        await store.ExecuteAsync(
+            """
+            INSERT INTO control.incidents (topic, topic_id, partition, generation, is_event_topic, from_offset, to_offset)
+            VALUES ('t', 'T', 0, 1, false, 0, 1)
+            """
+        );
+        await Process(store, "one").AdmitAsync([(Task("after"), false)], Stop);
+        Assert.Equal(0, await results.AbandonLostAsync(TimeSpan.FromHours(1), Stop));
+        Assert.Equal(1, await results.AbandonLostAsync(TimeSpan.Zero, Stop));
+        Assert.Equal(
+            ["1,2,8|0|not_read", "1,2|0"],
+            [await StateAsync(store, "before"), await StateAsync(store, "after")]
+        );
+    }
+
+    [Fact]
     public async Task Old_unread_jobs_are_abandoned_and_old_finished_jobs_are_deleted()
     {
         await using var store = await Store.MigratedAsync();

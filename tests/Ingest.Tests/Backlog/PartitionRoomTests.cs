@@ -9,6 +9,16 @@ public sealed class PartitionRoomTests
     const int KeptBytes = 5 * 1024 * 1024;
 
     [Fact]
+    public void Records_that_Kafka_has_lost_do_not_keep_a_partition_closed()
+    {
+        var room = new PartitionRoom(KeptBytes, keepsNoMore: false);
+        room.Look(new HeldOffsets(0, Fill(room)), 20);
+        Assert.True(room.IsClosed);
+        room.Look(new HeldOffsets(0, 20), 20);
+        Assert.Equal((0, Room.Taken), (room.UnreadBytes, room.TryTake(1000)));
+    }
+
+    [Fact]
     public void A_full_partition_refuses_until_half_of_its_room_is_free_again()
     {
         var room = new PartitionRoom(KeptBytes, keepsNoMore: true);

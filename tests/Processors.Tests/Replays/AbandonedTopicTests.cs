@@ -9,6 +9,7 @@ using Pipeline.Operations.Replays.Reading;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Events;
 using Pipeline.Processors.Replays;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Schema;
@@ -234,7 +235,15 @@ public sealed class AbandonedTopicTests
             new ReplayPositions(store.Pool),
             new ReplayPace(TimeProvider.System),
             new Turns(1),
-            clock
+            clock,
+            // The topic is empty, so nothing is scanned.
+            new PartitionVerifier(
+                Quiet,
+                BeyondHead.Continue,
+                new PostgresHistoryStore(store.Pool, Breaker.NeverOpen(Dependencies.Postgres)),
+                logs,
+                null!
+            )
         );
     }
 

@@ -54,4 +54,19 @@ enum Bug
 
     /// <summary>What an owner had in hand when it vanished is taken to reach to the log's end.</summary>
     WholeLogSuspected,
+
+    /// <summary>After a new connection, the client continues without reading its last record again.</summary>
+    NoRewindAfterReconnect,
+
+    /// <summary>A new owner checks only the partition's end, and not the last record.</summary>
+    AnchorNotCompared,
+
+    /// <summary>A loss is taken to start one offset after the divergence.</summary>
+    DivergenceTooLate,
+
+    /// <summary>The checksums of lost records stay in the history.</summary>
+    LostChecksumsKept,
+
+    /// <summary>An idle owner doesn't check whether PostgreSQL has gone back.</summary>
+    IdleOwnerNotChecked,
 }

@@ -16,6 +16,7 @@ enum Invariant
     InnocentsLive,
     SuspicionIsEarned,
     EverythingIsStoredInTime,
+    NoFalseIncident,
     NothingUnforeseen,
 }
 
@@ -40,16 +41,43 @@ sealed class Checker(World world)
         {
             if (!_stored.Add(stored.EventId) || !row.Rows.TryAdd(stored.Offset, stored))
                 Violated(Invariant.StoredOnce, $"{row} offset {stored.Offset}: id {stored.EventId} is stored already");
-            if (stored.Offset >= row.Log.End || !IsAt(row, stored.Offset, stored.Value))
+            if (row.Log.Find(stored.Offset, stored.LoggedAtUs).Message?.Value.SequenceEqual(stored.Value) != true)
                 Violated(Invariant.RowIsItsRecord, $"{row} offset {stored.Offset}: the row is another record's");
         }
     }
+
+    public void StoreWentBack() => _stored.IntersectWith(world.Store.Ledger.Keys);
+
+    /// <summary>No record gets an outcome in two generations.</summary>
+    public void Read(LogRow row, EventBatch batch)
+    {
+        var records = batch
+            .Events.Select(e => (e.Offset, e.LoggedAtUs))
+            .Concat(batch.DeadLetters.Select(d => (d.Offset, d.LoggedAtUs)));
+        foreach (var (offset, loggedAtUs) in records)
+        {
+            var entry = row.Log.Find(offset, loggedAtUs);
+            if (row.Log.Losses > 0 && HasOutcome(row.Log, offset, entry))
+                Violated(Invariant.StoredOnce, $"{row} offset {offset} has an outcome in another generation");
+            row.Records[offset] = entry;
+        }
+    }
+
+    /// <summary>Whether each record that a partition holds after a loss has its outcome.</summary>
+    public bool HasRecovered(SimulatedLog log) =>
+        log.Losses == 0
+        || log.Entries.Index()
+            .Skip((int)log.Start)
+            .All(e => e.Item.Message is null || HasOutcome(log, e.Index, e.Item));
+
+    bool HasOutcome(SimulatedLog log, long offset, Entry entry) =>
+        world.Store.Logs.Exists(row => row.Log == log && row.Records.GetValueOrDefault(offset) == entry);
 
     public void Lettered(LogRow row, long offset, EventFault fault)
     {
         if (!row.DeadLetters.TryAdd(offset, fault.Code))
             Violated(Invariant.Conservation, $"{row} offset {offset} is dead-lettered twice");
-        var content = row.Log.Entries[(int)offset].Content;
+        var content = row.Records[offset].Content;
         world.Met(Of(fault.Reason));
         if (
             fault.Reason == FaultReason.KilledProcessor
@@ -78,7 +106,7 @@ sealed class Checker(World world)
             world.Met(Transition.GapCounted);
         foreach (var repeated in resolved.Repeated)
             world.Met(
-                row.Log.Entries[(int)repeated.Offset].Content == Content.Respelled
+                row.Records[repeated.Offset].Content == Content.Respelled
                     ? Transition.SameContentOtherBytes
                     : Transition.Duplicate
             );
@@ -121,7 +149,10 @@ sealed class Checker(World world)
     /// </summary>
     void Marked(LogRow row, long before, int deaths)
     {
-        var (from, end) = (row.Next, world.Processes.Exists(p => p.IsOlder) ? row.Next : Math.Min(before, row.Log.End));
+        var (from, end) = (
+            row.Next,
+            world.Processes.Exists(p => p.IsOlder) || row.Log.Losses > 0 ? row.Next : Math.Min(before, row.Log.End)
+        );
         for (var offset = from; offset < end; offset++)
             if (row.Log.Entries[(int)offset].Message is not null && row.Deaths.GetValueOrDefault(offset) < deaths)
                 Violated(
@@ -160,7 +191,7 @@ sealed class Checker(World world)
 
     /// <summary>Compares the bytes, because a partition's queue copies its records.</summary>
     static bool IsAt(LogRow row, long offset, byte[] value) =>
-        row.Log.Entries[(int)offset].Message?.Value is { } logged && logged.SequenceEqual(value);
+        row.Log.Entries.ElementAtOrDefault((int)offset).Message?.Value is { } logged && logged.SequenceEqual(value);
 
     /// <summary>An owner is being counted as vanished.</summary>
     public void Vanished(LogRow row)
@@ -203,8 +234,9 @@ sealed class Checker(World world)
                     continue;
                 stored += row.Rows.ContainsKey(offset) ? 1 : 0;
                 deadLetters += row.DeadLetters.ContainsKey(offset) ? 1 : 0;
-                absent += row.Log.Entries[(int)offset].Content == Content.Marker ? 1 : 0;
-                Reckon(row, offset, row.Log.Entries[(int)offset]);
+                var entry = row.Log.Losses > 0 ? row.Records.GetValueOrDefault(offset) : row.Log.Entries[(int)offset];
+                absent += entry.Content == Content.Marker ? 1 : 0;
+                Reckon(row, offset, entry);
             }
             if ((stored, deadLetters, absent) != (row.Stored, row.DeadLettered, row.Absent))
                 Violated(

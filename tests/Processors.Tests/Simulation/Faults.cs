@@ -47,8 +47,17 @@ sealed class Faults
         _contents[(int)Content.Invalid] = Draw(0.2);
         _contents[(int)Content.Refused] = Draw(0.1);
         _contents[(int)Content.Throws] = Draw(0.1);
-        LethalLeft = order.Chance(0.3) ? order.Random.Next(1, 3) : 0;
+        KafkaGoesBack = order.Chance(0.25);
+        StoreGoesBack = !KafkaGoesBack && order.Chance(0.15);
+        // The checks of poison records count crashes by offset, which must then always mean the same record.
+        LethalLeft = !KafkaGoesBack && !StoreGoesBack && order.Chance(0.45) ? order.Random.Next(1, 3) : 0;
     }
+
+    /// <summary>At most one of the servers goes back in time. If both did, events would be lost.</summary>
+    public bool KafkaGoesBack { get; }
+
+    /// <inheritdoc cref="KafkaGoesBack"/>
+    public bool StoreGoesBack { get; }
 
     public double Slow { get; private set; }
     public double Unreachable { get; private set; }

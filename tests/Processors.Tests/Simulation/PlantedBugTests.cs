@@ -26,6 +26,21 @@ public sealed class PlantedBugTests
     [InlineData(Bug.PartNotMarked, Invariant.EverythingIsStoredInTime)]
     [InlineData(Bug.AnyOwnerCounts, Invariant.SuspicionIsEarned)]
     [InlineData(Bug.WholeLogSuspected, Invariant.SuspicionIsEarned)]
+    [InlineData(
+        Bug.NoRewindAfterReconnect,
+        Invariant.NothingMissing,
+        Invariant.StoredOnce,
+        Invariant.EverythingIsStoredInTime
+    )]
+    [InlineData(
+        Bug.AnchorNotCompared,
+        Invariant.NothingMissing,
+        Invariant.StoredOnce,
+        Invariant.EverythingIsStoredInTime
+    )]
+    [InlineData(Bug.DivergenceTooLate, Invariant.NoFalseIncident)]
+    [InlineData(Bug.LostChecksumsKept, Invariant.NoFalseIncident)]
+    [InlineData(Bug.IdleOwnerNotChecked, Invariant.EverythingIsStoredInTime)]
     internal void A_planted_bug_is_found_by_what_it_breaks(Bug bug, params Invariant[] breaks)
     {
         var failed = new ManySeeds(1, bug).Run(TimeSpan.FromMinutes(1), SeedsMax, _ => false).Failed;

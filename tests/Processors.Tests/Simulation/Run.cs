@@ -18,7 +18,7 @@ sealed record RunResult(
 /// </summary>
 sealed class Run
 {
-    public const int StepsMin = 200;
+    public const int StepsMin = 300;
 
     /// <summary>
     /// After healing. A record that kills takes six processes, a stopped owner of its lock five seconds.
@@ -32,6 +32,7 @@ sealed class Run
     readonly double[] _weights;
 
     readonly Action[] _actions;
+    Action? _failOver;
 
     Run(World world, int seed)
     {
@@ -49,10 +50,12 @@ sealed class Run
             world.Store.Restart,
             world.Store.RaiseEpochs,
             Operate,
+            world.Faults.KafkaGoesBack ? LoseTail : FailOver,
         ];
         _weights = [6, .. _actions.Skip(1).Select(_ => Order.Chance(0.4) ? Order.Random.NextDouble() * 2 : 0)];
         // A topic that is deleted takes with it what was not stored, and with it what would have been seen.
         _weights[6] *= 0.4;
+        _weights[^1] = world.Faults.KafkaGoesBack || world.Faults.StoreGoesBack ? 3 : 0;
     }
 
     Order Order => _world.Order;
@@ -71,7 +74,7 @@ sealed class Run
     {
         try
         {
-            GoWrong(StepsMin + Order.Random.Next(400));
+            GoWrong(StepsMin + Order.Random.Next(700));
             if (_world.Checker.Violation is null)
                 Heal();
         }
@@ -128,7 +131,10 @@ sealed class Run
 
     bool AllStored() =>
         Array.TrueForAll(_world.Broker.Logs, l =>
-            _world.Store.OpenLog(l.Partition) is { } row && row.Log == l && row.Next == l.End
+            _world.Store.OpenLog(l.Partition) is { } row
+            && row.Log == l
+            && row.Next == l.End
+            && _world.Checker.HasRecovered(l)
         );
 
     void Act()
@@ -172,8 +178,29 @@ sealed class Run
     void Remove()
     {
         var log = AnyLog();
+        // Nothing can show a loss after retention has removed the offsets that were reused.
+        if (log.Losses > 0)
+            return;
         var stored = _world.Store.OpenLog(log.Partition)?.Next ?? 0;
         log.RemoveBefore(Order.Chance(0.2) ? stored + Order.Random.Next(4) : stored - Order.Random.Next(4));
+    }
+
+    /// <summary>A restore, after which the partition may grow again before any consumer reaches the broker.</summary>
+    void LoseTail()
+    {
+        var log = AnyLog();
+        log.LoseFrom(Order.Random.NextInt64(log.Start, log.End + 1));
+        log.LeaderEpoch += Order.Random.Next(2);
+        foreach (var process in _world.Processes)
+            process.Poller.Reconnect();
+        _world.Broker.Append(log, Order.Random.Next(12));
+    }
+
+    /// <summary>The replica stops following at one call, and takes over at the next.</summary>
+    void FailOver()
+    {
+        _failOver?.Invoke();
+        _failOver = _failOver is null ? _world.Store.Replicate() : null;
     }
 
     /// <summary>While partitions change hands, so that owners of both logs meet.</summary>

@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using Pipeline.Contracts;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Tests.Simulation;
@@ -14,7 +15,44 @@ sealed class SimulatedLog(string topicId, int partition)
 
     public int Partition => partition;
 
-    public List<Entry> Entries { get; } = [];
+    /// <summary>The entries before each loss, and the current ones.</summary>
+    readonly List<List<Entry>> _versions =
+    [
+        [],
+    ];
+
+    public List<Entry> Entries => _versions[^1];
+
+    public int Losses => _versions.Count - 1;
+
+    /// <summary>A loss may or may not raise it.</summary>
+    public int LeaderEpoch { get; set; }
+
+    public void LoseFrom(long offset) => _versions.Add(Entries[..(int)offset]);
+
+    /// <summary>A record's timestamp tells how many losses came before it.</summary>
+    public void Add(Entry entry) =>
+        Entries.Add(
+            Losses == 0 || entry.Message is not { } message
+                ? entry
+                : entry with
+                {
+                    LeaderEpoch = LeaderEpoch,
+                    Message = new()
+                    {
+                        Key = message.Key,
+                        Value = message.Value,
+                        Timestamp = new(SimulatedEvents.TimestampMs + Losses, TimestampType.LogAppendTime),
+                    },
+                }
+        );
+
+    /// <summary>The record that was logged at this offset and time, even if it is lost. Otherwise a marker.</summary>
+    public Entry Find(long offset, long loggedAtUs) =>
+        _versions
+            .ElementAtOrDefault((int)((loggedAtUs / 1000) - SimulatedEvents.TimestampMs))
+            ?.ElementAtOrDefault((int)offset)
+        ?? default;
 
     public long Start { get; private set; }
 
@@ -64,7 +102,7 @@ sealed class SimulatedBroker(World world) : ITopicLogs
                 || (content == Content.Valid && world.Order.Chance(world.Faults.Repeats));
             var number =
                 repeats && _nextNumber > 0 ? Math.Max(0, _nextNumber - 1 - world.Order.Random.Next(12)) : _nextNumber++;
-            log.Entries.Add(SimulatedEvents.Of(content, number % SimulatedEvents.Count));
+            log.Add(SimulatedEvents.Of(content, number % SimulatedEvents.Count));
         }
         world.WakePollers();
     }
@@ -73,6 +111,28 @@ sealed class SimulatedBroker(World world) : ITopicLogs
 
     public Task<PartitionExtent> ReadExtentAsync(TopicPartition partition) =>
         Ask(() => new PartitionExtent(Logs[partition.Partition.Value].Start, Logs[partition.Partition.Value].End));
+
+    public IRecordScanner NewScanner(TopicPartition partition) => new Scanner(this, partition.Partition);
+
+    sealed class Scanner(SimulatedBroker broker, int partition) : IRecordScanner
+    {
+        SimulatedLog Log => broker.Logs[partition];
+
+        public Task<long> ReadStableEndAsync() => broker.Ask(() => Log.End);
+
+        public Task<List<ScannedRecord>> ReadAsync(long from, long next, CancellationToken cancellationToken) =>
+            broker.Ask(() =>
+                from < Log.Start || next > Log.End
+                    ? throw new TopicUnavailableException("the range is outside the partition")
+                    : Enumerable
+                        .Range((int)from, (int)(next - from))
+                        .Where(offset => Log.Entries[offset].Message is not null)
+                        .Select(offset => ScannedRecord.Of(offset, Log.Entries[offset].Message!))
+                        .ToList()
+            );
+
+        public void Dispose() { }
+    }
 
     /// <summary>What was true when the cluster was asked, which it may tell late.</summary>
     Task<T> Ask<T>(Func<T> answer) =>

@@ -21,6 +21,8 @@ enum Content
 readonly record struct Entry(Content Content, int Number, Message<byte[], byte[]>? Message)
 {
     public Guid Id => SimulatedEvents.Id(Number);
+
+    public int LeaderEpoch { get; init; }
 }
 
 /// <summary>
@@ -29,6 +31,8 @@ readonly record struct Entry(Content Content, int Number, Message<byte[], byte[]
 static class SimulatedEvents
 {
     public const int Count = 1024;
+
+    public const long TimestampMs = 1_767_225_600_000;
 
     /// <summary>Of an event that ends the process which writes it.</summary>
     public const string LethalTool = "lethal";
@@ -56,7 +60,7 @@ static class SimulatedEvents
             {
                 Key = "u"u8.ToArray(),
                 Value = Value(content, number).Bytes(),
-                Timestamp = new Timestamp(1_767_225_600_000, TimestampType.LogAppendTime),
+                Timestamp = new Timestamp(TimestampMs, TimestampType.LogAppendTime),
             };
 
     static string Value(Content content, int number)

@@ -21,7 +21,11 @@ sealed partial class SimulatedSession
         {
             try
             {
-                var row = await AskAsync(() => FindAsync(log, extent), stop);
+                if (await AskAsync(() => FindAsync(log, extent), stop) is not { } row)
+                {
+                    await AskAsync(CommitAcquisitionAsync, stop, commit: true);
+                    continue;
+                }
                 var fence = await AskAsync(() => RaiseEpochAsync(row, log, extent), stop);
                 await AskAsync(CommitAcquisitionAsync, stop, commit: true);
                 world.Met(Transition.Acquired);
@@ -57,7 +61,8 @@ sealed partial class SimulatedSession
     /// The row of this log, locked; one of another incarnation is closed if that is accepted, one that is missing is
     /// inserted.
     /// </summary>
-    async Task<LogRow> FindAsync(ConsumerPartition log, PartitionExtent extent)
+    /// <returns>Null if the transaction moves the partition to its next generation.</returns>
+    async Task<LogRow?> FindAsync(ConsumerPartition log, PartitionExtent extent)
     {
         InTransaction = true;
         try
@@ -71,20 +76,31 @@ sealed partial class SimulatedSession
                 if (stored.Closed || stored.Removed)
                     stored = null;
             }
-            if (stored is not null && stored.Log.TopicId != log.TopicId)
+            log = log.InGeneration(stored?.TopicId, extent.Start);
+            if (stored is not null && stored.TopicId != log.TopicId)
             {
                 Close(stored, log);
                 stored = null;
             }
             if (stored is null)
                 return await InsertAsync(log, extent.Start);
+            if (log.History!.Resume(stored.TopicId, stored.Next) is var (id, offset) && id != stored.TopicId)
+            {
+                Change(() =>
+                {
+                    world.Met(Transition.NextGeneration);
+                    (stored.Closed, stored.Epoch, stored.Owner) = (true, stored.Epoch + 1, null);
+                    store.Insert(id, stored.Log, offset);
+                });
+                return null;
+            }
             if (stored.Next > extent.End)
                 throw new LogMismatchException(log, "offset_beyond_end", "simulated");
             if (stored.Next < extent.Start)
                 AcceptLoss(stored, log, extent.Start);
             return stored;
         }
-        catch (LogMismatchException)
+        catch (Exception e) when (e is LogMismatchException or FencedException)
         {
             Rollback();
             throw;
@@ -94,10 +110,10 @@ sealed partial class SimulatedSession
     void Close(LogRow stored, ConsumerPartition log)
     {
         if (
-            log.Replaces != stored.Log.TopicId
+            log.Replaces != stored.TopicId
             || (!world.AcceptNewLogs && !store.Acceptances.Contains(("new_log", log.Partition)))
         )
-            throw new LogMismatchException(log, "topic_changed", "simulated") { StoredTopicId = stored.Log.TopicId };
+            throw new LogMismatchException(log, "topic_changed", "simulated") { StoredTopicId = stored.TopicId };
         Change(() =>
         {
             world.Met(Transition.NewTopicAccepted);
@@ -131,12 +147,13 @@ sealed partial class SimulatedSession
         while (true)
         {
             ThrowIfEnded();
-            if (
-                store.Logs.Find(l => l.Log.TopicId == log.TopicId && l.Log.Partition == log.Partition)
-                is not { } present
-            )
+            if (store.Logs.Find(l => l.TopicId == log.TopicId && l.Log.Partition == log.Partition) is not { } present)
             {
-                _inserted = store.Insert(world.Broker.Log(log.TopicId, log.Partition)!, start);
+                _inserted = store.Insert(
+                    log.TopicId,
+                    world.Broker.Log(PartitionHistory.KafkaIdOf(log.TopicId), log.Partition)!,
+                    start
+                );
                 _inserted.Lock.TryTake(this);
                 return _inserted;
             }
@@ -170,7 +187,7 @@ sealed partial class SimulatedSession
                 || world.Bug == Bug.AnyOwnerCounts
             );
         var tries = next >= extent.End ? 0 : row.Tries + (counts ? 1 : 0);
-        var fence = new Fence(log, row.LogId, row.Epoch + 1, "rev_1")
+        var fence = new Fence(log with { TopicId = row.TopicId }, row.LogId, row.Epoch + 1, "rev_1")
         {
             NextOffset = next,
             Tries = tries,
@@ -315,6 +332,12 @@ sealed partial class SimulatedSession
             },
             stop
         );
+
+    /// <summary>The store goes back only with a failover, so the statement fails because its session has ended.</summary>
+    public Task CheckAsync(Fence fence, CancellationToken cancellationToken) =>
+        AskAsync(() => Task.FromResult(true), cancellationToken);
+
+    public bool IsInserting(LogRow row) => _inserted == row;
 
     public LogRow RowOf(Fence fence) => store.Logs.Find(l => l.LogId == fence.LogId)!;
 

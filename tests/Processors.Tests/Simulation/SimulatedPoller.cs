@@ -14,6 +14,7 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
     readonly Reader?[] _readers = new Reader?[SimulatedBroker.Partitions];
     readonly List<Task> _ending = [];
     bool _woken;
+    bool _isReconnected;
 
     sealed class Reader(PartitionWorker worker, WatchedProcessor processor)
     {
@@ -33,6 +34,12 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
             return;
         _woken = true;
         process.Actor.Post(Poll);
+    }
+
+    public void Reconnect()
+    {
+        _isReconnected = world.Bug != Bug.NoRewindAfterReconnect;
+        Wake();
     }
 
     public void Command(Action command)
@@ -108,6 +115,10 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
         _woken = false;
         while (_commands.TryDequeue(out var command))
             command();
+        if (_isReconnected)
+            foreach (var started in _readers.Where(r => r?.Worker.Started == true))
+                Rewind(started!);
+        _isReconnected = false;
         var first = world.Order.Random.Next(_readers.Length);
         for (var i = 0; i < _readers.Length; i++)
             if (_readers[(first + i) % _readers.Length] is { Unpaused: true } reader && HasMore(reader))
@@ -144,6 +155,15 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
             reader.Unpaused = false;
             world.Met(Transition.QueueFull);
         }
+        else if (reader.Worker.Queue.NeedsRewind)
+            Rewind(reader);
+    }
+
+    void Rewind(Reader reader)
+    {
+        world.Met(Transition.Rewound);
+        reader.Fetched.Clear();
+        (reader.Position, reader.EndTold) = (reader.Worker.Queue.Rewind(), -1);
     }
 
     /// <summary>A few records ahead, or the word that the log's end is reached.</summary>
@@ -164,6 +184,7 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
                     {
                         TopicPartitionOffset = At(reader, reader.Position),
                         Message = message,
+                        LeaderEpoch = log.Entries[(int)reader.Position].LeaderEpoch,
                     }
                 );
     }
@@ -189,11 +210,11 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
         if (world.Bug != Bug.ReadsOnWithoutSeek || !reader.StartedBefore)
         {
             reader.Fetched.Clear();
-            reader.Position = offset + Skipped(reader, offset);
+            reader.Position = worker.Anchor.Offset + Skipped(reader, worker.Anchor.Offset);
         }
         reader.EndTold = -1;
         reader.StartedBefore = true;
-        worker.Queue.Restart(offset);
+        worker.Queue.Restart(offset, worker.Anchor);
         worker.Started = true;
         worker.NoteRunning();
         reader.Unpaused = true;

@@ -4,6 +4,7 @@ using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Events;
+using Pipeline.Processors.Verification;
 
 namespace Pipeline.Processors.Tests.Simulation;
 
@@ -44,7 +45,8 @@ sealed class SimulatedProcess
         {
             Scheduler = Actor,
             Random = world.Order.Random,
-            TendEvery = Timeout.InfiniteTimeSpan,
+            // Otherwise idle owners would use up the steps of every run.
+            CheckEvery = world.Faults.StoreGoesBack ? TimeSpan.FromSeconds(10) : Timeout.InfiniteTimeSpan,
         };
         IsOlder = world.Order.Chance(world.Faults.Older);
         _processor = NewProcessor();
@@ -74,6 +76,17 @@ sealed class SimulatedProcess
             new ProcessingDeadline(_options.ProcessingDeadline, clock),
             new FailureLimit(_options.FaultyRecordsMax, clock)
         );
+        var history = _world.Store.History;
+        var detector = new LossDetector(
+            _world.Broker.NewScanner,
+            history,
+            _world.Broker,
+            Kafka,
+            NullLogger<LossDetector>.Instance
+        )
+        {
+            PageSize = 4,
+        };
         return new EventsPostgresProcessor(
             Kafka,
             _logs,
@@ -83,7 +96,8 @@ sealed class SimulatedProcess
             _options,
             clock,
             NullLogger<EventsPostgresProcessor>.Instance,
-            new StoredBatchReporter(Metrics, _options, clock)
+            new StoredBatchReporter(Metrics, _options, clock),
+            newVerifier: (partition, beyondHead) => new(partition, beyondHead, history, _logs, detector)
         );
     }
 

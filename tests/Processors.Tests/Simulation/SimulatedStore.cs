@@ -16,6 +16,8 @@ sealed class SimulatedStore(World world)
 
     public Actor Server { get; } = world.NewActor("store");
 
+    public SimulatedHistory History { get; } = new(world);
+
     public List<LogRow> Logs { get; } = [];
 
     public Dictionary<Guid, LedgerEntry> Ledger { get; } = [];
@@ -25,9 +27,9 @@ sealed class SimulatedStore(World world)
 
     public LogRow? OpenLog(int partition) => Logs.Find(l => l.Log.Partition == partition && !l.Closed && !l.Removed);
 
-    public LogRow Insert(SimulatedLog log, long start)
+    public LogRow Insert(string topicId, SimulatedLog log, long start)
     {
-        var row = new LogRow(_nextLogId++, log, start);
+        var row = new LogRow(_nextLogId++, topicId, log, start);
         Logs.Add(row);
         return row;
     }
@@ -49,6 +51,28 @@ sealed class SimulatedStore(World world)
         world.Met(Transition.StoreRestarted);
         foreach (var session in _sessions.ToList())
             session.End();
+    }
+
+    /// <summary>Copies what is committed, as a replica has it.</summary>
+    /// <returns>An action that fails over to the copy.</returns>
+    public Action Replicate()
+    {
+        var logs = Logs.Where(row => !_sessions.Exists(s => s.IsInserting(row)))
+            .ToDictionary(row => row, row => row.Copy());
+        var ids = Ledger.Where(id => id.Value.Writer is null).ToList();
+        var restoreHistory = History.Replicate();
+        return () =>
+        {
+            world.Met(Transition.StoreWentBack);
+            Restart();
+            restoreHistory();
+            Logs.Clear();
+            Logs.AddRange(logs.Values);
+            Ledger.Clear();
+            foreach (var (id, entry) in ids)
+                Ledger.Add(id, new LedgerEntry(logs[entry.Log], entry.First, null!));
+            world.Checker.StoreWentBack();
+        };
     }
 
     /// <summary>A promotion raises every epoch, between two transactions of each log.</summary>

@@ -118,6 +118,7 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
         var row = session.RowOf(fence);
         return Do(() => Change(row, fence, () =>
                 {
+                    world.Checker.Read(row, batch);
                     foreach (var deadLetter in batch.DeadLetters)
                         world.Checker.Lettered(row, deadLetter.Offset, deadLetter.Fault);
                     foreach (var conflict in resolved.Conflicting)

@@ -16,9 +16,12 @@ enum WaitEnd
 /// <summary>
 /// A row of table <c>offsets</c> with its outcomes. Only what is committed; what is not stands with its transaction.
 /// </summary>
-sealed class LogRow(int logId, SimulatedLog log, long first)
+sealed class LogRow(int logId, string topicId, SimulatedLog log, long first)
 {
     public int LogId => logId;
+
+    /// <summary>The id of its generation.</summary>
+    public string TopicId => topicId;
     public SimulatedLog Log => log;
     public long First { get; } = first;
     public long Next { get; set; } = first;
@@ -48,12 +51,12 @@ sealed class LogRow(int logId, SimulatedLog log, long first)
     public long InHandBefore { get; set; }
 
     /// <summary>How many owners vanished while they had an offset in hand.</summary>
-    public Dictionary<long, int> Deaths { get; } = [];
+    public Dictionary<long, int> Deaths { get; private set; } = [];
 
     /// <summary>Its insertion was rolled back.</summary>
     public bool Removed { get; set; }
 
-    public RowLock Lock { get; } = new();
+    public RowLock Lock { get; private set; } = new();
 
     public long Stored { get; set; }
     public long Duplicates { get; set; }
@@ -61,17 +64,29 @@ sealed class LogRow(int logId, SimulatedLog log, long first)
     public long Absent { get; set; }
     public long Expired { get; set; }
 
-    public List<(long From, long To)> Losses { get; } = [];
+    public List<(long From, long To)> Losses { get; private set; } = [];
 
-    public Dictionary<long, EventRow> Rows { get; } = [];
+    public Dictionary<long, EventRow> Rows { get; private set; } = [];
+
+    /// <summary>The records that got an outcome, by offset. Kafka may have lost them since.</summary>
+    public Dictionary<long, Entry> Records { get; private set; } = [];
 
     /// <summary>Reason codes of the dead letters, by offset.</summary>
-    public Dictionary<long, string> DeadLetters { get; } = [];
+    public Dictionary<long, string> DeadLetters { get; private set; } = [];
 
     /// <summary>Sum of table <c>activity</c> over this log: events, and their durations in ms.</summary>
     public (long Events, double DurationMs) Activity { get; set; }
 
-    public override string ToString() => $"{log.TopicId}[{log.Partition}]";
+    public LogRow Copy()
+    {
+        var copy = (LogRow)MemberwiseClone();
+        (copy.Lock, copy.Backend, copy.ReadsAlone) = (new RowLock(), null, false);
+        (copy.Deaths, copy.Losses) = (new(Deaths), [.. Losses]);
+        (copy.Rows, copy.Records, copy.DeadLetters) = (new(Rows), new(Records), new(DeadLetters));
+        return copy;
+    }
+
+    public override string ToString() => $"{topicId}[{log.Partition}]";
 }
 
 /// <summary>An id of the ledger; uncommitted while it has a writer.</summary>

@@ -72,6 +72,12 @@ enum Transition
     AnswerLost,
     SessionDied,
     StoreRestarted,
+    StoreWentBack,
+    LossOfShortPartition,
+    LossOfRegrownPartition,
+    SecondLoss,
+    NextGeneration,
+    Rewound,
 }
 
 /// <summary>How often each transition happened.</summary>

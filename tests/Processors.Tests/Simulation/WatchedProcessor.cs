@@ -1,4 +1,5 @@
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Tests.Simulation;
@@ -93,6 +94,11 @@ sealed class WatchedProcessor(IPartitionProcessor processor, World world) : IPar
             throw;
         }
     }
+
+    public PartitionVerifier? Verifier => processor.Verifier;
+
+    public Task CheckAsync(long nextOffset, CancellationToken cancellationToken) =>
+        world.Bug == Bug.IdleOwnerNotChecked ? Task.CompletedTask : processor.CheckAsync(nextOffset, cancellationToken);
 
     public PartitionCounts Counts => processor.Counts;
 

@@ -13,10 +13,10 @@ public sealed class OffsetReaderTests
     {
         await using var store = await Store.MigratedAsync();
         var offsets = new GroupOffsetStore(store.Pool);
-        await offsets.SaveAsync(Store.Log(), 7, Stop);
-        Assert.Null(await offsets.ReadAsync(Store.Log(), Stop));
+        await offsets.SaveAsync(Store.Log(), 0, 7, Stop);
+        Assert.Null((await offsets.ReadAsync(Store.Log(), Stop))!.AfterExpiry);
         await store.ExecuteAsync("UPDATE control.places SET noted_at = now() - interval '2 days'");
-        Assert.Equal(7, await offsets.ReadAsync(Store.Log(), Stop));
+        Assert.Equal(7, (await offsets.ReadAsync(Store.Log(), Stop))!.AfterExpiry);
     }
 
     [Fact]

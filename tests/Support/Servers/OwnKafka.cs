@@ -123,6 +123,19 @@ public sealed class OwnKafka : IAsyncDisposable
     /// <summary>Starts a broker with its data, unless it is running.</summary>
     public Task StartAgainAsync(int broker) => _brokers[broker - 1].EnsureRunningAsync();
 
+    /// <summary>Copies the data of a stopped broker, as a snapshot of its disk would.</summary>
+    public Task CopyDataAsync(int broker) =>
+        OwnProcess.RunAsync(["cp", "-a", DataOf(broker), $"{DataOf(broker)}.copy"]);
+
+    /// <summary>Replaces the data of a stopped broker with its copy.</summary>
+    public async Task RestoreDataAsync(int broker)
+    {
+        Directory.Delete(DataOf(broker), recursive: true);
+        await OwnProcess.RunAsync(["mv", $"{DataOf(broker)}.copy", DataOf(broker)]);
+    }
+
+    string DataOf(int broker) => $"{_brokers[broker - 1].Process.Folder}/data";
+
     public Task KillAllAsync() => Task.WhenAll(_brokers.Select(b => KillAsync(b.Id)));
 
     /// <summary>Starts all stopped brokers together, because none becomes ready without a quorum.</summary>

@@ -1,4 +1,5 @@
 using Npgsql;
+using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Importers.Connectors.Syncing;
@@ -56,7 +57,8 @@ sealed class StorageWait(IEventsTopic topic, NpgsqlDataSource database, TimeProv
             SELECT coalesce(sum(greatest(e.end_offset - coalesce(o.next_offset, 0), 0)), 0)::bigint,
                 coalesce(sum(greatest(e.end_offset - coalesce(f.next_offset, o.first_offset, 0), 0)), 0)::bigint
             FROM unnest($2::int[], $3::bigint[]) AS e (partition, end_offset)
-                LEFT JOIN {live}.offsets o ON o.consumer = 'events-postgres' AND o.topic_id = $1 AND o.partition = e.partition
+                LEFT JOIN {live}.offsets o ON o.consumer = 'events-postgres' AND o.closed_at IS NULL
+                    AND {PartitionHistory.KafkaIdSql("o.topic_id")} = $1 AND o.partition = e.partition
                 LEFT JOIN {live}.followed_logs f USING (log_id)
             """;
         return await database

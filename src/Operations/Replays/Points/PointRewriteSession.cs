@@ -1,6 +1,7 @@
 using Pipeline.Contracts;
 using Pipeline.Operations.Erasure;
 using Pipeline.Sinks.Postgres.Schema;
+using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Replays.Points;
 
@@ -37,11 +38,7 @@ sealed class PointRewriteSession(NpgsqlConnection session)
         // The events-influx consumers read this version with each batch. When it changes, they query again for the event
         // times that they got from the replaced revision. A week that is being dropped finishes first, and after that
         // none is dropped until the rewrite ends.
-        await Migrations.RunAsync(
-            session,
-            "UPDATE control.tombstone_state SET version = version + 1",
-            cancellationToken
-        );
+        await Migrations.RunAsync(session, Tombstones.RaiseVersion, cancellationToken);
         await TouchAsync(rewrite, cancellationToken);
         return rewrite;
     }

@@ -155,9 +155,10 @@ sealed class TimedRows(NpgsqlConnection session, string revision)
     {
         var offsets = await session
             .Command(
-                $"SELECT topic_id, partition, next_offset FROM {revision}.offsets WHERE consumer = 'events-postgres'"
+                $"SELECT topic_id, partition, next_offset FROM {revision}.offsets "
+                    + "WHERE consumer = 'events-postgres' AND closed_at IS NULL"
             )
             .ToListAsync<(string TopicId, int Partition, long Next)>(cancellationToken);
-        return offsets.ToDictionary(o => (o.TopicId, o.Partition), o => o.Next);
+        return offsets.ToDictionary(o => (PartitionHistory.KafkaIdOf(o.TopicId), o.Partition), o => o.Next);
     }
 }

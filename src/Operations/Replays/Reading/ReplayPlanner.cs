@@ -62,7 +62,7 @@ sealed class ReplayPlanner(IConfiguredTopics topics, ITopicCatalog catalog, Stor
         )
         foreach (var stored in await records.PartitionsAsync(topic, cancellationToken))
             if (
-                !current.Exists(c => c.Stored.TopicId == stored.TopicId)
+                !current.Exists(c => c.Stored.TopicId == stored.TopicId && c.Stored.Partition == stored.Partition)
                 && stored.NextOffset > stored.FirstOffset
                 && await records.MayLackRowsAsync(stored, rowsFrom, cancellationToken)
             )
@@ -88,7 +88,11 @@ sealed class ReplayPlanner(IConfiguredTopics topics, ITopicCatalog catalog, Stor
                 throw new ReplayRejectedException($"{offset} is not in a stored partition of an event topic.");
         if (named.Length > 0)
             return [.. current.Select(c => RangeOfOffsets(replay, c.Topic, c.Stored))];
-        await RejectRangeBeforeRestartAsync(replay, [.. current.Select(c => c.Stored.TopicId)], cancellationToken);
+        await RejectRangeBeforeRestartAsync(
+            replay,
+            [.. current.Select(c => PartitionHistory.KafkaIdOf(c.Stored.TopicId))],
+            cancellationToken
+        );
         var ranges = new List<PartitionRange>();
         foreach (var (topic, stored) in current)
         {
@@ -100,7 +104,39 @@ sealed class ReplayPlanner(IConfiguredTopics topics, ITopicCatalog catalog, Stor
                 ?? extent.End;
             var start = replay.From is { } from ? await OffsetAtAsync(from) : stored.FirstOffset;
             var end = replay.To is { } to ? await OffsetAtAsync(to) : stored.NextOffset;
+            if (PartitionHistory.GenerationOf(stored.TopicId) > 0)
+            {
+                start = Math.Max(start, stored.FirstOffset);
+                ranges.AddRange(await EarlierGenerationsAsync(replay, topic, stored, cancellationToken));
+            }
             ranges.Add(new PartitionRange(stored.TopicId, stored.Partition, start, Math.Max(start, end)));
+        }
+        return ranges;
+    }
+
+    /// <summary>The ranges from before Kafka lost records of the partition. They are read from their rows.</summary>
+    async Task<List<PartitionRange>> EarlierGenerationsAsync(
+        Replay replay,
+        string topic,
+        StoredPartition current,
+        CancellationToken cancellationToken
+    )
+    {
+        var ranges = new List<PartitionRange>();
+        foreach (var stored in await records.PartitionsAsync(topic, cancellationToken))
+        {
+            if (
+                stored.Partition != current.Partition
+                || stored.TopicId == current.TopicId
+                || PartitionHistory.KafkaIdOf(stored.TopicId) != PartitionHistory.KafkaIdOf(current.TopicId)
+            )
+                continue;
+            async Task<long> OffsetAtAsync(DateTime time) =>
+                await records.FindOffsetAsync(stored, time, stored.NextOffset, cancellationToken) ?? stored.NextOffset;
+            var start = replay.From is { } from ? await OffsetAtAsync(from) : stored.FirstOffset;
+            var end = replay.To is { } to ? await OffsetAtAsync(to) : stored.NextOffset;
+            if (start < end)
+                ranges.Add(new PartitionRange(stored.TopicId, stored.Partition, start, end));
         }
         return ranges;
     }
@@ -135,7 +171,7 @@ sealed class ReplayPlanner(IConfiguredTopics topics, ITopicCatalog catalog, Stor
         foreach (var topic in replay.Topics ?? topics.EventTopics)
         foreach (var stored in await records.PartitionsAsync(topic, cancellationToken))
         {
-            if (currentTopicIds.Contains(stored.TopicId))
+            if (currentTopicIds.Contains(PartitionHistory.KafkaIdOf(stored.TopicId)))
                 continue;
             var end = replay.To is { } to
                 ? await records.FindOffsetAsync(stored, to, stored.NextOffset, cancellationToken)

@@ -74,10 +74,13 @@ sealed class StoredRecords(NpgsqlDataSource database, DeadLetterCipher? cipher =
             .Command($"{Partitions} AND topic = $1 ORDER BY partition, opened_at, log_id", topic)
             .ToListAsync<StoredPartition>(cancellationToken);
 
-    public Task<List<StoredPartition>> PartitionsByIdAsync(string topicId, CancellationToken cancellationToken) =>
-        database
-            .Command($"{Partitions} AND topic_id = $1 ORDER BY partition", topicId)
-            .ToListAsync<StoredPartition>(cancellationToken);
+    /// <summary>The latest generation of each partition of the topic with this id in Kafka.</summary>
+    public async Task<List<StoredPartition>> PartitionsByIdAsync(string topicId, CancellationToken cancellationToken)
+    {
+        var select = $"{Partitions} AND {PartitionHistory.KafkaIdSql("topic_id")} = $1 ORDER BY partition, log_id DESC";
+        var generations = await database.Command(select, topicId).ToListAsync<StoredPartition>(cancellationToken);
+        return [.. generations.DistinctBy(stored => stored.Partition)];
+    }
 
     /// <summary>The topics other than these that have stored records, because they were consumed in the past.</summary>
     public Task<List<string>> OtherTopicsAsync(IEnumerable<string> topics, CancellationToken cancellationToken)

@@ -47,6 +47,9 @@ interface IEventSession : IAsyncDisposable
     /// </summary>
     Task TendAsync(CancellationToken stop);
 
+    /// <inheritdoc cref="PartitionOwnership.CheckAsync"/>
+    Task CheckAsync(Fence fence, CancellationToken cancellationToken);
+
     /// <summary>
     /// Gives the log up, so that the next owner knows that this one did not vanish. Changes nothing under an old epoch.
     /// </summary>

@@ -91,6 +91,9 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
     /// <inheritdoc cref="IEventSession.TendAsync"/>
     public Task TendAsync(CancellationToken stop) => _session!.TendAsync(stop);
 
+    /// <inheritdoc cref="PartitionOwnership.CheckAsync"/>
+    public Task CheckAsync(CancellationToken cancellationToken) => _session!.CheckAsync(Owned, cancellationToken);
+
     /// <summary>Gives the log up, if this writer still holds it.</summary>
     public async Task ReleaseAsync(CancellationToken stop)
     {

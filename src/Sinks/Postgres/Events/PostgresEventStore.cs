@@ -87,6 +87,9 @@ sealed class PostgresEventStore(
         public Task MarkTryingBeforeAsync(Fence fence, long before, int tries, CancellationToken stop) =>
             OfRevisionAsync(CrashMarks.MarkTryingBeforeAsync(connection, fence, before, tries, stop));
 
+        public Task CheckAsync(Fence fence, CancellationToken cancellationToken) =>
+            OfRevisionAsync(PartitionOwnership.CheckAsync(connection, fence, cancellationToken));
+
         public Task ReleaseAsync(Fence fence, CancellationToken stop) =>
             PartitionOwnership.ReleaseAsync(connection, fence, stop);
 

@@ -1,0 +1,31 @@
+using Confluent.Kafka;
+
+namespace Pipeline.Processors.Verification;
+
+/// <summary>
+/// Notices each new connection of a Kafka client before any record arrives over it. Only librdkafka's debug log does
+/// that: its error callback omits some disconnects, and its statistics come later than the records.
+/// </summary>
+sealed class BrokerConnections
+{
+    bool _isNew;
+
+    /// <summary>Turns on the log messages about connections. There are none per fetch or per record.</summary>
+    public static Dictionary<string, string> WithLog(ConsumerConfig config) =>
+        new(config)
+        {
+            ["debug"] = "broker",
+            ["log_level"] = "7",
+            ["log.queue"] = "false",
+        };
+
+    /// <summary>librdkafka calls this on the connection's own thread.</summary>
+    public void OnLog(LogMessage message)
+    {
+        if (message.Facility == "STATE" && message.Message.EndsWith("-> UP", StringComparison.Ordinal))
+            Volatile.Write(ref _isNew, true);
+    }
+
+    /// <summary>Whether a connection was opened since the last call.</summary>
+    public bool TakeNew() => Volatile.Read(ref _isNew) && Interlocked.Exchange(ref _isNew, false);
+}

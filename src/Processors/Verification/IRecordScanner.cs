@@ -1,0 +1,38 @@
+using Confluent.Kafka;
+using Pipeline.Contracts;
+using Pipeline.Sinks.Offsets;
+
+namespace Pipeline.Processors.Verification;
+
+/// <summary>What identifies a record. Its value isn't parsed, because that could crash the process.</summary>
+sealed record ScannedRecord(long Offset, int Checksum, Timestamp Timestamp, byte[]? IngestHeader)
+{
+    /// <summary>A producer's timestamp can be any number.</summary>
+    public DateTime Time =>
+        DateTimeOffset
+            .FromUnixTimeMilliseconds(
+                Math.Clamp(Timestamp.UnixTimestampMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
+            )
+            .UtcDateTime;
+
+    public static ScannedRecord Of(long offset, Message<byte[], byte[]> message) =>
+        new(
+            offset,
+            RecordChecksum.Of(message),
+            message.Timestamp,
+            message.Headers?.LastOrDefault(header => header.Key == Topics.IngestHeaderName)?.GetValueBytes()
+        );
+}
+
+/// <summary>Reads ranges of one partition in any order, from Kafka or from the simulator.</summary>
+interface IRecordScanner : IDisposable
+{
+    /// <summary>The partition's end, or the start of its first open transaction.</summary>
+    Task<long> ReadStableEndAsync();
+
+    /// <returns>Every record of the range, in order.</returns>
+    /// <exception cref="TopicUnavailableException">Some of the range can't be read now.</exception>
+    Task<List<ScannedRecord>> ReadAsync(long from, long next, CancellationToken cancellationToken);
+}
+
+delegate IRecordScanner NewRecordScanner(TopicPartition partition);

@@ -1,0 +1,113 @@
+using Confluent.Kafka;
+using Pipeline.Processors.Consuming;
+using Pipeline.Sinks.Offsets;
+
+namespace Pipeline.Processors.Verification;
+
+/// <summary>Compares a partition with its history, and records the offset from which Kafka has lost records.</summary>
+sealed partial class LossDetector(
+    NewRecordScanner newScanner,
+    IHistoryStore store,
+    ITopicLogs logs,
+    KafkaOptions kafka,
+    ILogger<LossDetector> log
+)
+{
+    /// <summary>How many offsets are compared at a time.</summary>
+    public int PageSize { get; init; } = 1000;
+
+    /// <summary>
+    /// Reads backwards from an offset. After a difference, it continues until a page has a match and no difference, so
+    /// the work grows with the loss and not with the partition.
+    /// </summary>
+    /// <returns>The last page before the offset. Null if records were lost, and the history has changed.</returns>
+    public async Task<ChecksumRange?> CheckAsync(
+        PartitionHistory history,
+        long before,
+        CancellationToken cancellationToken
+    )
+    {
+        var partition = new TopicPartition(history.Topic, history.Partition);
+        var extent = await logs.ReadExtentAsync(partition);
+        using var scanner = newScanner(partition);
+        // A second client confirms the end, because a former leader may report an old one.
+        var isLost = extent.End < history.ReadTo && await scanner.ReadStableEndAsync() < history.ReadTo;
+        ScannedRecord? survivor = null;
+        DateTime? rereadFrom = null;
+        for (var next = isLost ? Math.Min(before, extent.End) : before; next > extent.Start; next -= PageSize)
+        {
+            var from = Math.Max(extent.Start, next - PageSize);
+            var records = await scanner.ReadAsync(from, next, cancellationToken);
+            var matches = await CompareAsync(history, records, cancellationToken);
+            isLost |= matches.Contains(false);
+            if (!isLost)
+                return new(from, next, [.. records.Select(r => r.Offset)], [.. records.Select(r => r.Checksum)]);
+            foreach (var (record, isMatch) in records.Zip(matches).Reverse())
+                if (isMatch is not null)
+                    survivor = isMatch.Value ? survivor ?? record : null;
+                else if (survivor is null && !(rereadFrom < record.Time))
+                    rereadFrom = record.Time;
+            if (matches.Contains(true) && !matches.Contains(false))
+                break;
+        }
+        if (!isLost)
+            return new(before, before, [], []);
+        await RecordAsync(
+            history,
+            new(survivor?.Offset + 1 ?? extent.Start, survivor?.Time, rereadFrom),
+            cancellationToken
+        );
+        return null;
+    }
+
+    /// <returns>For each record, whether it was read at that offset before. Null if that is unknown.</returns>
+    async Task<List<bool?>> CompareAsync(
+        PartitionHistory history,
+        List<ScannedRecord> records,
+        CancellationToken cancellationToken
+    )
+    {
+        if (records.Count == 0)
+            return [];
+        var (from, next) = (records[0].Offset, records[^1].Offset + 1);
+        var recorded = await store.ReadAsync(history, from, next, cancellationToken);
+        var ranges = PartitionVerifier.EnsureCurrent(history, recorded).Ranges;
+        var matches = records.ConvertAll(r =>
+            ranges.FirstOrDefault(c => c.Covers(r.Offset))?.Contains(r.Offset, r.Checksum)
+        );
+        if (!matches.Contains(null))
+            return matches;
+        var origins = (await store.ReadOriginsAsync(history, from, next, cancellationToken))
+            .Where(origin => origin.TopicId == history.IdAt(origin.Offset))
+            .ToLookup(origin => origin.Offset);
+        return [.. records.Select((r, i) => matches[i] ?? Matches(r, origins[r.Offset].FirstOrDefault()))];
+    }
+
+    /// <summary>A row doesn't always keep a producer's timestamp, so a different one proves nothing.</summary>
+    static bool? Matches(ScannedRecord record, StoredOrigin? stored)
+    {
+        if (stored is null)
+            return null;
+        if (stored.Header is not null)
+            return stored.Header.SequenceEqual(record.IngestHeader ?? []);
+        if (record.Time == stored.LoggedAt || record.Time == stored.ReceivedAt)
+            return true;
+        return stored.IsEvent && record.Timestamp.Type == TimestampType.LogAppendTime ? false : null;
+    }
+
+    async Task RecordAsync(PartitionHistory history, Divergence divergence, CancellationToken cancellationToken)
+    {
+        if (await logs.ReadIdAsync(history.Topic) != history.TopicId)
+            throw new TopicUnavailableException($"{history.Topic} was just recreated");
+        var isEventTopic = kafka.Events.Any(topic => topic.Name == history.Topic);
+        if (await store.TryRecordLossAsync(history, divergence, isEventTopic, cancellationToken))
+            LogLoss(log, history.ToString(), divergence.Offset, history.ReadTo);
+    }
+
+    [LoggerMessage(
+        150,
+        LogLevel.Error,
+        "Kafka has lost the records of {Partition} from offset {From} on, which had been read up to {To}. The consumers go back to that offset. Records that were not yet read may be gone: run pipeline incidents list."
+    )]
+    static partial void LogLoss(ILogger log, string partition, long from, long to);
+}

@@ -1,0 +1,151 @@
+using Confluent.Kafka;
+using Pipeline.Processors.Consuming;
+using Pipeline.Sinks.Offsets;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Processors.Verification;
+
+/// <summary>What a consumer does if its position is after the head of the partition's history.</summary>
+enum BeyondHead
+{
+    /// <summary>events-postgres acquires the partition again, which brings the two together.</summary>
+    Reacquire,
+
+    /// <summary>Other consumers of events continue unchecked, and leave those offsets to events-postgres.</summary>
+    Continue,
+
+    /// <summary>The only consumer of a topic moves the head to its position when it starts.</summary>
+    MoveHead,
+}
+
+delegate PartitionVerifier NewPartitionVerifier(TopicPartition partition, BeyondHead beyondHead);
+
+/// <summary>
+/// Keeps one consumer of a partition in step with the partition's history (docs/architecture.md). Each acquisition
+/// calls <see cref="OpenAsync"/> and then <see cref="StartAsync"/>, and each batch <see cref="VerifyAsync"/>.
+/// </summary>
+sealed class PartitionVerifier(
+    TopicPartition partition,
+    BeyondHead beyondHead,
+    IHistoryStore store,
+    ITopicLogs logs,
+    LossDetector detector
+)
+{
+    PartitionHistory _history = null!;
+    PartitionExtent _extent;
+    long? _differsAt;
+    bool _distrustsAnchor;
+
+    /// <summary>The offset at which the generation that is being read ends.</summary>
+    public long End { get; private set; } = long.MaxValue;
+
+    /// <summary>The last generation that this consumer read to its end. Its group's commit may not show that yet.</summary>
+    public string? FinishedId { get; private set; }
+
+    public void FinishGeneration() => FinishedId = _history.IdAt(End - 1);
+
+    /// <summary>Reads the history, after recording a loss if the partition is too short or a batch differed.</summary>
+    public async Task<(PartitionHistory History, PartitionExtent Extent)> OpenAsync(
+        string topicId,
+        CancellationToken cancellationToken
+    )
+    {
+        while (true)
+        {
+            // In this order, so that another consumer can't have read past the end in between.
+            _history = await store.OpenAsync(partition.Topic, topicId, partition.Partition, cancellationToken);
+            _extent = await logs.ReadExtentAsync(partition);
+            var lacksChecksums = _history.StoredTo > Math.Max(_history.Head, _extent.Start);
+            if (_differsAt is null && _extent.End >= _history.ReadTo && !lacksChecksums)
+                return (_history, _extent);
+            var before = Math.Min(_differsAt + 1 ?? long.MaxValue, _history.ReadTo);
+            var page = await detector.CheckAsync(_history, before, cancellationToken);
+            _differsAt = null;
+            if (page is null)
+                continue;
+            if (page.Next > _history.Head)
+                await TryAppendAsync(page.StartingAt(_history.Head), cancellationToken);
+            return (_history, _extent);
+        }
+    }
+
+    /// <returns>What the consumer must read again before it continues at this position.</returns>
+    public async Task<Anchor> StartAsync(long position, CancellationToken cancellationToken)
+    {
+        End = _history.EndOf(_history.IdAt(position));
+        var last = _distrustsAnchor
+            ? await detector.CheckAsync(_history, position, cancellationToken)
+            : await store.FindLastAsync(_history, position, cancellationToken);
+        var isScanned = _distrustsAnchor;
+        _distrustsAnchor = false;
+        // Throws if a generation has started since the position was chosen.
+        await ReadAsync(position, position, cancellationToken);
+        if (position > _history.Head)
+        {
+            if (beyondHead == BeyondHead.MoveHead || position <= _extent.Start)
+                await TryAppendAsync(new(position, position, [], []), cancellationToken);
+            if (!isScanned)
+                last = null;
+        }
+        var anchor = last?.Before(position) is { Offsets: [.., var offset], Checksums: [.., var checksum] }
+            ? new Anchor(offset, checksum)
+            : new Anchor(last?.From ?? position, null);
+        return anchor.Offset < _extent.Start ? new Anchor(Math.Min(_extent.Start, position), null) : anchor;
+    }
+
+    /// <summary>Makes the next start scan the partition. An anchor may be lost, or just removed by compaction.</summary>
+    public void DistrustAnchor() => _distrustsAnchor = true;
+
+    /// <summary>Compares a batch with the history and records its new part. Call it before the batch has any effect.</summary>
+    /// <exception cref="RecordsChangedException">Another record was read at one of these offsets.</exception>
+    /// <exception cref="FencedException">The history has changed.</exception>
+    public async Task VerifyAsync(RecordBatch batch, CancellationToken cancellationToken)
+    {
+        var rest = RecordChecksum.Of(batch);
+        while (rest.From != _history.Head || !await TryAppendAsync(rest, cancellationToken))
+        {
+            foreach (var range in await ReadAsync(rest.From, rest.Next, cancellationToken))
+                if ((_differsAt = range.FirstDifference(rest)) is { } offset)
+                    throw new RecordsChangedException(offset);
+            if (_history.Head >= rest.Next || (_history.Head < rest.From && beyondHead == BeyondHead.Continue))
+                return;
+            EnsureRecorded(rest.From);
+            rest = rest.StartingAt(_history.Head);
+        }
+    }
+
+    /// <exception cref="FencedException">The generation has changed, or PostgreSQL has gone back.</exception>
+    public async Task CheckPositionAsync(long position, CancellationToken cancellationToken)
+    {
+        await ReadAsync(position, position, cancellationToken);
+        if (beyondHead != BeyondHead.Continue)
+            EnsureRecorded(position);
+    }
+
+    public static RecordedRanges EnsureCurrent(PartitionHistory history, RecordedRanges? recorded) =>
+        recorded?.Generation == history.Generation
+            ? recorded
+            : throw new FencedException($"{history} is no longer in generation {history.Generation}");
+
+    void EnsureRecorded(long position)
+    {
+        if (_history.Head < position)
+            throw new FencedException($"PostgreSQL knows {_history} up to offset {_history.Head}, not {position}");
+    }
+
+    async Task<IReadOnlyList<ChecksumRange>> ReadAsync(long from, long next, CancellationToken cancellationToken)
+    {
+        var recorded = EnsureCurrent(_history, await store.ReadAsync(_history, from, next, cancellationToken));
+        _history = _history with { Head = recorded.Head };
+        return recorded.Ranges;
+    }
+
+    async Task<bool> TryAppendAsync(ChecksumRange range, CancellationToken cancellationToken)
+    {
+        if (!await store.TryAppendAsync(_history, range, cancellationToken))
+            return false;
+        _history = _history with { Head = range.Next };
+        return true;
+    }
+}

@@ -1,0 +1,41 @@
+using System.Buffers.Binary;
+using System.Numerics;
+using Confluent.Kafka;
+using Pipeline.Processors.Consuming;
+using Pipeline.Sinks.Offsets;
+
+namespace Pipeline.Processors.Verification;
+
+/// <summary>
+/// The CRC-32C of a record's timestamp, key, value and header values. Checksums are stored, so this must never change.
+/// </summary>
+static class RecordChecksum
+{
+    public static int Of(Message<byte[], byte[]> message)
+    {
+        var crc = BitOperations.Crc32C(uint.MaxValue, (ulong)message.Timestamp.UnixTimestampMs);
+        crc = Add(Add(crc, message.Key), message.Value);
+        for (var i = 0; i < message.Headers?.Count; i++)
+            crc = Add(crc, message.Headers[i].GetValueBytes());
+        return (int)~crc;
+    }
+
+    public static ChecksumRange Of(RecordBatch batch)
+    {
+        var (offsets, checksums) = (new long[batch.Records.Count], new int[batch.Records.Count]);
+        for (var i = 0; i < offsets.Length; i++)
+            (offsets[i], checksums[i]) = batch.Records is QueuedRecord.Reader queued
+                ? queued.ChecksumAt(i)
+                : (batch.Records[i].Offset.Value, Of(batch.Records[i].Message));
+        return new ChecksumRange(batch.From, batch.Next, offsets, checksums);
+    }
+
+    static uint Add(uint crc, ReadOnlySpan<byte> bytes)
+    {
+        for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])
+            crc = BitOperations.Crc32C(crc, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
+        foreach (var value in bytes)
+            crc = BitOperations.Crc32C(crc, value);
+        return crc;
+    }
+}

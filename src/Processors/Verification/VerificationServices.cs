@@ -1,0 +1,19 @@
+using Pipeline.Sinks.Offsets;
+
+namespace Pipeline.Processors.Verification;
+
+static class VerificationServices
+{
+    /// <summary>Adds the detection of partitions that have lost their last records.</summary>
+    public static void AddVerification(this IServiceCollection services) =>
+        services
+            .AddSingleton<IHistoryStore, PostgresHistoryStore>()
+            .AddSingleton<LossDetector>()
+            .AddSingleton<NewRecordScanner>(provider =>
+                partition => new KafkaRecordScanner(provider.GetRequiredService<KafkaOptions>(), partition)
+            )
+            .AddSingleton<NewPartitionVerifier>(provider =>
+                (partition, beyondHead) =>
+                    ActivatorUtilities.CreateInstance<PartitionVerifier>(provider, partition, beyondHead)
+            );
+}

@@ -1,0 +1,61 @@
+namespace Pipeline.Sinks.Offsets;
+
+/// <summary>The current generation and head of a partition, and some of its checksums, from one snapshot.</summary>
+sealed record RecordedRanges(int Generation, long Head, IReadOnlyList<ChecksumRange> Ranges);
+
+/// <summary>What an event's row or a dead letter says about its record, for offsets without a checksum.</summary>
+sealed record StoredOrigin(
+    string TopicId,
+    long Offset,
+    bool IsEvent,
+    DateTime LoggedAt,
+    DateTime ReceivedAt,
+    byte[]? Header
+);
+
+/// <param name="Offset">The offset after the last record that is known to have survived.</param>
+/// <param name="LostAfter">That record's time, if there is one.</param>
+/// <param name="RereadFrom">
+/// The time of the oldest later record that can't be compared. It is read again, and only the ledger can tell whether
+/// it was stored before.
+/// </param>
+sealed record Divergence(long Offset, DateTime? LostAfter, DateTime? RereadFrom);
+
+/// <summary>Stores the histories of partitions, in PostgreSQL or in the simulator.</summary>
+interface IHistoryStore
+{
+    /// <summary>Reads a partition's history, and creates it if it is missing.</summary>
+    Task<PartitionHistory> OpenAsync(string topic, string topicId, int partition, CancellationToken cancellationToken);
+
+    /// <returns>The ranges that overlap these offsets, in order. Null if the history no longer exists.</returns>
+    Task<RecordedRanges?> ReadAsync(
+        PartitionHistory history,
+        long from,
+        long next,
+        CancellationToken cancellationToken
+    );
+
+    /// <returns>The last range with a record before the offset, or else the first range before it, or null.</returns>
+    Task<ChecksumRange?> FindLastAsync(PartitionHistory history, long before, CancellationToken cancellationToken);
+
+    /// <summary>Records a range at or after the head, and moves the head to its end. It may be empty.</summary>
+    /// <returns>False if the generation or the head has changed.</returns>
+    Task<bool> TryAppendAsync(PartitionHistory history, ChecksumRange range, CancellationToken cancellationToken);
+
+    /// <returns>What every generation has stored at these offsets.</returns>
+    Task<List<StoredOrigin>> ReadOriginsAsync(
+        PartitionHistory history,
+        long from,
+        long next,
+        CancellationToken cancellationToken
+    );
+
+    /// <summary>Atomically starts a generation, removes the lost records' checksums and records an incident.</summary>
+    /// <returns>False if the generation has changed.</returns>
+    Task<bool> TryRecordLossAsync(
+        PartitionHistory history,
+        Divergence divergence,
+        bool isEventTopic,
+        CancellationToken cancellationToken
+    );
+}

@@ -1,0 +1,203 @@
+using Npgsql;
+using Pipeline.Hosting;
+using Pipeline.Hosting.Health;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Sinks.Offsets;
+
+/// <summary>The histories are in the schema <c>control</c>, because all consumers and revisions share them.</summary>
+sealed class PostgresHistoryStore(
+    NpgsqlDataSource database,
+    [FromKeyedServices(Dependencies.Postgres)] Breaker postgres
+) : IHistoryStore
+{
+    const string OfPartition = "topic_id = $1 AND partition = $2";
+
+    const string Ranges = $"""
+        SELECT first_offset, next_offset, checksums, offsets FROM control.record_checksums WHERE {OfPartition}
+        """;
+
+    static readonly string OfGenerations =
+        $"consumer = 'events-postgres' AND {PartitionHistory.KafkaIdSql("topic_id")} = $1 AND partition = $2";
+
+    public async Task<PartitionHistory> OpenAsync(
+        string topic,
+        string topicId,
+        int partition,
+        CancellationToken cancellationToken
+    )
+    {
+        var selectHead = $"""
+            WITH created AS (
+                INSERT INTO control.partition_heads (topic_id, partition) VALUES ($1, $2) ON CONFLICT DO NOTHING)
+            SELECT coalesce(h.generation, 0), coalesce(h.next_offset, 0), coalesce(o.topic_id, $1),
+                coalesce(o.next_offset, 0)
+            FROM (SELECT) AS one LEFT JOIN control.partition_heads h ON {OfPartition}
+                LEFT JOIN (SELECT * FROM pipeline.offsets WHERE {OfGenerations} AND closed_at IS NULL) AS o ON true
+            """;
+        const string SelectLosses = $"""
+            SELECT from_offset, to_offset, stops_partition AND acknowledged_at IS NULL AS stops_partition
+            FROM control.incidents WHERE {OfPartition} AND generation <= $3 ORDER BY generation
+            """;
+        var history = new PartitionHistory(topic, topicId, partition, []);
+        var heads = await QueryAsync<(int, long, string, long)>(selectHead, history, [], cancellationToken);
+        var (generation, head, storedId, storedTo) = heads[0];
+        if (generation > 0)
+            history = history with
+            {
+                Losses = await QueryAsync<LostTail>(SelectLosses, history, [generation], cancellationToken),
+            };
+        return history with { Head = head, StoredTo = history.Resume(storedId, storedTo).Offset };
+    }
+
+    public async Task<RecordedRanges?> ReadAsync(
+        PartitionHistory history,
+        long from,
+        long next,
+        CancellationToken cancellationToken
+    )
+    {
+        const string Select = $"""
+            SELECT h.generation, h.next_offset AS head, r.* FROM control.partition_heads h
+                LEFT JOIN ({Ranges} AND next_offset > $3 AND first_offset < $4 AND first_offset >= (
+                    SELECT coalesce(max(first_offset), 0) FROM control.record_checksums
+                    WHERE {OfPartition} AND first_offset <= $3)) AS r ON true
+            WHERE {OfPartition} ORDER BY r.first_offset
+            """;
+        var rows = await QueryAsync<Row>(Select, history, [from, next], cancellationToken);
+        return rows is [var first, ..]
+            ? new(first.Generation, first.Head, [.. rows.Where(r => r.Checksums is not null).Select(r => r.ToRange())])
+            : null;
+    }
+
+    public async Task<ChecksumRange?> FindLastAsync(
+        PartitionHistory history,
+        long before,
+        CancellationToken cancellationToken
+    )
+    {
+        const string Select = $"""
+            ({Ranges} AND first_offset < $3 AND (offsets IS NULL OR offsets[1] < least($3, next_offset))
+                ORDER BY first_offset DESC LIMIT 1)
+            UNION ALL ({Ranges} AND first_offset < $3 ORDER BY first_offset LIMIT 1)
+            ORDER BY first_offset DESC LIMIT 1
+            """;
+        return (await QueryAsync<Row>(Select, history, [before], cancellationToken)).FirstOrDefault()?.ToRange();
+    }
+
+    public async Task<bool> TryAppendAsync(
+        PartitionHistory history,
+        ChecksumRange range,
+        CancellationToken cancellationToken
+    )
+    {
+        // The commit doesn't wait for the disk. The commit of the batch follows, and flushes this one too.
+        const string Append = $"""
+            WITH head AS (
+                UPDATE control.partition_heads SET next_offset = $6
+                WHERE {OfPartition} AND generation = $3 AND next_offset = $4 RETURNING true),
+            added AS (
+                INSERT INTO control.record_checksums (topic_id, partition, first_offset, next_offset, checksums, offsets)
+                SELECT $1, $2, $5, $6, $7, $8::bigint[] FROM head WHERE $5 < $6)
+            SELECT set_config('synchronous_commit', 'off', true) FROM head
+            """;
+        var offsets = range.Offsets.Length == range.Next - range.From ? null : range.Offsets;
+        object?[] values = [history.Generation, history.Head, range.From, range.Next, range.Checksums, offsets];
+        return (await QueryAsync<string>(Append, history, values, cancellationToken)).Count > 0;
+    }
+
+    public Task<List<StoredOrigin>> ReadOriginsAsync(
+        PartitionHistory history,
+        long from,
+        long next,
+        CancellationToken cancellationToken
+    )
+    {
+        var select = $"""
+            SELECT o.topic_id, r.* FROM pipeline.offsets o, LATERAL (
+                SELECT "offset", true AS is_event, logged_at, received_at, header FROM pipeline.events
+                WHERE log_id = o.log_id AND "offset" >= $3 AND "offset" < $4
+                UNION ALL
+                SELECT "offset", false, logged_at, logged_at, NULL FROM pipeline.dead_letters
+                WHERE (consumer, topic_id, partition) = (o.consumer, o.topic_id, o.partition)
+                    AND "offset" >= $3 AND "offset" < $4) AS r
+            WHERE {OfGenerations}
+            """;
+        return QueryAsync<StoredOrigin>(select, history, [from, next], cancellationToken);
+    }
+
+    public async Task<bool> TryRecordLossAsync(
+        PartitionHistory history,
+        Divergence divergence,
+        bool isEventTopic,
+        CancellationToken cancellationToken
+    )
+    {
+        // A statement of its own, so that the next one sees every range that was appended meanwhile.
+        const string Lock = $"""
+            SELECT next_offset FROM control.partition_heads WHERE {OfPartition} AND generation = $3 FOR UPDATE
+            """;
+        const string Record = $"""
+            WITH head AS (
+                UPDATE control.partition_heads SET generation = generation + 1, next_offset = least(next_offset, $3)
+                WHERE {OfPartition} RETURNING generation),
+            removed AS (DELETE FROM control.record_checksums WHERE {OfPartition} AND first_offset >= $3),
+            shortened AS (
+                UPDATE control.record_checksums SET next_offset = $3
+                WHERE {OfPartition} AND first_offset < $3 AND next_offset > $3)
+            INSERT INTO control.incidents (topic_id, partition, from_offset, to_offset, topic, is_event_topic,
+                lost_after, generation, stops_partition)
+            SELECT $1, $2, $3, $4, $5, $6, CASE WHEN $7::timestamptz < now() THEN $7 END, generation, $6 AND EXISTS (
+                SELECT FROM control.retention JOIN control.live USING (revision)
+                WHERE $8::timestamptz < greatest(ledger_from, ledger_until, rows_from))
+            FROM head
+            """;
+        await using var session = await database.OpenConnectionAsync(cancellationToken);
+        await using var transaction = await session.BeginTransactionAsync(cancellationToken);
+        var head = await session
+            .Command(Lock, history.TopicId, history.Partition, history.Generation)
+            .FirstOrDefaultAsync<long?>(cancellationToken);
+        if (head is null)
+            return false;
+        await session
+            .Command(
+                Record,
+                history.TopicId,
+                history.Partition,
+                divergence.Offset,
+                Math.Max(head.Value, history.ReadTo),
+                history.Topic,
+                isEventTopic,
+                (object?)divergence.LostAfter ?? DBNull.Value,
+                (object?)divergence.RereadFrom ?? DBNull.Value
+            )
+            .RunAsync(cancellationToken);
+        await transaction.CommitAsync(cancellationToken);
+        return true;
+    }
+
+    /// <param name="values">For $3 and the following parameters.</param>
+    Task<List<T>> QueryAsync<T>(
+        string sql,
+        PartitionHistory history,
+        object?[] values,
+        CancellationToken cancellationToken
+    ) =>
+        postgres.RunAsync(
+            token => database.Command(sql, [history.TopicId, history.Partition, .. values]).ToListAsync<T>(token),
+            cancellationToken
+        );
+
+    sealed record Row(long FirstOffset, long NextOffset, int[]? Checksums, long[]? Offsets)
+    {
+        public int Generation { get; init; }
+
+        public long Head { get; init; }
+
+        public ChecksumRange ToRange()
+        {
+            var offsets = Offsets ?? [.. Enumerable.Range(0, Checksums!.Length).Select(i => FirstOffset + i)];
+            return new ChecksumRange(FirstOffset, NextOffset, offsets, Checksums!).Before(NextOffset);
+        }
+    }
+}
