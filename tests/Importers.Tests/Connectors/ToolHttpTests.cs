@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Net.Http.Headers;
+using System.Text;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Pipeline.Importers.Connectors.Tools;
 using Pipeline.Importers.LabelStudio.Pull;
@@ -109,6 +111,22 @@ public sealed class ToolHttpTests
         var error = await FailsAsync(server);
         Assert.Equal(code, error.Code);
         Assert.DoesNotContain(Token, error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("SSH-2.0-private\r\n")]
+    [InlineData("HTTP/1.1 200 OK\r\nprivate\r\n\r\n")]
+    [InlineData("HTTP/1.1 200 OK\r\nprivate name: 1\r\n\r\n")]
+    [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n{private\r\n")]
+    public async Task A_response_that_is_not_HTTP_is_not_quoted(string response)
+    {
+        await using var server = await ToolServer.StartAsync(http =>
+            http.Features.Get<IConnectionSocketFeature>()!.Socket.SendAsync(Encoding.ASCII.GetBytes(response))
+        );
+        var error = await Assert.ThrowsAsync<ToolException>(() => Client(server).GetOrFailFastAsync("api/", default));
+        Assert.Equal(ToolException.Unreachable, error.Code);
+        Assert.Contains("valid HTTP", error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("private", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -67,6 +67,13 @@ sealed class ToolHttp(ToolKind tool, Uri address, string token, TimeProvider clo
     public Task<ToolResponse> GetAsync(string url, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Get, url, null, cancellationToken);
 
+    /// <summary>
+    /// For a caller that makes its request smaller after a failure. A broken connection isn't retried, and neither is a
+    /// 5xx without <c>Retry-After</c>.
+    /// </summary>
+    public Task<ToolResponse> GetOrFailFastAsync(string url, CancellationToken cancellationToken) =>
+        RetryAsync(new Call(HttpMethod.Get, Resolve(url), null, Authorize, null, FailsFast: true), cancellationToken);
+
     /// <param name="url">
     /// A path such as <c>api/users/</c>, or a URL from a response. Of such a URL, only the path and the query are used,
     /// because a tool behind a proxy often doesn't know its own address.
@@ -114,7 +121,8 @@ sealed class ToolHttp(ToolKind tool, Uri address, string token, TimeProvider clo
             {
                 (response, headers) = await SendOnceAsync(call, header, cancellationToken);
             }
-            catch (ToolException e) when (e.Code == ToolException.Unreachable && ++failures < FailuresMax)
+            catch (ToolException e)
+                when (e.Code == ToolException.Unreachable && !call.FailsFast && ++failures < FailuresMax)
             {
                 await Task.Delay(Backoff.After(failures + 1), clock, cancellationToken);
                 continue;
@@ -131,7 +139,10 @@ sealed class ToolHttp(ToolKind tool, Uri address, string token, TimeProvider clo
             {
                 var retryAfter = headers.RetryAfter?.Delta
                     ?? headers.RetryAfter?.Date - (ToolTime ?? clock.GetUtcNow());
-                var isLast = response.Status == 429 ? ++rateLimits >= RateLimitsMax : ++failures >= FailuresMax;
+                var isLast =
+                    response.Status == 429
+                        ? ++rateLimits >= RateLimitsMax
+                        : ++failures >= FailuresMax || (call.FailsFast && retryAfter is null);
                 if (isLast || retryAfter > RetryAfterMax)
                 {
                     var error = response.ToError();
@@ -209,7 +220,7 @@ sealed class ToolHttp(ToolKind tool, Uri address, string token, TimeProvider clo
                     ToolException.TimedOut,
                     $"{shown} didn't finish within {timeout.TotalMinutes} minutes. Check the load on {tool.Title}."
                 );
-            var reason = e is OperationCanceledException ? "The connection timed out" : Reason.Of(e).TrimEnd('.');
+            var reason = ReasonOf(e);
             throw new ToolException(
                 ToolException.Unreachable,
                 $"{shown} failed: {Clean(reason, authorization?.Parameter)}. Check that Ingest can reach {tool.Title} "
@@ -217,6 +228,20 @@ sealed class ToolHttp(ToolKind tool, Uri address, string token, TimeProvider clo
             );
         }
     }
+
+    /// <summary>.NET quotes the invalid part of a response, which may come from any server that Ingest can reach.</summary>
+    static string ReasonOf(Exception e) =>
+        ((e as HttpRequestException)?.HttpRequestError ?? (e as HttpIOException)?.HttpRequestError) switch
+        {
+            null when e is OperationCanceledException => "The connection timed out",
+            null
+            or HttpRequestError.NameResolutionError
+            or HttpRequestError.ConnectionError
+            or HttpRequestError.SecureConnectionError
+            or HttpRequestError.ProxyTunnelError => Reason.Of(e).TrimEnd('.'),
+            HttpRequestError.InvalidResponse => "The response isn't valid HTTP",
+            _ => "The connection ended without a complete HTTP response",
+        };
 
     static async Task<JsonElement> ReadJsonAsync(HttpContent content, CancellationToken cancellationToken)
     {
@@ -253,6 +278,7 @@ sealed class ToolHttp(ToolKind tool, Uri address, string token, TimeProvider clo
         Uri Url,
         object? Body,
         Authorizer? Authorize,
-        Func<Stream, CancellationToken, Task>? Read
+        Func<Stream, CancellationToken, Task>? Read,
+        bool FailsFast = false
     );
 }
