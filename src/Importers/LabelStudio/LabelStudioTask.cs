@@ -6,12 +6,13 @@ namespace Pipeline.Importers.LabelStudio;
 static class LabelStudioTask
 {
     /// <summary>
-    /// The fields of tasks and annotations that are read, for the <c>include</c> parameter of <c>/api/tasks</c>.
+    /// The <c>include</c> parameter of <c>/api/tasks</c>. It also applies to nested objects, so it lists the fields that
+    /// are read of tasks, annotations and reviews.
     /// </summary>
     public const string ListedFields =
         "id,project,created_at,updated_at,is_labeled,total_annotations,cancelled_annotations,annotations,"
         + "task,result,completed_by,updated_by,lead_time,draft_created_at,was_cancelled,ground_truth,import_id,"
-        + "parent_prediction,last_action,reviews";
+        + "parent_prediction,last_action,reviews,accepted,created_by";
 
     /// <summary>Maps a task of <c>/api/tasks</c>. An invalid task is rejected in the session.</summary>
     /// <param name="project">The project that was listed, without the source's prefix.</param>

@@ -37,6 +37,9 @@ sealed class LabelStudioServer : IAsyncDisposable
 
     public bool IgnoresInclude { get; set; }
 
+    /// <summary>Where the account has the Enterprise edition's role Annotator. This follows the SDK, not a recording.</summary>
+    public HashSet<long> AnnotatorProjects { get; } = [];
+
     public string Users { get; set; } = "users; not paged";
 
     public static async Task<LabelStudioServer> StartAsync()
@@ -89,7 +92,9 @@ sealed class LabelStudioServer : IAsyncDisposable
     {
         var authorization = request.Headers.Authorization.ToString();
         if (request.Path == "/api/version/")
-            return Recorded("version; needs no token");
+            return AnnotatorProjects.Count > 0
+                ? (200, new JsonObject { ["edition"] = "Enterprise" })
+                : Recorded("version; needs no token");
         if (request.Path == "/api/token/refresh/")
             return (string?)body?["refresh"] == ValidToken
                 ? (200, new JsonObject { ["access"] = $"access-{_accessToken}" })
@@ -175,7 +180,13 @@ sealed class LabelStudioServer : IAsyncDisposable
                 if (request.Query["fields"] != "all")
                     task.Remove("annotations");
                 foreach (var annotation in task["annotations"]?.AsArray() ?? [])
-                    Include(annotation!.AsObject(), request);
+                foreach (var review in Include(annotation!.AsObject(), request)["reviews"]?.AsArray() ?? [])
+                    Include(review!.AsObject(), request);
+                if (AnnotatorProjects.Contains(project))
+                {
+                    task.Remove("updated_at");
+                    task.Remove("is_labeled");
+                }
                 return Include(task, request);
             });
         return (200, new JsonObject { ["total"] = tasks.Count, ["tasks"] = new JsonArray([.. page]) });

@@ -25,11 +25,7 @@ sealed class LabelStudioApi(ToolHttp http)
 
     const string StateFields = "id,created_at,updated_at,is_labeled";
 
-    const int StatesPerPage = 1000,
-        TasksPerPageMin = 4;
-
-    /// <summary>It shrinks if pages are too large or too slow, as with brush masks. The server may also cap it.</summary>
-    int _tasksPerPage = 500;
+    const int StatesPerPage = 1000;
 
     public async Task<List<JsonElement>> ListProjectsAsync(
         string path,
@@ -40,7 +36,12 @@ sealed class LabelStudioApi(ToolHttp http)
         var projects = new Dictionary<long, JsonElement>();
         for (var page = 1; ; page++)
         {
-            var response = await GetAsync($"{path}?page_size=100&page={page}", fields, cancellationToken);
+            var response = await GetAsync(
+                $"{path}?page_size=100&page={page}",
+                fields,
+                failFast: false,
+                cancellationToken
+            );
             // A project was deleted since the previous page.
             if (page > 1 && IsPastTheEnd(response))
                 break;
@@ -56,30 +57,39 @@ sealed class LabelStudioApi(ToolHttp http)
     /// <summary>Reads tasks with their annotations in the order of their ids, so edits can't shift the pages.</summary>
     public async Task<TaskPage> ReadTasksAsync(
         string project,
+        TaskPageSize size,
         DateTimeOffset since,
         long afterId,
         CancellationToken cancellationToken
     )
     {
         while (true)
+        {
+            var canShrink = size.Tasks > TaskPageSize.Min;
             try
             {
-                var options = $"page_size={_tasksPerPage}&fields=all&resolve_uri=false";
-                return await ReadByIdAsync(
+                var page = await ReadByIdAsync(
                     project,
-                    options,
+                    $"page_size={size.Tasks}&fields=all&resolve_uri=false",
                     LabelStudioTask.ListedFields,
                     since,
                     afterId,
+                    failFast: canShrink,
                     cancellationToken
                 );
+                size.RecordSuccess();
+                return page;
             }
-            catch (ToolException e)
-                when (e.Code is ToolException.TooLarge or ToolException.TimedOut && _tasksPerPage > TasksPerPageMin)
+            catch (ToolException e) when (canShrink && MayBeDueToPageSize(e))
             {
-                _tasksPerPage /= 5;
+                size.Shrink();
             }
+        }
     }
+
+    /// <exception cref="ToolException">The account can't read the project's tasks, or only as an annotator.</exception>
+    public Task CheckAccessAsync(string project, CancellationToken cancellationToken) =>
+        ReadAsync(project, "page_size=1&resolve_uri=false", StateFields, failFast: false, cancellationToken);
 
     public async IAsyncEnumerable<TaskPage> ListStatesAsync(
         string project,
@@ -94,6 +104,7 @@ sealed class LabelStudioApi(ToolHttp http)
                 StateFields,
                 Beginning,
                 afterId,
+                failFast: false,
                 cancellationToken
             );
             yield return page;
@@ -117,13 +128,16 @@ sealed class LabelStudioApi(ToolHttp http)
             project,
             $"page_size=1&page={position}&query={query}",
             "id,updated_at",
+            failFast: false,
             cancellationToken
         );
         return page.Tasks is [var task, ..] ? TaskPage.UpdatedAtOf(task) : null;
     }
 
     public async Task<bool> IsDeletedAsync(string project, CancellationToken cancellationToken) =>
-        IsNoProject(await GetAsync($"api/tasks/?project={project}&page_size=1", "id", cancellationToken));
+        IsNoProject(
+            await GetAsync($"api/tasks/?project={project}&page_size=1", "id", failFast: false, cancellationToken)
+        );
 
     async Task<TaskPage> ReadByIdAsync(
         string project,
@@ -131,14 +145,15 @@ sealed class LabelStudioApi(ToolHttp http)
         string fields,
         DateTimeOffset since,
         long afterId,
+        bool failFast,
         CancellationToken cancellationToken
     )
     {
         options += $"&query={Query("id", ChangedAfter(since), Greater("id", "Number", afterId))}";
-        var page = await ReadAsync(project, options, fields, cancellationToken);
+        var page = await ReadAsync(project, options, fields, failFast, cancellationToken);
         // An empty page where tasks are expected ends the list only if it stays empty.
         if (page.Tasks.Count == 0 && (afterId > 0 || !page.IsLast))
-            page = await ReadAsync(project, options, fields, cancellationToken);
+            page = await ReadAsync(project, options, fields, failFast, cancellationToken);
         var ids = page.Tasks.Select(TaskPage.IdOf).Prepend(afterId).ToList();
         return (page.Tasks.Count > 0 || page.IsLast) && ids.Zip(ids.Skip(1)).All(pair => pair.First < pair.Second)
             ? page
@@ -149,9 +164,15 @@ sealed class LabelStudioApi(ToolHttp http)
             );
     }
 
-    async Task<TaskPage> ReadAsync(string project, string options, string fields, CancellationToken cancellationToken)
+    async Task<TaskPage> ReadAsync(
+        string project,
+        string options,
+        string fields,
+        bool failFast,
+        CancellationToken cancellationToken
+    )
     {
-        var response = await GetAsync($"api/tasks/?project={project}&{options}", fields, cancellationToken);
+        var response = await GetAsync($"api/tasks/?project={project}&{options}", fields, failFast, cancellationToken);
         if (IsNoProject(response))
             throw new ToolException(
                 ToolException.NoSuchProject,
@@ -160,15 +181,41 @@ sealed class LabelStudioApi(ToolHttp http)
         if (IsPastTheEnd(response))
             return new TaskPage([], 0);
         var json = response.RequireJson();
-        return new TaskPage([.. json.GetProperty("tasks").EnumerateArray()], json.GetProperty("total").GetInt64());
+        List<JsonElement> tasks = [.. json.GetProperty("tasks").EnumerateArray()];
+        if (tasks is [var first, ..] && IsAnnotatorView(first))
+            throw new ToolException(
+                ToolException.Forbidden,
+                "Label Studio lists tasks without updated_at and is_labeled, as it does for the role Annotator, which "
+                    + "can't read other people's work. Use the token of an owner or administrator."
+            );
+        return new TaskPage(tasks, json.GetProperty("total").GetInt64());
     }
 
     /// <param name="fields">They only make the response smaller, so a server that rejects them is asked for all.</param>
-    async Task<ToolResponse> GetAsync(string url, string? fields, CancellationToken cancellationToken) =>
-        fields is not null
-        && await http.GetAsync($"{url}&include={fields}", cancellationToken) is { Status: not 400 } response
+    async Task<ToolResponse> GetAsync(string url, string? fields, bool failFast, CancellationToken cancellationToken)
+    {
+        return fields is not null && await SendAsync($"{url}&include={fields}") is { Status: not 400 } response
             ? response
-            : await http.GetAsync(url, cancellationToken);
+            : await SendAsync(url);
+
+        Task<ToolResponse> SendAsync(string target) =>
+            failFast ? http.GetOrFailFastAsync(target, cancellationToken) : http.GetAsync(target, cancellationToken);
+    }
+
+    /// <summary>uWSGI and proxies can end a slow request before our timeout, with a 5xx or by closing the connection.</summary>
+    static bool MayBeDueToPageSize(ToolException e) =>
+        e.RetryAfter is null
+        && e.Code
+            is ToolException.TooLarge
+                or ToolException.TimedOut
+                or ToolException.Failed
+                or ToolException.Unreachable;
+
+    /// <summary>See <c>LseTaskSerializerForAnnotators</c> in Label Studio's SDK.</summary>
+    static bool IsAnnotatorView(JsonElement task) =>
+        task.TryGetProperty("created_at", out _)
+        && !task.TryGetProperty("updated_at", out _)
+        && !task.TryGetProperty("is_labeled", out _);
 
     static bool IsPastTheEnd(ToolResponse response) => response is { Status: 404, Detail: "Invalid page." };
 

@@ -26,6 +26,7 @@ sealed class LabelStudioClient : IToolClient
     readonly ToolConnection _connection;
     readonly LabelStudioApi _api;
     readonly Dictionary<string, string> _counts = [];
+    readonly TaskPageSize _refetchSize = new();
 
     LabelStudioClient(ToolConnection connection)
     {
@@ -37,9 +38,16 @@ sealed class LabelStudioClient : IToolClient
     {
         var http = _connection.Http;
         var user = (await http.GetAsync("api/current-user/whoami", cancellationToken)).RequireJson();
+        string? edition = null;
         var version = await OptionalAsync(async () =>
-            Text((await http.GetAsync("api/version/", cancellationToken)).RequireJson(), "release")
-        );
+        {
+            var about = (await http.GetAsync("api/version/", cancellationToken)).RequireJson();
+            edition = Text(about, "edition");
+            return Text(about, "release");
+        });
+        // The Community edition has no roles.
+        if (edition != "Community")
+            await CheckRoleAsync(cancellationToken);
         return new ToolAccount(Text(user, "email") ?? NameOf(user) ?? "unknown", version, OwnWorkOnly: false);
     }
 
@@ -94,6 +102,7 @@ sealed class LabelStudioClient : IToolClient
         {
             var page = await _api.ReadTasksAsync(
                 project.Id,
+                _refetchSize,
                 LabelStudioApi.Beginning,
                 wanted.Min - 1,
                 cancellationToken
@@ -126,6 +135,29 @@ sealed class LabelStudioClient : IToolClient
                 Code: ToolException.Failed or ToolException.Forbidden or ToolException.UnexpectedResponse,
                 RetryAfter: null
             };
+
+    /// <summary>Roles can differ by project, so one readable project is enough. The sync reports the others.</summary>
+    async Task CheckRoleAsync(CancellationToken cancellationToken)
+    {
+        ToolException? forbidden = null;
+        foreach (var project in (await ListProjectsAsync(cancellationToken)).Where(p => p.Tasks != 0))
+            try
+            {
+                await _api.CheckAccessAsync(project.Id, cancellationToken);
+                return;
+            }
+            catch (ToolException e) when (e.Code == ToolException.Forbidden)
+            {
+                forbidden ??= e;
+            }
+            catch (Exception e) when (ToolException.From(e, Kind) is { RetryAfter: null })
+            {
+                // A broken project says nothing about the role, and must not stop the sync of the others.
+                return;
+            }
+        if (forbidden is not null)
+            throw forbidden;
+    }
 
     static long? Number(JsonElement json, string name) =>
         json.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.Number ? value.GetInt64() : null;

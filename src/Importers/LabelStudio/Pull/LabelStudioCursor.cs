@@ -27,6 +27,8 @@ sealed class ProjectCursor
     /// <summary>The project's counts before that poll.</summary>
     public string? Counts { get; set; }
 
+    public TaskPageSize PageSize { get; init; } = new();
+
     /// <summary>The pass that is in progress.</summary>
     public PagedPass? Pass { get; set; }
 }

@@ -81,7 +81,7 @@ sealed class LabelStudioPull(IPull pull, LabelStudioApi api, ToolHttp http, Time
         for (var passes = 0; passes < 2; passes++)
         {
             var startedAt = clock.GetUtcNow();
-            var first = await api.ReadTasksAsync(project, position.Since, 0, cancellationToken);
+            var first = await api.ReadTasksAsync(project, position.PageSize, position.Since, 0, cancellationToken);
             var newest = first.Tasks.Select(TaskPage.UpdatedAtOf).Append(position.Newest).Max();
             if (newest > position.Newest)
                 await ReadUsersAsync(cancellationToken);
@@ -131,7 +131,13 @@ sealed class LabelStudioPull(IPull pull, LabelStudioApi api, ToolHttp http, Time
         while (position.Pass is { } pass)
         {
             await ReadUsersAsync(cancellationToken);
-            var page = await api.ReadTasksAsync(project, position.Since, pass.AfterId, cancellationToken);
+            var page = await api.ReadTasksAsync(
+                project,
+                position.PageSize,
+                position.Since,
+                pass.AfterId,
+                cancellationToken
+            );
             await AddAsync(project, page, cancellationToken);
             if (page.IsLast)
                 (position.Since, position.Pass) = (pass.NextSince, null);
