@@ -141,6 +141,10 @@ sealed record CvatEvent
             );
         });
 
+    /// <summary>A merge of consensus replicas completes their parent job in the background, in the manager's name.</summary>
+    public bool IsMerge() =>
+        (Scope, ObjName, ObjVal) is ("update:job", "state", "completed") && Request() is { IsBackground: true };
+
     /// <returns>
     /// The value found in the payload, or null if the payload is truncated or has a different structure.
     /// </returns>

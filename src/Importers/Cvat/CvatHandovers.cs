@@ -16,11 +16,22 @@ sealed class CvatHandovers
         Validation = "validation",
         Acceptance = "acceptance",
         Completed = "completed",
+        Merged = "merged",
         Rejected = "rejected",
         Returned = "returned";
 
     /// <summary>One request can change both the stage and the state within a millisecond.</summary>
-    static readonly string[] OrderAtSameTime = [Created, Saved, Validation, Acceptance, Completed, Rejected, Returned];
+    static readonly string[] OrderAtSameTime =
+    [
+        Created,
+        Saved,
+        Validation,
+        Acceptance,
+        Completed,
+        Merged,
+        Rejected,
+        Returned,
+    ];
 
     /// <summary>The saves since the job was created or last returned.</summary>
     readonly List<ImportNote> _saves = [];
@@ -83,7 +94,7 @@ sealed class CvatHandovers
                 break;
             case Rejected when isOwnWork:
                 break;
-            case Completed or Rejected or Validation or Acceptance when work.Count > 0:
+            case Completed or Rejected or Validation or Acceptance or Merged when work.Count > 0:
                 Handovers.Add(new(change, work[^1]));
                 Submit(work[^1]);
                 break;
@@ -94,7 +105,7 @@ sealed class CvatHandovers
             case Completed when _return is null || _return.UserId != change.UserId:
                 Submit(change);
                 break;
-            case Validation or Acceptance:
+            case Validation or Acceptance or Merged:
                 if (change.Kind == Validation)
                     Handovers.Add(new(change, null));
                 _isReviewedWithoutWork = true;

@@ -43,7 +43,7 @@ sealed class CvatHistory(ImportSession session)
         var note = new ImportNote(CvatIds.Job(job), e.Timestamp, CvatHandovers.Saved)
         {
             ProjectId = project,
-            UserId = e.UserId is { } user ? session.QualifyId($"{user}") : null,
+            UserId = e.UserId is { } user && !e.IsMerge() ? session.QualifyId($"{user}") : null,
         };
         if (e.Scope is "create:job" or "update:job")
         {
@@ -138,7 +138,7 @@ sealed class CvatHistory(ImportSession session)
         (e.Scope, e.ObjName, e.ObjVal) switch
         {
             ("create:job", _, _) => CvatHandovers.Created,
-            (_, "state", "completed") => CvatHandovers.Completed,
+            (_, "state", "completed") => e.IsMerge() ? CvatHandovers.Merged : CvatHandovers.Completed,
             (_, "state", "rejected") => CvatHandovers.Rejected,
             (_, "stage", "annotation") => CvatHandovers.Returned,
             (_, "stage", "validation") => CvatHandovers.Validation,

@@ -10,6 +10,9 @@ sealed class CvatImporter : IImporter
 
     public string Summary => "Import CVAT analytics events: one event, a JSON array, NDJSON or the CSV export";
 
+    /// <summary>The ids of the projects whose events are read. Empty for all events.</summary>
+    public IReadOnlyList<long> Projects { get; init; } = [];
+
     public string? Recognize(FileHead head) => Recognition.CvatFiles.Recognize(head);
 
     /// <summary>Reads the file twice, because an event's meaning can depend on later events.</summary>
@@ -21,7 +24,7 @@ sealed class CvatImporter : IImporter
             file,
             session,
             (field, location) =>
-                CvatEvent.Read(field, location, session) is { } e
+                IsSelected(field) && CvatEvent.Read(field, location, session) is { } e
                     ? AddAsync(e, location, history, session, cancellationToken)
                     : ValueTask.CompletedTask,
             cancellationToken
@@ -33,7 +36,10 @@ sealed class CvatImporter : IImporter
         return null;
     }
 
-    static async Task<CvatHistory> ReadHistoryAsync(
+    bool IsSelected(Func<string, string?> field) =>
+        Projects.Count == 0 || (long.TryParse(field("project_id"), out var id) && Projects.Contains(id));
+
+    async Task<CvatHistory> ReadHistoryAsync(
         ImportFile file,
         ImportSession session,
         CancellationToken cancellationToken
@@ -47,7 +53,11 @@ sealed class CvatImporter : IImporter
             unreported,
             (field, location) =>
             {
-                if (CvatHistory.IsRelevant(field("scope")) && CvatEvent.Read(field, location, unreported) is { } e)
+                if (
+                    CvatHistory.IsRelevant(field("scope"))
+                    && IsSelected(field)
+                    && CvatEvent.Read(field, location, unreported) is { } e
+                )
                     history.Add(e);
                 return ValueTask.CompletedTask;
             },

@@ -75,7 +75,8 @@ sealed class CvatMapping
     {
         var ids = _e.ObjectIds();
         if (ids is null or [])
-            return null;
+            // A merge of consensus replicas logs its objects as updated, before they have ids.
+            return change == "update" && _e.Request() is { IsBackground: true } ? [] : null;
         var kind = kinds[..^1];
         var type = kind switch
         {
@@ -126,6 +127,8 @@ sealed class CvatMapping
                 assign.Data["assignee"] = _session.QualifyId($"{assignee}");
             return [assign];
         }
+        if (_e.IsMerge())
+            return [TaskStatus("prefill") with { UserId = _session.SystemUser }];
         var type = (_e.ObjName, _e.ObjVal) switch
         {
             ("state", "in progress") => "start",

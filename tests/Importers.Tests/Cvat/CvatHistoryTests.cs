@@ -187,6 +187,36 @@ public sealed class CvatHistoryTests
             await StepsAsync(JobChange("stage", "validation", Manager, 30), JobChange("state", "completed", Ben, 40))
         );
 
+    [Theory]
+    [InlineData("null", "prefill", "cvat:nobody")]
+    [InlineData("\"Mozilla/5.0\"", "complete", "cvat:1")]
+    public async Task A_consensus_merge_is_no_submission_and_has_the_key_of_a_completion(
+        string agent,
+        string type,
+        string user
+    )
+    {
+        var completed = JobChange("state", "completed", Manager, 30).In($$"""{"id":"a1","user_agent":{{agent}}}""");
+        var e = (await ReadAsync(completed)).One;
+        Assert.Equal(
+            (type, user, "update:job|1777887030000|1|3|5|12|state||"),
+            ((string?)e.Data["type"], e.UserId, e.SourceKey)
+        );
+    }
+
+    [Theory]
+    [InlineData("null", 0)]
+    [InlineData("\"Mozilla/5.0\"", 1)]
+    public async Task Objects_without_ids_are_rejected_unless_a_background_job_updated_them(string agent, int rejected)
+    {
+        var result = await ReadAsync(
+            Event("update:shapes", "server")
+                .With("payload", """{"shapes":[{"id":null}]}""")
+                .In($$"""{"id":"a1","user_agent":{{agent}}}""")
+        );
+        Assert.Equal((0, rejected), (result.Events.Count, result.Session.Rejections.Count));
+    }
+
     [Fact]
     public async Task A_new_job_with_a_used_id_has_no_earlier_saves() =>
         Assert.Equal(

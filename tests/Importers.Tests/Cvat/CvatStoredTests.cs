@@ -41,6 +41,8 @@ public sealed class CvatStoredTests
             ),
             .. Job(6, Event("delete:job", "server", 61)),
             .. Job(7, JobChange("state", "in progress", Ada, 71), Event("create:job", "server", 72)),
+            .. Job(8, Merged(81)),
+            .. Job(9, Merged(91), JobChange("stage", "validation", Manager, 92), Completed(Ben, 93)),
         ];
         await PostAsync(api, "?dry_run=true", Lines(events));
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.import_notes"));
@@ -75,6 +77,8 @@ public sealed class CvatStoredTests
                 "job-4 accepted",
                 "job-5 submitted",
                 "job-7 to_do",
+                "job-8 submitted",
+                "job-9 submitted",
             ],
             await RowsAsync("SELECT task_id || ' ' || state FROM pipeline.annotation_tasks ORDER BY 1")
         );
@@ -149,6 +153,17 @@ public sealed class CvatStoredTests
     }
 
     [Fact]
+    public async Task A_merge_that_an_earlier_release_imported_as_a_completion_adds_no_event()
+    {
+        await using var store = await Store.MigratedAsync();
+        var notes = new ImportNoteStore(store.Pool, new Pseudonyms(new PrivacyOptions()), TimeProvider.System);
+        var review = Lines(JobChange("stage", "validation", Manager, 20), Save(Ben, 30), Completed(Ben, 40));
+        var first = await ReadAsync(Lines(Completed(Manager, 10)) + review, notes);
+        var again = await ReadAsync(Lines(Merged(10)) + review, notes);
+        Assert.Equal(first.Events.Select(e => e.SourceKey), again.Events.Select(e => e.SourceKey));
+    }
+
+    [Fact]
     public async Task With_pseudonyms_a_handover_has_the_user_id_of_the_file()
     {
         await using var store = await Store.MigratedAsync();
@@ -171,6 +186,8 @@ public sealed class CvatStoredTests
     }
 
     static JsonObject Completed(int user, int after) => JobChange("state", "completed", user, after);
+
+    static JsonObject Merged(int after) => Completed(Manager, after).In("""{"id":"c3","user_agent":null}""");
 
     static IEnumerable<JsonObject> Job(int id, params JsonObject[] events) =>
         events.Prepend(Event("create:job", "server", id)).Select(e => e.With("job_id", id));

@@ -9,16 +9,30 @@ sealed class CvatAccountCheck(CvatApi api, CvatExports exports, bool hasOrganiza
     /// <param name="user">The response of <c>/api/users/self</c>.</param>
     public async Task<ToolAccount> RunAsync(JsonElement user, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        if (await ReadServerAsync("plugins", "ANALYTICS", cancellationToken) is { ValueKind: JsonValueKind.False })
-            throw CvatExports.NoAnalytics();
-        // Only starting an export shows whether the token may. Its result isn't needed.
         var probe = new CvatExportQuery(now.AddSeconds(-1), now);
-        await exports.StartAsync(probe, cancellationToken);
+        if (await ReadServerAsync("plugins", "ANALYTICS", cancellationToken) is { ValueKind: JsonValueKind.False })
+            await RequireExportAsync(probe, cancellationToken);
+        else
+            // Only starting an export shows whether the token may. Its result isn't needed.
+            await exports.StartAsync(probe, cancellationToken);
         return new ToolAccount(
             user.GetProperty("username").GetString()!,
             (await ReadServerAsync("about", "version", cancellationToken))?.ToString(),
             OwnWorkOnly: !await SeesOthersAsync(user, probe, cancellationToken)
         );
+    }
+
+    /// <summary><c>CVAT_ANALYTICS</c> only controls the log viewer, so a CVAT without it may still have events.</summary>
+    async Task RequireExportAsync(CvatExportQuery probe, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var file = await exports.ExportAsync(probe, cancellationToken);
+        }
+        catch (ToolException e) when (e.Code == CvatExports.FailedCode)
+        {
+            throw CvatExports.NoAnalytics();
+        }
     }
 
     /// <summary>Follows cvat/apps/events/rules/events.rego. CVAT limits an export without reporting it.</summary>

@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text;
+using System.Text.Json;
 using Pipeline.Importers.Connectors.Tools;
 using Pipeline.Importers.Files;
 using Pipeline.Importers.Notes;
@@ -13,7 +14,7 @@ sealed class CvatClient : IToolClient
     public static readonly ToolKind Kind = new(
         "cvat",
         "CVAT",
-        "Use a personal access token that isn't read-only or expired, from your CVAT profile under Security. Or use a "
+        "Use a read-only personal access token that hasn't expired, from your CVAT profile under Security. Or use a "
             + "user name and a password, written as NAME:PASSWORD.",
         TimeSpan.FromMinutes(2),
         connection => new CvatClient(connection)
@@ -51,7 +52,15 @@ sealed class CvatClient : IToolClient
 
     public async Task<ToolAccount> CheckAsync(CancellationToken cancellationToken)
     {
-        var user = (await _api.Http.GetAsync("api/users/self", cancellationToken)).RequireJson();
+        var response = await _api.Http.GetAsync("api/users/self", cancellationToken);
+        if (response is { Status: 404, Json.ValueKind: JsonValueKind.Undefined })
+            throw new ToolException(
+                ToolException.UnexpectedResponse,
+                $"{response.Request} returned 404. CVAT responds only to the host name in its variable CVAT_HOST, which "
+                    + "is localhost by default. Set it to a name or address that Ingest can reach, and use CVAT's start "
+                    + "page on that host as the URL."
+            );
+        var user = response.RequireJson();
         // This reports an unknown organization, which an export would answer with an ambiguous 404.
         await _projects.ListAsync(cancellationToken);
         var check = new CvatAccountCheck(_api, _exports, _connection.Organization is not null);
@@ -67,7 +76,10 @@ sealed class CvatClient : IToolClient
             ?? CvatCursor.StartingAt(await _projects.FindFirstCreationAsync(cancellationToken) ?? Now);
         var now = Now;
         var (end, isSweep) = (now + ClockMargin, pull.IsRequested || cursor.IsSweepDue(now));
-        long?[] projects = _connection.Projects.Count == 0 ? [null] : [.. _connection.Projects];
+        // CVAT keeps every export for a day, so the frequent, short polls share one among the selected projects. Whole
+        // days are exported by project, because the rest of the installation may be much larger.
+        var selected = _connection.Projects;
+        long?[] projects = selected.Count == 0 || (selected.Count > 1 && !isSweep) ? [null] : [.. selected];
         // Neighboring exports share their bound. An event at that time is imported once, like any repeated event.
         for (var from = cursor.NextFrom(now, isSweep); from < end; from += Day)
         {
@@ -80,11 +92,6 @@ sealed class CvatClient : IToolClient
             }
             if (to == end && isSweep)
                 await CvatApi.OptionalAsync(() => SetCurrentNamesAsync(pull, cancellationToken));
-            if (_exports.IsReadOnly)
-                pull.Session.Warn(
-                    "read_only_token",
-                    $"CVAT lets this token export events only through a deprecated API. {CvatExports.ReadOnlyAdvice}"
-                );
             cursor = cursor.After(to, now, isSweep);
             var progress = new PullProgress(DaysBetween(cursor.Start, to), DaysBetween(cursor.Start, end), "days");
             await pull.CommitAsync(cursor, progress, cancellationToken);
@@ -99,10 +106,14 @@ sealed class CvatClient : IToolClient
     public Task<bool> IsDeletedAsync(string projectId, CancellationToken cancellationToken) =>
         _projects.IsDeletedAsync(projectId, cancellationToken);
 
-    static async Task ImportAsync(ImportFile file, ImportSession session, CancellationToken cancellationToken)
+    async Task ImportAsync(ImportFile file, ImportSession session, CancellationToken cancellationToken)
     {
         // The export of a day without events may be a blank line.
-        var problem = await new CvatImporter().ReadAsync(file, session, cancellationToken);
+        var problem = await new CvatImporter { Projects = _connection.Projects }.ReadAsync(
+            file,
+            session,
+            cancellationToken
+        );
         if (problem is not null && problem != ImportFile.Empty)
             throw CvatExports.Unreadable(problem);
         // The cursor must not pass events whose submissions may be missing.

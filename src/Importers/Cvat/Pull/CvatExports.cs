@@ -14,9 +14,7 @@ sealed record CvatExportQuery(DateTimeOffset From, DateTimeOffset To, long? Proj
 /// </summary>
 sealed class CvatExports(CvatApi api, TimeProvider clock)
 {
-    public const string ReadOnlyAdvice =
-        "If the token is read-only, create one in CVAT's profile under Security with 'Read only' turned off, and "
-        + "connect again. The connector changes nothing in CVAT.";
+    public const string FailedCode = "export_failed";
 
     const int AttemptsMax = 3;
     const long FileBytesMax = 4L << 30;
@@ -27,24 +25,19 @@ sealed class CvatExports(CvatApi api, TimeProvider clock)
     static readonly TimeSpan PollDelayMin = TimeSpan.FromMilliseconds(100),
         PollDelayMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>The status with which CVAT rejected the current API. Null while it hasn't.</summary>
-    int? _postStatus;
-
-    /// <summary>Whether only the deprecated API accepts the token.</summary>
-    public bool IsReadOnly => _postStatus == 403;
+    bool _usesOlderApi;
 
     public static ToolException NoAnalytics() =>
         new(
             "analytics_disabled",
-            "This CVAT has no analytics, so it records no events to import. Start it with its ClickHouse and Vector "
-                + "services and with CVAT_ANALYTICS=1 (in the Helm chart, analytics.enabled=true)."
+            "This CVAT can't export events. Start it with its ClickHouse and Vector services, and with "
+                + "DJANGO_LOG_SERVER_HOST set to Vector's host (in the Helm chart, analytics.enabled=true)."
         );
 
     /// <returns>The id of the background job.</returns>
     public async Task<string> StartAsync(CvatExportQuery query, CancellationToken cancellationToken)
     {
-        var postStatus = _postStatus;
-        if (postStatus is null)
+        if (!_usesOlderApi)
         {
             var posted = await api.Http.SendAsync(
                 HttpMethod.Post,
@@ -52,23 +45,24 @@ sealed class CvatExports(CvatApi api, TimeProvider clock)
                 null,
                 cancellationToken
             );
-            if (posted.Status is not (403 or 404 or 405))
-                return posted.RequireJson().GetProperty("rq_id").GetString()!;
-            postStatus = posted.Status;
+            if (posted.Status is not (404 or 405))
+                return JobIdOf(posted, "rq_id");
         }
         var response = await api.Http.GetAsync(Url("events", query), cancellationToken);
-        if (response.Status is 403 or 404 or 405 or 410)
-            throw postStatus == 403 || response.Status == 403
-                ? new ToolException(
-                    ToolException.Forbidden,
-                    $"CVAT doesn't let this account export events (403). {ReadOnlyAdvice} Otherwise, use an "
-                        + "administrator, or a maintainer of the organization."
-                )
-                : NoAnalytics();
-        var id = response.RequireJson().GetProperty("query_id").GetString()!;
-        _postStatus = postStatus;
-        return id;
+        if (response.Status is 404 or 405 or 410)
+            throw NoAnalytics();
+        _usesOlderApi = true;
+        return JobIdOf(response, "query_id");
     }
+
+    static string JobIdOf(ToolResponse response, string field) =>
+        response.Status == 403
+            ? throw new ToolException(
+                ToolException.Forbidden,
+                "CVAT doesn't let this account export events (403). Use an administrator, or a maintainer of the "
+                    + "organization."
+            )
+            : response.RequireJson().GetProperty(field).GetString()!;
 
     /// <returns>Null if the file is empty.</returns>
     public async Task<ImportFile?> ExportAsync(CvatExportQuery query, CancellationToken cancellationToken)
@@ -93,7 +87,7 @@ sealed class CvatExports(CvatApi api, TimeProvider clock)
                 throw response.ToError();
         }
         throw new ToolException(
-            "export_failed",
+            FailedCode,
             $"CVAT failed {AttemptsMax} times to export the events from {Text(query.From)} to {Text(query.To)}. "
                 + "Check that its analytics (ClickHouse) are running, and see the log of cvat_worker_export."
         );
@@ -107,7 +101,7 @@ sealed class CvatExports(CvatApi api, TimeProvider clock)
         {
             var delay = Math.Clamp(clock.GetElapsedTime(started).Ticks, PollDelayMin.Ticks, PollDelayMax.Ticks);
             await Task.Delay(TimeSpan.FromTicks(delay), clock, cancellationToken);
-            if (_postStatus is null)
+            if (!_usesOlderApi)
             {
                 var response = await api.Http.GetAsync($"api/requests/{Uri.EscapeDataString(id)}", cancellationToken);
                 var status = response.Status == 404 ? null : response.RequireJson().GetProperty("status").GetString();

@@ -47,16 +47,26 @@ public sealed class CvatClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_server_that_exports_events_needs_no_log_viewer()
+    {
+        _cvat.HasLogViewer = false;
+        Assert.Equal(new ToolAccount("root", "2.77.0", false), await Client().CheckAsync(Stop));
+    }
+
+    [Fact]
     public async Task Each_cause_of_a_failed_check_has_its_error()
     {
         Assert.Equal("no_such_organization", (await FailAsync(Client("acne"))).Code);
-        _cvat.IsReadOnly = true;
-        var readOnly = await FailAsync(Client());
-        Assert.Equal(ToolException.Forbidden, readOnly.Code);
-        Assert.Contains("read-only", readOnly.Message);
-        _cvat.HasPostApi = false;
+        _cvat.Server.Fail("/", 404);
+        var otherHost = await FailAsync(Client());
+        Assert.Equal(ToolException.UnexpectedResponse, otherHost.Code);
+        Assert.Contains("CVAT_HOST", otherHost.Message);
+        (_cvat.ForbidsExports, _cvat.HasGetApi) = (true, true);
+        Assert.Equal(ToolException.Forbidden, (await FailAsync(Client())).Code);
+        (_cvat.HasPostApi, _cvat.HasGetApi) = (false, false);
         Assert.Equal("analytics_disabled", (await FailAsync(Client())).Code);
-        (_cvat.HasPostApi, _cvat.IsReadOnly, _cvat.HasAnalytics) = (true, false, false);
+        (_cvat.HasPostApi, _cvat.ForbidsExports, _cvat.HasLogViewer) = (true, false, false);
+        _cvat.ExportsToFail = int.MaxValue;
         Assert.Equal("analytics_disabled", (await FailAsync(Client())).Code);
         _cvat.IsExpired = true;
         Assert.Equal(ToolException.TokenRejected, (await FailAsync(Client())).Code);

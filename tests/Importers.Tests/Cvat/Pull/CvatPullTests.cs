@@ -164,12 +164,27 @@ public sealed class CvatPullTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_read_only_token_uses_the_deprecated_API_with_a_warning()
+    public async Task A_poll_of_several_projects_starts_one_export_and_keeps_nothing_of_other_projects()
     {
-        (_cvat.IsReadOnly, _cvat.HasGetApi) = (true, true);
-        await PullAsync();
+        _cvat.Projects.Add(CvatServer.Item(4, "Fields"));
+        await PullSelectedAsync();
         await AssertHasHistoryAsync();
-        Assert.Equal(["read_only_token"], _pull.Warnings.Select(w => w.Reason).Distinct());
+        var known = _pull.Events.Keys.ToList();
+        foreach (var project in new int?[] { 3, 4, 9, null })
+        foreach (var e in new[] { Save(7, Now + 10), JobChange("stage", "validation", 1, Now + 20) })
+            _cvat.Log(e.With("project_id", project).With("job_id", 100 + (project ?? 0)));
+        _cvat.Log(Event("create:project", "server", Now).With("project_id", 9).With("obj_name", "Other"));
+        _cvat.Ranges.Clear();
+        await PullSelectedAsync();
+        Assert.Single(_cvat.Ranges);
+        Assert.Equal(
+            ["cvat:3", "cvat:3", "cvat:4", "cvat:4"],
+            _pull.Events.Keys.Except(known).Select(key => _pull.Events[key].ProjectId).Order()
+        );
+        Assert.DoesNotContain("cvat:9", _pull.Names.Keys);
+
+        Task PullSelectedAsync() =>
+            _pull.RunAsync(new CvatClient(_cvat.Server.Connect(CvatClient.Kind, CvatServer.Token, [3, 4])));
     }
 
     [Fact]

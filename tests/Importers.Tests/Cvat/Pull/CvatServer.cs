@@ -34,8 +34,8 @@ sealed class CvatServer : IAsyncDisposable
     /// <summary>The account's role in the organization <c>acme</c>.</summary>
     public string Role { get; set; } = "worker";
     public bool IsExpired { get; set; }
-    public bool IsReadOnly { get; set; }
-    public bool HasAnalytics { get; set; } = true;
+    public bool ForbidsExports { get; set; }
+    public bool HasLogViewer { get; set; } = true;
     public bool HasPostApi { get; set; } = true;
     public bool HasGetApi { get; set; }
     public int ExportsToFail { get; set; }
@@ -92,7 +92,7 @@ sealed class CvatServer : IAsyncDisposable
         {
             ("GET", ["users", "self"]) => (200, self.With("groups", new JsonArray(Group))),
             ("GET", ["server", "about"]) => (200, new JsonObject { ["version"] = "2.77.0" }),
-            ("GET", ["server", "plugins"]) => (200, new JsonObject { ["ANALYTICS"] = HasAnalytics }),
+            ("GET", ["server", "plugins"]) => (200, new JsonObject { ["ANALYTICS"] = HasLogViewer }),
             ("GET", ["users"]) => Page([self, new() { ["id"] = 7, ["username"] = "ada.l" }], query),
             ("GET", ["memberships"]) => Page([Item(1, "").With("user", self).With("role", Role)], query),
             ("GET", ["projects"]) => Page(Projects, query),
@@ -103,7 +103,7 @@ sealed class CvatServer : IAsyncDisposable
             ("GET", ["jobs"]) => Page(Jobs.Where(j => Matches(j, query)), query),
             ("GET", ["projects", var id]) => One(Projects, id),
             ("GET", ["tasks", var id]) => One(Tasks, id),
-            ("POST", ["events", "export"]) when HasPostApi => IsReadOnly
+            ("POST", ["events", "export"]) when HasPostApi => ForbidsExports
                 ? Error(403, "You do not have permission to perform this action.")
                 : Start(query, "rq_id", $"action=export&target=events&id={Guid.NewGuid()}&user_id=1"),
             ("GET", ["requests", var id]) when _exports.TryGetValue(id, out var export) => Poll(id, export),
