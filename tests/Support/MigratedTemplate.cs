@@ -19,7 +19,7 @@ public sealed class MigratedTemplate : IAsyncDisposable
     public static async Task<string> OptionsAsync()
     {
         await Made.Value;
-        return $"TEMPLATE {Name} STRATEGY {_strategy}";
+        return _strategy is null ? $"TEMPLATE {Name}" : $"TEMPLATE {Name} STRATEGY {_strategy}";
     }
 
     static async Task<TestDatabase> MakeAsync()
@@ -35,8 +35,10 @@ public sealed class MigratedTemplate : IAsyncDisposable
         await using var source = Npgsql.NpgsqlDataSource.Create(settings);
         await new Migrations(source).ApplyAsync(CancellationToken.None);
         // Copying files saves writing every page to the WAL, but takes two checkpoints.
-        await using var fsync = source.CreateCommand("SHOW fsync");
-        _strategy = await fsync.ExecuteScalarAsync() is "off" ? "FILE_COPY" : "WAL_LOG";
+        await using var session = await source.OpenConnectionAsync();
+        await using var fsync = session.Command("SHOW fsync");
+        if (session.PostgreSqlVersion.Major >= 15)
+            _strategy = await fsync.ExecuteScalarAsync() is "off" ? "FILE_COPY" : "WAL_LOG";
         return database;
     }
 
