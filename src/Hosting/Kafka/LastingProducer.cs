@@ -1,88 +1,132 @@
 using Confluent.Kafka;
+using Pipeline.Hosting.Kafka.Watchdog;
 
 namespace Pipeline.Hosting.Kafka;
 
 /// <summary>
-/// An idempotent producer, made when it is first asked for. One that met a fatal error can never go on: it is replaced,
-/// and who waits for it is told.
+/// An idempotent producer that is created on first use, and replaced after a fatal error or when it is stuck. Every
+/// record that the previous client took still gets its delivery report.
 /// </summary>
-/// <param name="build">Makes the client, without a handler of errors.</param>
-/// <param name="reports">How long the last reports of a broken one may take.</param>
-/// <param name="onError">Told of every error.</param>
+/// <param name="build">Configures the client, without an error handler.</param>
+/// <param name="reports">How long the last delivery reports of a replaced client may take.</param>
+/// <param name="onError">Called for every error.</param>
 public sealed class LastingProducer<TKey, TValue>(
     Func<ProducerBuilder<TKey, TValue>> build,
     TimeSpan reports,
     Action<Error> onError
 ) : IDisposable
 {
-    readonly Lock _making = new();
-    volatile Instance? _current;
+    /// <summary>One flush is enough, unless the process was suspended during it.</summary>
+    const int FlushesMax = 3;
 
-    /// <summary>The one in use; null before the first, and after one broke.</summary>
+    readonly Lock _sync = new();
+    volatile Instance? _current;
+    IDisposable? _watch;
+    bool _isDisposed;
+
+    /// <summary>The current client. Null before the first use, and between a replacement and the next use.</summary>
     public IProducer<TKey, TValue>? InUse => _current?.Client;
 
+    /// <summary>The current client, which may be replaced and disposed at any time.</summary>
     public IProducer<TKey, TValue> Client => Current.Client;
 
     Instance Current
     {
         get
         {
-            if (_current is { } current)
-                return current;
-            lock (_making)
-                return _current ??= new(build().SetErrorHandler(OnError).SetLogHandler((_, _) => { }).Build());
+            lock (_sync)
+                return _current ??= Create();
         }
     }
 
+    /// <summary>Call it before the first use. The client needs <see cref="ProducerProgress.WithStatistics"/>.</summary>
+    internal LastingProducer<TKey, TValue> WatchedBy(ClientWatchdog? watchdog, string name)
+    {
+        _watch = watchdog?.Watch(name, () => _current?.Progress.GetWaits() ?? [], Reconfigure);
+        return this;
+    }
+
+    /// <summary>Keeps the client alive until the result is disposed, even if it is replaced meanwhile.</summary>
+    internal SharedClient<IProducer<TKey, TValue>>.Rental Rent()
+    {
+        lock (_sync)
+            return Current.Owner.Rent();
+    }
+
     /// <summary>Keeps the client alive during a blocking call, even if it is replaced or disposed meanwhile.</summary>
-    internal TResult Use<TResult>(Func<IProducer<TKey, TValue>, TResult> call) => Current.Owner.Use(call);
+    internal TResult Use<TResult>(Func<IProducer<TKey, TValue>, TResult> call)
+    {
+        using var rental = Rent();
+        return call(rental.Client);
+    }
 
     /// <summary>Waits for the delivery reports of the current client, if there is one.</summary>
-    internal void Flush(CancellationToken cancellationToken) =>
-        _current?.Flush(producer => producer.Flush(cancellationToken));
+    internal void Flush(CancellationToken cancellationToken)
+    {
+        try
+        {
+            using var rental = _current?.Owner.Rent();
+            rental?.Client.Flush(cancellationToken);
+        }
+        catch (ObjectDisposedException)
+        {
+            // A disposed client delivers no more reports, and a replaced one is flushed by Close.
+        }
+    }
+
+    /// <summary>Builds a new client for later calls. The previous one stays alive while it is rented.</summary>
+    internal void Reconfigure() => Replace(InUse);
+
+    Instance Create()
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        var progress = new ProducerProgress();
+        var builder = build().SetErrorHandler(OnError).SetLogHandler((_, _) => { });
+        if (_watch is not null)
+            builder.SetStatisticsHandler((_, statistics) => progress.Update(statistics));
+        return new Instance(builder.Build(), progress);
+    }
 
     void OnError(IProducer<TKey, TValue> client, Error error)
     {
         onError(error);
-        if (!error.IsFatal)
-            return;
-        Instance? broken;
-        lock (_making)
+        if (error.IsFatal)
+            Replace(client);
+    }
+
+    void Replace(IProducer<TKey, TValue>? client)
+    {
+        Instance? previous;
+        lock (_sync)
         {
-            broken = _current;
-            if (!ReferenceEquals(client, broken?.Client))
+            previous = _current;
+            if (previous is null || !ReferenceEquals(client, previous.Client))
                 return;
             _current = null;
         }
-        // Not on this thread, which serves delivery reports. Disposing serves none: they are waited for first, so that
-        // everybody is answered.
-        _ = Task.Run(() =>
-        {
-            broken.Flush(producer => producer.Flush(reports));
-            broken.Owner.Dispose();
-        });
+        // The calling thread may be the one that serves delivery reports.
+        previous.Owner.Retire(retired => _ = Task.Run(() => Close(retired)));
     }
 
-    public void Dispose() => _current?.Owner.Dispose();
+    /// <summary>Disposing drops outstanding reports, so this waits until each record is delivered or has timed out.</summary>
+    void Close(IProducer<TKey, TValue> client)
+    {
+        for (var i = 0; i < FlushesMax; i++)
+            if (client.Flush(reports) == 0)
+                break;
+        client.Dispose();
+    }
 
-    sealed record Instance(IProducer<TKey, TValue> Client)
+    public void Dispose()
+    {
+        _watch?.Dispose();
+        lock (_sync)
+            _isDisposed = true;
+        _current?.Owner.Dispose();
+    }
+
+    sealed record Instance(IProducer<TKey, TValue> Client, ProducerProgress Progress)
     {
         public SharedClient<IProducer<TKey, TValue>> Owner { get; } = new(Client);
-
-        public void Flush(Action<IProducer<TKey, TValue>> flush)
-        {
-            try
-            {
-                Owner.Use(producer =>
-                {
-                    flush(producer);
-                    return true;
-                });
-            }
-            catch (ObjectDisposedException)
-            {
-                // A disposed client delivers no more reports.
-            }
-        }
     }
 }

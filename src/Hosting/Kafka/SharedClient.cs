@@ -3,7 +3,7 @@ using Confluent.Kafka;
 namespace Pipeline.Hosting.Kafka;
 
 /// <summary>
-/// Owns a Kafka client that may still be in use when its owner is disposed. Confluent.Kafka frees the native client
+/// Owns a Kafka client that may still be in use when it is disposed or replaced. Confluent.Kafka frees the native client
 /// even while another thread is inside a call such as <c>GetMetadata</c>, which can crash the process. This class defers
 /// disposal until the last call has returned.
 /// </summary>
@@ -11,8 +11,7 @@ sealed class SharedClient<TClient>(TClient client) : IDisposable
     where TClient : IClient
 {
     readonly Lock _sync = new();
-    int _calls;
-    bool _isDisposed;
+    Rental? _current = new(client);
 
     /// <summary>
     /// Keeps the client alive until <paramref name="call"/> returns. A returned task is not awaited: an asynchronous
@@ -21,32 +20,70 @@ sealed class SharedClient<TClient>(TClient client) : IDisposable
     /// <exception cref="ObjectDisposedException">This instance was disposed before the call.</exception>
     public TResult Use<TResult>(Func<TClient, TResult> call)
     {
+        using var rental = Rent();
+        return call(rental.Client);
+    }
+
+    /// <summary>Keeps the current client alive until the result is disposed, which must happen exactly once.</summary>
+    /// <exception cref="ObjectDisposedException">This instance was disposed before the call.</exception>
+    public Rental Rent()
+    {
         lock (_sync)
         {
-            ObjectDisposedException.ThrowIf(_isDisposed, this);
-            _calls++;
-        }
-        try
-        {
-            return call(client);
-        }
-        finally
-        {
-            bool isLast;
-            lock (_sync)
-                isLast = --_calls == 0 && _isDisposed;
-            if (isLast)
-                client.Dispose();
+            ObjectDisposedException.ThrowIf(_current is null, this);
+            return _current.AddUser();
         }
     }
 
-    /// <summary>Does not wait for running calls, so that an unreachable broker does not delay shutdown.</summary>
-    public void Dispose()
+    /// <param name="close">Receives the previous client after its last call has returned.</param>
+    public void Replace(TClient next, Action<TClient> close)
     {
-        bool isIdle;
+        Rental? previous;
         lock (_sync)
-            (isIdle, _isDisposed) = (_calls == 0 && !_isDisposed, true);
-        if (isIdle)
-            client.Dispose();
+            (previous, _current) = (_current, _current is null ? null : new Rental(next));
+        if (previous is null)
+            next.Dispose();
+        else
+            previous.Retire(close);
+    }
+
+    /// <summary>Rejects further calls.</summary>
+    /// <param name="close">Receives the client after its last call has returned.</param>
+    public void Retire(Action<TClient> close)
+    {
+        Rental? last;
+        lock (_sync)
+            (last, _current) = (_current, null);
+        last?.Retire(close);
+    }
+
+    /// <summary>Does not wait for running calls, so that an unreachable broker does not delay shutdown.</summary>
+    public void Dispose() => Retire(last => last.Dispose());
+
+    /// <summary>Counts the users of one client. The owner is one of them until it retires the client.</summary>
+    public sealed class Rental(TClient client) : IDisposable
+    {
+        int _users = 1;
+        Action<TClient>? _close;
+
+        public TClient Client => client;
+
+        internal Rental AddUser()
+        {
+            Interlocked.Increment(ref _users);
+            return this;
+        }
+
+        internal void Retire(Action<TClient> close)
+        {
+            _close = close;
+            Dispose();
+        }
+
+        public void Dispose()
+        {
+            if (Interlocked.Decrement(ref _users) == 0)
+                _close!(client);
+        }
     }
 }

@@ -1,5 +1,7 @@
+using Confluent.Kafka;
 using Microsoft.Extensions.Options;
 using Pipeline.Hosting;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Hosting.Workers;
 
 namespace Pipeline.Ingest.Backlog;
@@ -8,11 +10,12 @@ namespace Pipeline.Ingest.Backlog;
 /// Polls how much of the topic events-postgres has not stored yet. It polls often when the topic has a size limit:
 /// <see cref="TopicRoom"/> counts this process's events at once, but not those of other producers or what was stored.
 /// </summary>
-/// <remarks>It stops with the last requests, not after them: closing connections to a dead broker takes seconds.</remarks>
+/// <remarks>It stops with the last requests, not after them: a request to a dead broker takes seconds.</remarks>
 sealed class BacklogWatch(
     BacklogLook look,
     TopicBacklog backlog,
     IOptions<KafkaOptions> kafka,
+    SharedClient<IAdminClient> admin,
     ILogger<BacklogWatch> log
 ) : PeriodicWorker(TimeProvider.System, log), IUpkeep
 {
@@ -32,7 +35,7 @@ sealed class BacklogWatch(
     {
         try
         {
-            await look.LookAsync(_topic ??= new TopicLog(kafka.Value, Clock), cancellationToken);
+            await look.LookAsync(_topic ??= new TopicLog(kafka.Value, Clock, admin), cancellationToken);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
@@ -43,11 +46,5 @@ sealed class BacklogWatch(
         {
             backlog.NoteLook();
         }
-    }
-
-    protected override Task FinishAsync()
-    {
-        _topic?.Dispose();
-        return Task.CompletedTask;
     }
 }

@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Pipeline.Hosting.Kafka;
+using Pipeline.Hosting.Kafka.Watchdog;
 
 namespace Pipeline.Ingest.Backlog;
 
@@ -8,10 +9,11 @@ namespace Pipeline.Ingest.Backlog;
 sealed record DescribedTopic(string Id, int Partitions);
 
 /// <summary>
-/// Reads the state of the events topic. It has its own client, because the producer's can be replaced while a request
+/// Reads the state of the events topic. It uses an admin client, because the producer's can be replaced while a request
 /// is pending. Not thread-safe.
 /// </summary>
-sealed class TopicLog(KafkaOptions options, TimeProvider clock) : IDisposable
+/// <param name="shared">For a long-lived instance: the host's admin client, which is recreated if it is stuck.</param>
+sealed class TopicLog(KafkaOptions options, TimeProvider clock, SharedClient<IAdminClient>? shared = null) : IDisposable
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3),
         DescribedFor = TimeSpan.FromSeconds(1);
@@ -22,8 +24,7 @@ sealed class TopicLog(KafkaOptions options, TimeProvider clock) : IDisposable
 
     public string Topic => options.EventsTopic;
 
-    SharedClient<IAdminClient> Admin =>
-        _admin ??= new(new AdminClientBuilder(options.Admin()).SetLogHandler((_, _) => { }).Build());
+    SharedClient<IAdminClient> Admin => shared ?? (_admin ??= new(ClusterProbe.CreateAdmin(options.Admin())));
 
     /// <summary>Which log it is now, within a second.</summary>
     /// <exception cref="KafkaException">The cluster does not say, or does not know the topic.</exception>
@@ -95,7 +96,7 @@ sealed class TopicLog(KafkaOptions options, TimeProvider clock) : IDisposable
         _describedAt = null;
         // Until then a living client would have said that nobody answers.
         if (failure is ObjectDisposedException or TimeoutException)
-            _admin = null;
+            Admin.Replace(ClusterProbe.CreateAdmin(options.Admin()), close: _ => { });
     }
 
     /// <summary>

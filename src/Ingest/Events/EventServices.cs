@@ -1,5 +1,6 @@
 using Pipeline.Hosting;
 using Pipeline.Hosting.Http;
+using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.IngestCounts;
 
@@ -11,6 +12,8 @@ static class EventServices
     {
         services.AddSingleton(p => new InFlightBytes(p.GetRequiredService<IngestOptions>().InFlightBytesMax));
         services.AddKeyedSingleton(EventEndpoints.Reading, new Turns(Environment.ProcessorCount));
+        services.AddSingleton(p => p.GetRequiredService<KafkaOptions>().Admin());
+        services.AddKafkaWatchdog(p => [p.GetRequiredService<KafkaOptions>().EventsTopic]);
         services.AddSingleton<EventProducer>().AddSingleton<RecordProducer>().AddSingleton<IngestMetrics>();
         services.AddSingleton<IngestCountWriter>().AddSingleton<IngestCounts>();
         services.AddHostedService(p => p.GetRequiredService<IngestCounts>());

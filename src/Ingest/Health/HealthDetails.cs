@@ -2,6 +2,7 @@ using Pipeline.Analysis.Gateway;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Importers.Pending;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Ingest.Events;
@@ -16,6 +17,7 @@ sealed class HealthDetails(
     InFlightBytes budget,
     Readiness readiness,
     KafkaState kafka,
+    ClientWatchdog watchdog,
     TopicBacklog backlog,
     ClockSkew skew,
     EnginePool engines,
@@ -27,6 +29,7 @@ sealed class HealthDetails(
     public string Status =>
         readiness.Reason is not null ? "unhealthy"
         : watch.Dependencies.All(d => d.State is { Healthy: true })
+        && watchdog.Stuck.Count == 0
         && !floods.Floods.Any()
         && backlog.State is not { ClosedPartitions: > 0 }
         && backlog.Bound is not { IsCompacted: true }
@@ -49,6 +52,7 @@ sealed class HealthDetails(
             }),
             backlog = backlog.State,
             kafka_client = kafka.LastError,
+            stuck_kafka_clients = watchdog.Stuck,
             under_replicated_partitions = kafka.UnderReplicated,
             clock_skew_s = skew.Seconds,
             engines = engines.States,

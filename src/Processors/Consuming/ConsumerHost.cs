@@ -1,12 +1,15 @@
+using Confluent.Kafka;
 using Npgsql;
 using Pipeline.Hosting;
+using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// Runs one processor for the life of the process: its poll thread, its workers, and their end in order.
+/// Runs one processor for the life of the process: its poll thread, its workers, and their end in order. If the
+/// Kafka client is stuck, they end in the same order and start again with a new client.
 /// </summary>
 sealed class ConsumerHost(
     IProcessor processor,
@@ -18,13 +21,17 @@ sealed class ConsumerHost(
     ProcessorMetrics metrics,
     StopTokens stop,
     ProcessEnd end,
+    ClientWatchdog watchdog,
     TimeProvider clock,
     ILogger<ConsumerHost> log
 ) : BackgroundService
 {
     static readonly TimeSpan PlacesInterval = TimeSpan.FromMinutes(1);
 
-    RecordPoller? _poller;
+    volatile RecordPoller? _poller;
+
+    /// <summary>Canceled to replace the current client. It has no timer, so it needs no disposal.</summary>
+    volatile CancellationTokenSource _recreate = new();
 
     public string Name => processor.Name;
 
@@ -61,6 +68,25 @@ sealed class ConsumerHost(
             TendEvery = processor.TendEvery ?? settings.TendEvery,
             IsPaused = p => rules.IsPaused(Name, p.Topic, p.Partition.Value),
         };
+        metrics.Begin(Name);
+        // What is behind by intention is no figure to watch.
+        if (processor.OnFailure is null)
+            metrics.Watch(this);
+        log.Consuming(Name, string.Join(", ", processor.TopicNames));
+        using var watch = watchdog.Watch(Name, GetWaits, () => _recreate.Cancel());
+        while (await ConsumeAsync(settings, ending.Token) && !ending.IsCancellationRequested)
+            _recreate = new();
+    }
+
+    /// <summary>A client that is being replaced counts as joining, so it isn't reported as recovered.</summary>
+    IEnumerable<ClientWait> GetWaits() =>
+        _poller?.Progress.GetWaits(_recreate.IsCancellationRequested ? GroupState.Unknown : Group, Workers) ?? [];
+
+    /// <summary>Runs one Kafka client until the host stops or the watchdog replaces the client.</summary>
+    /// <returns>False if the client failed.</returns>
+    async Task<bool> ConsumeAsync(WorkerSettings settings, CancellationToken cancellationToken)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _recreate.Token);
         var poller = new RecordPoller(
             processor,
             kafka.Consumer(processor.Group, settings.Linger),
@@ -69,11 +95,6 @@ sealed class ConsumerHost(
             log
         );
         _poller = poller;
-        metrics.Begin(Name);
-        // What is behind by intention is no figure to watch.
-        if (processor.OnFailure is null)
-            metrics.Watch(this);
-        log.Consuming(Name, string.Join(", ", processor.TopicNames));
         using var places = clock.CreateTimer(
             _ => _ = KeepPlacesAsync(poller.Workers),
             null,
@@ -98,6 +119,7 @@ sealed class ConsumerHost(
         await poller.EndedAsync();
         // 2. Only then the group is left, with the last offsets committed.
         await Task.WhenAll(LeaveAsync(poller), KeepPlacesAsync(poller.Last));
+        return polling.IsCompletedSuccessfully;
     }
 
     async Task KeepPlacesAsync(IEnumerable<PartitionWorker> workers)
@@ -122,8 +144,8 @@ sealed class ConsumerHost(
         var leaving = Task.Run(
             () =>
             {
-                poller.Close();
-                poller.Dispose();
+                using (poller)
+                    poller.Close();
             },
             CancellationToken.None
         );
@@ -131,7 +153,7 @@ sealed class ConsumerHost(
         {
             await leaving.WaitAsync(StopTimes.Closing, clock);
         }
-        catch (TimeoutException)
+        catch (Exception e) when (e is TimeoutException or KafkaException)
         {
             log.GroupNotLeft(Name);
         }

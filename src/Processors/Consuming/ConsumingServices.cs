@@ -1,7 +1,6 @@
-using Confluent.Kafka;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
-using Pipeline.Hosting.Kafka;
+using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Operations;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Processors.Verification;
@@ -22,9 +21,7 @@ static class ConsumingServices
                 $"{KafkaOptions.Section}: with Pipeline:Auth:Mode=Keys, list every topic in EventTopics and RequestTopics and set its TrustHeaders. A producer whose headers are trusted can write as any tenant."
             );
         services.AddSingleton(p => p.GetRequiredService<KafkaOptions>().Admin());
-        services.AddSingleton(p => new SharedClient<IAdminClient>(
-            new AdminClientBuilder(p.GetRequiredService<AdminClientConfig>()).SetLogHandler((_, _) => { }).Build()
-        ));
+        services.AddKafkaWatchdog(p => p.GetRequiredService<NeededTopics>().Names);
         services.AddSingleton(p => new NeededTopics(
             p.GetRequiredService<KafkaOptions>(),
             p.GetRequiredService<KafkaOptions>().NamesFor(roles)

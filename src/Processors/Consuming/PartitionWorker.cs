@@ -39,6 +39,8 @@ sealed class PartitionWorker(
     public PartitionQueue Queue { get; } =
         new(settings.Options.QueueRecordsMax, settings.Options.QueueBytesMax, settings.Clock);
 
+    public FetchProgress Fetch { get; } = new();
+
     /// <summary>Whether records are wanted: set and read by the poll thread alone.</summary>
     public bool Started { get; set; }
 

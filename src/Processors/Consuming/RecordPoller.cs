@@ -38,6 +38,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
     )
     {
         _processor = processor;
+        Progress = new GroupProgress(config, processor.TopicNames.First());
         _newWorker = newWorker;
         _metrics = metrics;
         _log = log;
@@ -57,6 +58,8 @@ sealed class RecordPoller : IRecordSource, IDisposable
     public IReadOnlyList<PartitionWorker> Last => _last;
 
     public GroupState Group => _group;
+
+    public GroupProgress Progress { get; }
 
     /// <summary>Polls until stopped, then gives every partition up. Runs on a thread of its own.</summary>
     public void Run(CancellationToken stop)
@@ -141,7 +144,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
         Task.Run<long?>(
             () =>
             {
-                var committed = _consumer.Committed([partition], TimeSpan.FromSeconds(10));
+                var committed = Progress.ReadCommits(() => _consumer.Committed([partition], TimeSpan.FromSeconds(10)));
                 return committed.Count == 1 && committed[0].Offset.Value >= 0 ? committed[0].Offset.Value : null;
             },
             stop
@@ -161,6 +164,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
             }
             if (record is null || !_workers.TryGetValue(record.TopicPartition, out var worker) || !worker.Started)
                 return;
+            worker.Fetch.Receive(record);
             if (worker.Queue.Add(record) && _unpaused.Remove(worker.Partition))
                 _consumer.Pause([worker.Partition]);
             else if (worker.Queue.NeedsRewind)
@@ -235,6 +239,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
     {
         if (!IsCurrent(worker) || worker.Attempt != attempt)
             return;
+        worker.Fetch.Start(offset);
         try
         {
             var from = new TopicPartitionOffset(worker.Partition, worker.Anchor.Offset);
@@ -288,6 +293,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
     void Pause(PartitionWorker worker)
     {
         worker.Started = false;
+        worker.Fetch.Stop();
         if (_unpaused.Remove(worker.Partition))
             _consumer.Pause([worker.Partition]);
     }

@@ -34,7 +34,7 @@ sealed class TopicDescriber(AdminClientConfig settings) : IDisposable
                 _failures = 0;
             return ids;
         }
-        catch (KafkaException e) when (e.Error.Code is ErrorCode.Local_Transport)
+        catch (KafkaException e) when (e.Error.Code is ErrorCode.Local_Transport or ErrorCode.Local_TimedOut)
         {
             CountFailure(client);
             throw;

@@ -1,16 +1,18 @@
 using Confluent.Kafka;
 using Pipeline.Analysis.Replays;
+using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Retries;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.AnalysisJobs.Adapters;
 
-sealed class KafkaJobTopics(KafkaOptions kafka) : IJobTopics
+sealed class KafkaJobTopics(KafkaOptions kafka, ClientWatchdog watchdog) : IJobTopics
 {
     public IEnumerable<string> Names => kafka.Requests.Select(t => t.Name);
 
-    public IJobRangeReader Open(IReadOnlyList<JobReplayRange> ranges) => new KafkaJobRangeReader(kafka, ranges);
+    public IJobRangeReader Open(IReadOnlyList<JobReplayRange> ranges) =>
+        new KafkaJobRangeReader(kafka, ranges, watchdog);
 
     public void PassFailpoint(byte[] value) => ReadFailpoint.Pass(value);
 }
@@ -18,25 +20,32 @@ sealed class KafkaJobTopics(KafkaOptions kafka) : IJobTopics
 /// <summary>Reads the ranges of a replay with a consumer that assigns its own partitions and commits nothing.</summary>
 sealed class KafkaJobRangeReader : IJobRangeReader
 {
-    readonly KafkaOptions _kafka;
-    readonly IConsumer<byte[], byte[]> _consumer;
-    readonly Dictionary<TopicPartition, JobReplayRange> _positions;
-    int _unfinished;
+    const string Name = "request-replays";
 
-    public KafkaJobRangeReader(KafkaOptions kafka, IReadOnlyList<JobReplayRange> ranges)
+    static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(100);
+
+    readonly KafkaOptions _kafka;
+    readonly Dictionary<TopicPartition, JobReplayRange> _positions;
+    readonly Dictionary<TopicPartition, FetchProgress> _fetches;
+    readonly IDisposable? _watch;
+    IConsumer<byte[], byte[]> _consumer;
+    int _unfinished;
+    long _received;
+    volatile bool _isWaiting,
+        _isStuck;
+
+    public KafkaJobRangeReader(
+        KafkaOptions kafka,
+        IReadOnlyList<JobReplayRange> ranges,
+        ClientWatchdog? watchdog = null
+    )
     {
-        var config = kafka.Consumer("request-replays", TimeSpan.Zero);
-        config.EnableAutoCommit = false;
-        config.StatisticsIntervalMs = 0;
         _kafka = kafka;
         _positions = ranges.ToDictionary(r => new TopicPartition(r.Topic, r.Partition));
-        var unfinished = _positions.Where(p => p.Value.Next < p.Value.End).ToList();
-        _unfinished = unfinished.Count;
-        _consumer = new ConsumerBuilder<byte[], byte[]>(config)
-            .SetLogHandler((_, _) => { })
-            .SetErrorHandler((_, _) => { })
-            .Build();
-        _consumer.Assign(unfinished.Select(p => new TopicPartitionOffset(p.Key, p.Value.Next)));
+        _fetches = _positions.Keys.ToDictionary(p => p, _ => new FetchProgress());
+        _unfinished = ranges.Count(r => r.Next < r.End);
+        _consumer = Connect();
+        _watch = watchdog?.Watch(Name, GetWaits, () => _isStuck = true);
     }
 
     public IReadOnlyCollection<JobReplayRange> Positions => _positions.Values;
@@ -45,7 +54,7 @@ sealed class KafkaJobRangeReader : IJobRangeReader
     {
         while (_unfinished > 0)
         {
-            var record = await Task.Run(() => _consumer.Consume(cancellationToken), cancellationToken);
+            var record = await Task.Run(() => Consume(cancellationToken), cancellationToken);
             var range = _positions[record.TopicPartition];
             // An open transaction looks like the end of the partition. When it ends, more records or a later end follow.
             if (range.Next >= range.End || (record.IsPartitionEOF && record.Offset.Value < range.End))
@@ -56,6 +65,7 @@ sealed class KafkaJobRangeReader : IJobRangeReader
             if (next == range.End)
             {
                 _unfinished--;
+                _fetches[record.TopicPartition].Stop();
                 _consumer.Pause([record.TopicPartition]);
             }
             if (!isPastEnd)
@@ -66,9 +76,55 @@ sealed class KafkaJobRangeReader : IJobRangeReader
 
     public void Dispose()
     {
+        _watch?.Dispose();
         _consumer.Close();
         _consumer.Dispose();
     }
+
+    IConsumer<byte[], byte[]> Connect()
+    {
+        var config = _kafka.Consumer(Name, TimeSpan.Zero);
+        config.EnableAutoCommit = false;
+        config.StatisticsIntervalMs = 0;
+        var consumer = new ConsumerBuilder<byte[], byte[]>(config)
+            .SetLogHandler((_, _) => { })
+            .SetErrorHandler((_, _) => { })
+            .Build();
+        var unfinished = _positions.Where(p => p.Value.Next < p.Value.End).ToList();
+        consumer.Assign(unfinished.Select(p => new TopicPartitionOffset(p.Key, p.Value.Next)));
+        foreach (var (partition, range) in unfinished)
+            _fetches[partition].Start(range.Next);
+        return consumer;
+    }
+
+    ConsumeResult<byte[], byte[]> Consume(CancellationToken cancellationToken)
+    {
+        _isWaiting = true;
+        while (true)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (_isStuck)
+            {
+                using var previous = _consumer;
+                (_consumer, _isStuck) = (Connect(), false);
+            }
+            if (_consumer.Consume(PollTimeout) is not { } record)
+                continue;
+            _fetches[record.TopicPartition].Receive(record);
+            _received++;
+            _isWaiting = false;
+            return record;
+        }
+    }
+
+    /// <summary>Jobs run one at a time, so a record from any partition counts as progress for all of them.</summary>
+    IEnumerable<ClientWait> GetWaits() =>
+        _isWaiting
+            ? _fetches
+                .Select(f => f.Value.WaitFor(f.Key))
+                .OfType<ClientWait>()
+                .Select(w => w with { Progress = _received })
+            : [];
 
     LoggedJob Parse(ConsumeResult<byte[], byte[]> record, JobReplayRange position)
     {

@@ -1,0 +1,66 @@
+using System.Text.Json;
+using Confluent.Kafka;
+
+namespace Pipeline.Hosting.Kafka.Watchdog;
+
+/// <summary>
+/// Derives an idempotent producer's waits from librdkafka's statistics, which costs nothing per record. A producer that
+/// sends to the right broker isn't stuck, even if that broker is slow or rejects the records.
+/// </summary>
+sealed class ProducerProgress
+{
+    /// <summary>Each partition's next sequence number, and how many records it had received when that changed.</summary>
+    readonly Dictionary<TopicPartition, (long Sequence, long Records)> _acknowledged = [];
+    string? _statistics;
+    long _sent;
+
+    public static ProducerConfig WithStatistics(ProducerConfig config) =>
+        new(config.ToDictionary()) { StatisticsIntervalMs = 1000 };
+
+    public void Update(string statistics) => Volatile.Write(ref _statistics, statistics);
+
+    public List<ClientWait> GetWaits()
+    {
+        if (Interlocked.Exchange(ref _statistics, null) is not { } statistics)
+            return [];
+        using var json = JsonDocument.Parse(statistics);
+        var partitions = (
+            from topic in json.RootElement.GetProperty("topics").EnumerateObject()
+            from partition in topic.Value.GetProperty("partitions").EnumerateObject()
+            select (Topic: topic.Name, Fields: partition.Value)
+        ).ToList();
+        var sent = Number(json.RootElement, "txmsgs");
+        var isSending = sent != _sent || partitions.Exists(p => Number(p.Fields, "msgs_inflight") > 0);
+        _sent = sent;
+        var waits = partitions.Select(p => WaitOf(p.Topic, p.Fields, isSending)).OfType<ClientWait>().ToList();
+        return Number(json.RootElement, "msg_cnt") > 0 ? waits : [];
+    }
+
+    ClientWait? WaitOf(string topic, JsonElement fields, bool isSending)
+    {
+        var (number, isQueued) = ((int)Number(fields, "partition"), Number(fields, "msgq_cnt") > 0);
+        // Records wait in partition -1 until the client has the topic's metadata.
+        if (number < 0)
+            return isQueued ? new ClientWait($"find the partitions of {topic}", new(topic, 0), _sent) : null;
+
+        var partition = new TopicPartition(topic, number);
+        var (sequence, records, broker) = (
+            Number(fields, "next_ack_seq"),
+            Number(fields, "msgs"),
+            Number(fields, "broker")
+        );
+        var last = _acknowledged.GetValueOrDefault(partition);
+        // A timeout resets the sequence to 0, which isn't progress.
+        if (sequence != last.Sequence)
+            _acknowledged[partition] = last = (sequence, sequence > 0 ? records : last.Records);
+        // msgq_cnt omits the records that a broker's thread has taken.
+        if (!isQueued && records == last.Records)
+            return null;
+        return new ClientWait($"write to {topic}[{number}]", partition, last.Records)
+        {
+            CanProgress = status => !isSending || status.Leader != broker,
+        };
+    }
+
+    static long Number(JsonElement parent, string name) => parent.GetProperty(name).GetInt64();
+}

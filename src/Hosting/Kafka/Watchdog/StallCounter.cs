@@ -1,0 +1,59 @@
+namespace Pipeline.Hosting.Kafka.Watchdog;
+
+/// <summary>
+/// Decides whether one client is stuck. It counts checks instead of time, so that a suspended process doesn't blame its
+/// clients.
+/// </summary>
+sealed class StallCounter
+{
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
+
+    /// <summary>These checks span 15 s. After an outage, a working client may wait 10 s before it reconnects.</summary>
+    public const int ChecksMax = 6;
+
+    /// <summary>Long enough for a new client to stall again, if it is going to.</summary>
+    public const int RecoveryChecks = 4;
+
+    const int DoublingsMax = 5;
+
+    readonly Dictionary<string, (long Progress, int Checks)> _waits = [];
+    int _recreations,
+        _goodChecks;
+
+    /// <summary>What the client was stuck on. Null once it has recovered.</summary>
+    public string? FailedAction { get; private set; }
+
+    public bool IsStalled(ClientWait wait) =>
+        _waits.TryGetValue(wait.Action, out var last) && last.Progress == wait.Progress;
+
+    /// <summary>
+    /// Records one check. A wait that is absent keeps its count, because a request may time out and be sent again later.
+    /// </summary>
+    /// <returns>Whether to recreate the client now.</returns>
+    public bool Record(IEnumerable<ClientWait> waits, Func<ClientWait, bool> canProgress)
+    {
+        _goodChecks++;
+        foreach (var wait in waits)
+        {
+            if (!canProgress(wait))
+            {
+                _waits.Remove(wait.Action);
+                continue;
+            }
+            var checks = IsStalled(wait) ? _waits[wait.Action].Checks + 1 : 1;
+            _waits[wait.Action] = (wait.Progress, checks);
+            if (checks > 1)
+                _goodChecks = 0;
+            // If recreating didn't help, the client may only be slow, so each new one gets twice as long.
+            if (checks < (ChecksMax << Math.Min(_recreations, DoublingsMax)) + (wait.Grace / Interval))
+                continue;
+            FailedAction = wait.Action;
+            _recreations++;
+            _waits.Clear();
+            return true;
+        }
+        if (_goodChecks >= RecoveryChecks)
+            (FailedAction, _recreations) = (null, 0);
+        return false;
+    }
+}

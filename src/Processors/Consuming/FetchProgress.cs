@@ -1,0 +1,25 @@
+using Confluent.Kafka;
+using Pipeline.Hosting.Kafka.Watchdog;
+
+namespace Pipeline.Processors.Consuming;
+
+/// <summary>What a consumer has received from one partition. One thread writes it, and the watchdog reads it.</summary>
+sealed class FetchProgress
+{
+    volatile bool _isWanted;
+    long _position,
+        _received;
+
+    public void Start(long offset) => (_position, _isWanted) = (offset, true);
+
+    public void Stop() => _isWanted = false;
+
+    public void Receive(ConsumeResult<byte[], byte[]> record)
+    {
+        _position = record.Offset.Value + (record.IsPartitionEOF ? 0 : 1);
+        _received++;
+    }
+
+    public ClientWait? WaitFor(TopicPartition partition) =>
+        _isWanted ? ClientWait.ForRecords(partition, _position, _received) : null;
+}
