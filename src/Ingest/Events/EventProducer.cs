@@ -2,6 +2,7 @@ using Confluent.Kafka;
 using Microsoft.Extensions.Options;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Kafka;
+using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Ingest.Backlog;
 
 namespace Pipeline.Ingest.Events;
@@ -33,6 +34,7 @@ sealed class EventProducer : IDisposable
         IOptions<IngestOptions> ingest,
         Health.KafkaState state,
         TopicBacklog backlog,
+        ClientWatchdog watchdog,
         ILogger<EventProducer> log
     )
     {
@@ -43,18 +45,19 @@ sealed class EventProducer : IDisposable
         var (config, serializer) = (_options.Producer(ingest.Value.InFlightBytesMax), new OutgoingEventSerializer());
         _producer = new(
             () =>
-                new ProducerBuilder<OutgoingEvent, OutgoingEvent>(config)
+                new ProducerBuilder<OutgoingEvent, OutgoingEvent>(ProducerProgress.WithStatistics(config))
                     .SetKeySerializer(serializer)
                     .SetValueSerializer(serializer),
             _options.DeliveryTimeout + ReportGrace,
             OnError
         );
+        _producer.WatchedBy(watchdog, "producer");
         // A setting that the client refuses ends the start.
         _ = _producer.Client;
     }
 
-    /// <summary>The client's handle, for producers of other record types.</summary>
-    public Handle Handle => _producer.Client.Handle;
+    /// <summary>Keeps the client alive for a dependent producer of another record type.</summary>
+    public SharedClient<IProducer<OutgoingEvent, OutgoingEvent>>.Rental Rent() => _producer.Rent();
 
     /// <summary>Requests a topic's metadata over the producer's connections, and blocks until it arrives.</summary>
     public Metadata GetMetadata(string topic, TimeSpan timeout) =>
@@ -76,7 +79,7 @@ sealed class EventProducer : IDisposable
             ? new BatchRoom(bounded, batch, headers, _options.DeliveryTimeout)
             : null;
         var delivery = new BatchDelivery(batch, headers, room);
-        var producer = _producer.Client;
+        using var producer = Rent();
         for (var i = 0; i < batch.Count; i++)
         {
             if (batch[i].Fault.Exists || batch[i].Verdict != Verdict.Pending)
@@ -85,7 +88,7 @@ sealed class EventProducer : IDisposable
             if (!isKnown)
                 batch[i].Verdict = Verdict.Retry;
             else if (room is null || await room.TakeAsync(i))
-                Produce(producer, delivery, i);
+                Produce(producer.Client, delivery, i);
         }
         delivery.Produced();
         await delivery.Done;
@@ -113,13 +116,6 @@ sealed class EventProducer : IDisposable
         {
             // The client's queue is full or the producer is dead: nothing was handed over, no report will come.
             delivery.Report(index, e.Error);
-        }
-        catch (ObjectDisposedException)
-        {
-            delivery.Report(
-                index,
-                new Error(ErrorCode.Local_Destroy, "The Kafka producer was replaced after a fatal error.")
-            );
         }
     }
 

@@ -20,7 +20,8 @@ sealed class RecordProducer(EventProducer events, IOptions<KafkaOptions> kafka, 
         var done = new TaskCompletionSource<Delivery>(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
-            using var producer = new DependentProducerBuilder<byte[], byte[]>(events.Handle).Build();
+            using var owner = events.Rent();
+            using var producer = new DependentProducerBuilder<byte[], byte[]>(owner.Client.Handle).Build();
             producer.Produce(new TopicPartition(topic, partition), message, report =>
                 done.TrySetResult(
                     new Delivery(

@@ -195,6 +195,12 @@ static class Findings
                     $"{name} is unavailable: {Text(state, "last_error")}",
                     Remedies.For(name, Text(state, "last_error"))
                 );
+        foreach (var stuck in health["stuck_kafka_clients"] as JsonArray ?? [])
+            yield return new Finding(
+                host,
+                $"the Kafka client {Text(stuck, "client")} {Text(stuck, "problem")} although Kafka responds, and was recreated",
+                "wait a minute; if this persists, check the brokers' logs and restart the host"
+            );
         if (Math.Abs(Number(health, "clock_skew_s")) > ClockSkewMaxS)
             yield return new Finding(
                 host,

@@ -2,6 +2,7 @@ using Confluent.Kafka;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka;
+using Pipeline.Hosting.Kafka.Watchdog;
 
 namespace Pipeline.Processors.AnalysisJobs;
 
@@ -11,20 +12,21 @@ namespace Pipeline.Processors.AnalysisJobs;
 sealed class TopicProducer(
     KafkaOptions kafka,
     [FromKeyedServices(Dependencies.Kafka)] Breaker breaker,
-    ILogger<TopicProducer> log
+    ILogger<TopicProducer> log,
+    ClientWatchdog? watchdog = null
 ) : IDisposable
 {
     static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(10);
 
-    readonly LastingProducer<byte[], byte[]> _producer = new(
-        () => new ProducerBuilder<byte[], byte[]>(Config(kafka)),
+    readonly LastingProducer<byte[], byte[]> _producer = new LastingProducer<byte[], byte[]>(
+        () => new ProducerBuilder<byte[], byte[]>(ProducerProgress.WithStatistics(Config(kafka))),
         DeliveryTimeout,
         error =>
         {
             if (error.IsFatal)
                 log.TopicProducerReplaced(error.Reason);
         }
-    );
+    ).WatchedBy(watchdog, "producer");
 
     /// <summary>The current client, or null after a fatal error.</summary>
     internal IProducer<byte[], byte[]>? InUse => _producer.InUse;
@@ -52,9 +54,8 @@ sealed class TopicProducer(
                         else if (Interlocked.Decrement(ref remaining) == 0)
                             done.TrySetResult();
                     }
-                    var producer = _producer.Client;
                     foreach (var message in messages)
-                        Produce(producer, topic, message, OnDelivery);
+                        Produce(topic, message, OnDelivery);
                     try
                     {
                         // A delivery report always arrives, except from a producer that is being replaced.
@@ -68,16 +69,12 @@ sealed class TopicProducer(
                 stop
             );
 
-    static void Produce(
-        IProducer<byte[], byte[]> producer,
-        string topic,
-        Message<byte[], byte[]> message,
-        Action<DeliveryReport<byte[], byte[]>> onDelivery
-    )
+    void Produce(string topic, Message<byte[], byte[]> message, Action<DeliveryReport<byte[], byte[]>> onDelivery)
     {
         try
         {
-            producer.Produce(topic, message, onDelivery);
+            using var producer = _producer.Rent();
+            producer.Client.Produce(topic, message, onDelivery);
         }
         catch (ObjectDisposedException)
         {

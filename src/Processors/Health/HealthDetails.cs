@@ -4,6 +4,7 @@ using Pipeline.Analysis;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Operations.Instances;
 using Pipeline.Operations.Retention;
 using Pipeline.Processors.Consuming;
@@ -18,6 +19,7 @@ sealed class HealthDetails(
     Readiness readiness,
     DependencyWatch watch,
     Breakers breakers,
+    ClientWatchdog watchdog,
     ClockSkew skew,
     IEnumerable<MissingServer> missing,
     IServiceProvider services
@@ -38,8 +40,11 @@ sealed class HealthDetails(
     {
         var consumers = Consumers;
         var partitions = consumers.ToDictionary(c => c.Name, PartitionsOf);
+        var stuck = watchdog.Stuck;
         var isHealthy =
-            readiness.IsReady && partitions.Values.All(all => all.TrueForAll(p => p.State != PartitionState.Stopped));
+            readiness.IsReady
+            && stuck.Count == 0
+            && partitions.Values.All(all => all.TrueForAll(p => p.State != PartitionState.Stopped));
         var details = new
         {
             status = isHealthy ? "healthy" : "unhealthy",
@@ -58,6 +63,7 @@ sealed class HealthDetails(
                     last_error = b.LastError,
                 }
             ),
+            stuck_kafka_clients = stuck,
             groups = consumers.ToDictionary(c => c.Name, c => c.Group),
             // The field's name is older than the word consumer.
             roads = partitions,

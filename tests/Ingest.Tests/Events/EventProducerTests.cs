@@ -33,7 +33,7 @@ public sealed class EventProducerTests
             database,
             DeliveryTimeout
         );
-        var producer = host.Services.GetRequiredService<EventProducer>();
+        using var producer = host.Services.GetRequiredService<EventProducer>().Rent();
         var batch = Batch(Event("a"), Event("b"), "{}");
 
         // 1. Two events and a request wait in the client for a broker that says nothing.
@@ -44,12 +44,12 @@ public sealed class EventProducerTests
         await Until.TrueAsync("the request has its row", Within, async () =>
             await database.ValueAsync<long>("SELECT count(*) FROM control.tasks") == 1
         );
-        using (var client = new DependentProducerBuilder<Null, Null>(producer.Handle).Build())
+        using (var client = new DependentProducerBuilder<Null, Null>(producer.Client.Handle).Build())
             await Until.TrueAsync("all three are with the client", Within, () => client.Flush(TimeSpan.Zero) == 3);
         Assert.False(posting.IsCompleted || asking.IsCompleted);
 
         // 2. The client breaks: nobody waits for what it will not do, and nothing is called accepted.
-        FatalError.Raise(producer.Handle);
+        FatalError.Raise(producer.Client.Handle);
         Assert.Equal(
             ["0 retry not_acknowledged", "1 retry not_acknowledged", "2 rejected missing_field"],
             (await posting.WaitAsync(Within)).Results
