@@ -13,8 +13,8 @@ namespace Pipeline.Operations.Backups;
 /// </summary>
 sealed class ErasureRestorer(NpgsqlConnection session, string revision, DeadLetterCipher? cipher)
 {
-    const string Insert = """
-        WITH next AS (UPDATE control.tombstone_state SET version = version + 1 RETURNING version),
+    const string Insert = $"""
+        WITH next AS ({Tombstones.RaiseVersion} RETURNING version),
         erasure AS (
             INSERT INTO control.erasures SELECT (jsonb_populate_record(NULL::control.erasures, $1::jsonb)).* RETURNING *
         ), tombstone AS (

@@ -158,6 +158,12 @@ static class Findings
                         $"{consumer} is retrying on {waiting.Count} partitions: {Text(first, "last_error")}",
                         "fix the cause; the records wait in Kafka until then"
                     );
+            foreach (var group in health["shared_groups"] as JsonArray ?? [])
+                yield return new Finding(
+                    Processors,
+                    $"the consumer group {group} has members that don't report to this database, and they get some of its records",
+                    "if another installation uses this Kafka, give it its own Pipeline:Kafka:GroupPrefix and analysis topics"
+                );
             foreach (var trouble in health["point_troubles"] as JsonArray ?? [])
                 yield return new Finding(
                     Processors,

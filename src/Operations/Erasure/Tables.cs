@@ -36,11 +36,8 @@ static partial class DeclaredTables
         new("control.tombstone_state", TableKind.State, "The key of the hashes, and the version of the tombstones")
         {
             InUseFilter = null,
-            // Running processes may know versions from after the backup. The Unix time exceeds any real count.
-            AfterRestore = new(
-                "The version is advanced",
-                "UPDATE {table} SET version = greatest(version + 1, extract(epoch FROM clock_timestamp())::bigint)"
-            ),
+            // Running processes may know versions from after the backup.
+            AfterRestore = new("The version is advanced", Redaction.Tombstones.RaiseVersion),
         };
 
     static TableDeclaration RedactedEvents =>

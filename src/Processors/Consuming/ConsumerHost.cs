@@ -35,6 +35,8 @@ sealed class ConsumerHost(
 
     public string Name => processor.Name;
 
+    public IReadOnlyList<string> TopicNames => processor.TopicNames;
+
     public IEnumerable<PartitionWorker> Workers => _poller?.Workers ?? [];
 
     public GroupState Group => _poller?.Group ?? GroupState.Unknown;

@@ -65,6 +65,7 @@ sealed class HealthDetails(
             ),
             stuck_kafka_clients = stuck,
             groups = consumers.ToDictionary(c => c.Name, c => c.Group),
+            shared_groups = services.GetRequiredService<SharedGroupMonitor>().Groups,
             // The field's name is older than the word consumer.
             roads = partitions,
             failures = services.GetService<FailureWork>()?.States,

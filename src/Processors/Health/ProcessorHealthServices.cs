@@ -18,6 +18,7 @@ static class ProcessorHealthServices
         services.AddSingleton<Readiness>().AddHealthChecks().AddCheck<Readiness>("ready");
         services.AddSingleton<HealthDetails>().AddSingleton<ProgressMeter>();
         services.AddSingleton<ServerStateMonitor>().AddHostedService(p => p.GetRequiredService<ServerStateMonitor>());
+        services.AddSingleton<SharedGroupMonitor>().AddHostedService(p => p.GetRequiredService<SharedGroupMonitor>());
         services.AddRegistration<ProcessorHeartbeat>();
     }
 

@@ -41,7 +41,7 @@ static partial class DeclaredTables
         new("control.record_checksums", TableKind.State, "Checksums of the records that were read, to detect a loss")
         {
             InUseFilter = null,
-            Retention = new("14 days"),
+            Retention = RetentionRule.By("ChecksumCleanupWorker", "14 days"),
         };
 
     static TableDeclaration Incidents =>

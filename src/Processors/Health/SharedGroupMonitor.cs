@@ -1,0 +1,67 @@
+using System.Text.Json.Nodes;
+using Pipeline.Hosting.Workers;
+using Pipeline.Operations.Instances;
+using Pipeline.Processors.Consuming;
+using Pipeline.Sinks.Offsets;
+using Pipeline.Sinks.Postgres.Schema;
+
+namespace Pipeline.Processors.Health;
+
+/// <summary>
+/// Finds consumer groups that another installation also uses, such as a staging copy with the same group prefix. Kafka
+/// then assigns partitions to processors that don't send heartbeats to this database.
+/// </summary>
+sealed class SharedGroupMonitor(
+    InstanceStore instances,
+    ITopicCatalog topics,
+    KafkaOptions kafka,
+    SchemaReady schema,
+    IServiceProvider services,
+    TimeProvider clock,
+    ILogger<SharedGroupMonitor> log
+) : PeriodicWorker(clock, log)
+{
+    /// <summary>A crash, a rebalance or a new partition looks the same, but not in this many checks in a row.</summary>
+    const int ChecksMin = 4;
+
+    Dictionary<string, int> _checks = [];
+
+    /// <summary>The names of the shared groups.</summary>
+    public List<string> Groups => [.. _checks.Where(group => group.Value >= ChecksMin).Select(group => group.Key)];
+
+    protected override TimeSpan Interval => kafka.SessionTimeout;
+
+    protected override string FailureMessage => "The check for shared consumer groups failed and will be retried.";
+
+    protected override Task PrepareAsync(CancellationToken cancellationToken) => schema.WaitAsync(cancellationToken);
+
+    protected override async Task RunOnceAsync(CancellationToken cancellationToken)
+    {
+        var live = (await instances.ListAsync(cancellationToken)).FindAll(instance => instance.IsLive);
+        var checks = new Dictionary<string, int>();
+        foreach (var consumer in services.GetServices<IHostedService>().OfType<ConsumerHost>())
+        {
+            var members = live.Select(i => i.Heartbeat.Health["roads"]?[consumer.Name]).OfType<JsonArray>().ToList();
+            if (consumer.Group.IsJoining || members.Count == 0)
+                continue;
+            var group = kafka.GroupOf(consumer.Name);
+            foreach (var topic in consumer.TopicNames)
+                if (members.Sum(owned => owned.Count(p => (string?)p!["topic"] == topic)) < await CountAsync(topic))
+                    checks[group] = _checks.GetValueOrDefault(group) + 1;
+        }
+        _checks = checks;
+    }
+
+    /// <returns>0 for a missing topic or an outage, which have their own findings.</returns>
+    async Task<int> CountAsync(string topic)
+    {
+        try
+        {
+            return await topics.CountPartitionsAsync(topic);
+        }
+        catch (TopicUnavailableException)
+        {
+            return 0;
+        }
+    }
+}
