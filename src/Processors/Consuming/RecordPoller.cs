@@ -178,9 +178,11 @@ sealed class RecordPoller : IRecordSource, IDisposable
 
     void Rewind(PartitionWorker worker)
     {
+        var offset = worker.Queue.Rewind();
+        worker.Fetch.Start(offset);
         try
         {
-            _consumer.Seek(new TopicPartitionOffset(worker.Partition, worker.Queue.Rewind()));
+            _consumer.Seek(new TopicPartitionOffset(worker.Partition, offset));
         }
         catch (KafkaException)
         {
@@ -239,7 +241,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
     {
         if (!IsCurrent(worker) || worker.Attempt != attempt)
             return;
-        worker.Fetch.Start(offset);
+        worker.Fetch.Start(worker.Anchor.Offset);
         try
         {
             var from = new TopicPartitionOffset(worker.Partition, worker.Anchor.Offset);

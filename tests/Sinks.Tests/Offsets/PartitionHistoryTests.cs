@@ -40,7 +40,8 @@ public sealed class PartitionHistoryTests
         await using var store = await Store.MigratedAsync();
         var (histories, old) = await FillAsync(store);
         Assert.False(await histories.TryAppendAsync(old with { Head = 3 }, new(3, 4, [3], [1]), Token));
-        Assert.Equal([3, 5], (await histories.FindLastAsync(old, 8, Token))!.Offsets);
+        var last = await histories.FindLastAsync(old, 8, Token);
+        Assert.Equal([3, 5], last!.Offsets);
 
         Assert.True(await histories.TryRecordLossAsync(old, new(2, null, null), true, Token));
         Assert.False(await histories.TryRecordLossAsync(old, new(2, null, null), true, Token));
@@ -48,7 +49,8 @@ public sealed class PartitionHistoryTests
 
         var history = await histories.OpenAsync("t", "T", 0, Token);
         Assert.Equal((2, new LostTail(2, 8, false)), (history.Head, Assert.Single(history.Losses)));
-        Assert.Equal([10, 11], Assert.Single((await histories.ReadAsync(history, 1, 9, Token))!.Ranges).Checksums);
+        var recorded = await histories.ReadAsync(history, 1, 9, Token);
+        Assert.Equal([10, 11], Assert.Single(recorded!.Ranges).Checksums);
     }
 
     [Fact]
