@@ -39,6 +39,10 @@ static class IngestEndpoints
         app.UseCors();
         app.RedirectBrowsersToConsole();
         app.UseAccess();
+        app.RejectCrossOriginChanges(
+            options.AllowedOrigins,
+            "To allow it, add the origin to Pipeline:Ingest:AllowedOrigins."
+        );
         app.RejectRepeatedParameters();
         OriginPolicy.WarnAboutBlockedOrigins(app);
         app.MapHealth();
@@ -55,7 +59,8 @@ static class IngestEndpoints
         var api = app.MapGroup("/api/v1");
         api.MapHealth();
         var events = api.MapGroup("").Needs(Scope.Events);
-        events.MapEvents();
+        // A page that sends beacons never sees a response, so rejecting its origin would lose events unnoticed.
+        events.MapGroup("").AcceptsAnyOrigin().MapEvents();
         events.MapImporters();
         api.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyLimits.AnalysisFilter>().MapEngines();
         var strict = api.MapGroup("").CheckQuery();

@@ -43,7 +43,6 @@ static class OperationsApi
         // user_id would be recorded without being hashed.
         var strict = api.MapGroup("").CheckQuery(namesOnly: true);
 
-        // These routes need no origin check, because a browser sends a preflight request before it calls them.
         var changes = strict
             .MapGroup("")
             .AddEndpointFilter<StoreFilter>()
@@ -72,9 +71,5 @@ static class OperationsApi
 
     /// <summary>The store filter comes first, so a change that cannot be audited fails with 503.</summary>
     public static RouteGroupBuilder MapAuditedGroup(this RouteGroupBuilder api, string prefix = "ops") =>
-        api.MapGroup(prefix)
-            .AddEndpointFilter<StoreFilter>()
-            .AddEndpointFilter<CrossOriginFilter>()
-            .AddEndpointFilter<AuditFilter>()
-            .Needs(Scope.Operations);
+        api.MapGroup(prefix).AddEndpointFilter<StoreFilter>().AddEndpointFilter<AuditFilter>().Needs(Scope.Operations);
 }

@@ -8,6 +8,7 @@ using Pipeline.Analysis.Schedules;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Http;
 using Pipeline.Operations.Advisor;
 using Pipeline.Operations.Advisor.Alerts;
 using Pipeline.Operations.Audit;
@@ -161,6 +162,7 @@ static class ProcessorsHost
         app.Services.GetRequiredService<RetryMetrics>();
         app.Services.GetRequiredService<RetentionMetrics>();
         app.UseAccess();
+        app.RejectCrossOriginChanges([], "Send it to Ingest instead.");
         app.RejectRepeatedParameters();
         app.MapHealth();
         app.MapGroup("/api/v1").MapHealth();

@@ -20,6 +20,19 @@ sealed class OriginPolicy(IEnumerable<string> allowed)
                 : IsSame(a, origin)
         );
 
+    /// <summary>Whether the request comes from a web page of another origin that isn't allowed.</summary>
+    public bool IsForeign(HttpRequest request) =>
+        request.Headers.Origin.ToString() is { Length: > 0 } origin
+        && !(Addresses.TryRead(origin, out var page) && IsOwnHost(page.Authority, request))
+        // Behind a proxy that rewrites the host, the browser still knows whether the origin is the same.
+        && request.Headers["Sec-Fetch-Site"] != "same-origin"
+        && !_allowed.Contains("*")
+        && !Allows(origin);
+
+    /// <summary>A foreign page can't set X-Forwarded-Host, because that needs a preflight request.</summary>
+    static bool IsOwnHost(string host, HttpRequest request) =>
+        host == request.Host.Value || host == request.Headers["X-Forwarded-Host"];
+
     /// <param name="site">The scheme and host.</param>
     static bool MatchesAnyPort(string site, string origin) =>
         IsSame(site, origin)
@@ -44,9 +57,7 @@ sealed class OriginPolicy(IEnumerable<string> allowed)
                 if (
                     HttpMethods.IsPost(http.Request.Method)
                     && Addresses.TryRead(origin, out var page)
-                    && page.Authority != http.Request.Host.Value
-                    && !options.AllowedOrigins.Contains("*")
-                    && !origins.Allows(origin)
+                    && origins.IsForeign(http.Request)
                     && warned.Count < WarningsMax
                     && warned.TryAdd(origin, true)
                 )

@@ -1,0 +1,84 @@
+using System.Text.RegularExpressions;
+using Microsoft.AspNetCore.Routing;
+using Pipeline.Support;
+using Pipeline.Support.Http;
+using static Pipeline.Ingest.Tests.Events.Bodies;
+
+namespace Pipeline.Ingest.Tests.Access;
+
+public sealed class CrossOriginTests
+{
+    const string Other = "Origin: http://other.example",
+        Proxied = "X-Forwarded-For: 127.0.0.1";
+
+    [Fact]
+    public async Task Every_change_except_a_batch_is_rejected_with_and_without_keys()
+    {
+        var (guarded, open) = (await GuardedIngest.GetAsync(), await SharedHost.GetAsync());
+        var key = $"X-API-Key: {await guarded.KeyAsync("admin")}";
+        var changes = (
+            from endpoint in guarded.Endpoints
+            from method in endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? []
+            let path = Regex.Replace(endpoint.RoutePattern.RawText!, @"\{[^}]*\}", "1")
+            where method is not ("GET" or "HEAD") && path != "/api/v1/events/batch"
+            select (method, path)
+        ).ToList();
+
+        Assert.Contains(("POST", "/api/v1/sources/table"), changes);
+        Assert.Contains(("POST", "/api/v1/task/1/resubmit"), changes);
+        foreach (var (method, path) in changes)
+        {
+            (await SendAsync(open.Http, method, path, null, Other)).IsProblem(403, "foreign_page");
+            (await SendAsync(guarded.Http, method, path, null, Other, key)).IsProblem(403, "foreign_page");
+        }
+    }
+
+    [Theory]
+    [InlineData(Other)]
+    [InlineData("Origin: null")]
+    public async Task A_beacon_from_any_origin_is_accepted(string origin)
+    {
+        var http = (await SharedHost.GetAsync()).Http;
+        var response = await SendAsync(http, "POST", "/api/v1/events/batch", new(Batch(Performance)), origin);
+        Assert.Equal(200, response.Status);
+    }
+
+    [Theory]
+    [InlineData(200, "text/plain")]
+    [InlineData(200, "text/plain", "Origin: http://tool.example")]
+    [InlineData(200, "text/plain", Other, "Host: other.example")]
+    [InlineData(200, "text/plain", Other, "X-Forwarded-Host: other.example")]
+    [InlineData(200, "text/plain", Other, "Sec-Fetch-Site: same-origin")]
+    [InlineData(200, "text/csv", Other, Proxied)]
+    [InlineData(403, "text/csv", Other, Proxied, "Sec-Fetch-Site: cross-site")]
+    [InlineData(403, "text/csv", Other)]
+    [InlineData(403, "Text/Plain", Other, Proxied)]
+    [InlineData(403, "text/plain", Other, "Host: other.example:8080", "Sec-Fetch-Site: same-site")]
+    [InlineData(403, "text/plain", "Origin: null")]
+    public async Task Scripts_allowed_pages_and_the_console_behind_a_proxy_can_import(
+        int status,
+        string type,
+        params string[] headers
+    )
+    {
+        var http = (await SharedHost.GetAsync()).Http;
+        var table = new StringContent("user,project,date,hours\nada,streets,2026-01-05,2\n", null, type);
+        var response = await SendAsync(http, "POST", "/api/v1/sources/table?dry_run=true", table, headers);
+        Assert.True(response.Status == status, response.Text);
+    }
+
+    static async Task<Answer> SendAsync(
+        HttpClient http,
+        string method,
+        string path,
+        StringContent? body,
+        params string[] headers
+    )
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(method), path) { Content = body };
+        foreach (var header in headers.Select(h => h.Split(": ")))
+            request.Headers.Add(header[0], header[1]);
+        using var response = await http.SendAsync(request);
+        return await Answer.OfAsync(response);
+    }
+}
