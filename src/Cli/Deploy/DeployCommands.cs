@@ -35,6 +35,8 @@ static class DeployCommands
                 Console.WriteLine($"{path} is valid: {Summary(deployment)}");
             else
                 Print(path, problems, Console.Out);
+            if (!parsed.GetValue(Listing.Json))
+                PrintWarnings(path, problems);
             return problems.IsEmpty ? CommandLine.Done : CommandLine.Refused;
         });
         return command;
@@ -75,6 +77,7 @@ static class DeployCommands
             ({ } deployment, "helm") => new() { [""] = HelmValues.Render(deployment, problems) },
             ({ } deployment, _) => new() { [""] = new ComposeOverride(deployment, problems).Render() },
         };
+        PrintWarnings(path, problems);
         if (!problems.IsEmpty)
         {
             Print(path, problems, Console.Error);
@@ -89,7 +92,10 @@ static class DeployCommands
         else if (Directory.Exists(output))
             throw new IOException($"{output} is a folder. For {target}, --output needs a file name.");
         else
+        {
+            Rendering.EnsureReplaceable(output);
             File.WriteAllText(output, files[""]);
+        }
         return CommandLine.Done;
     }
 
@@ -107,6 +113,7 @@ static class DeployCommands
         RoleChecks.Run(deployment, problems);
         CapacityChecks.Run(deployment, problems);
         SettingChecks.Run(deployment, problems);
+        AgreementChecks.Run(deployment, problems);
         return deployment;
     }
 
@@ -114,6 +121,12 @@ static class DeployCommands
     {
         foreach (var problem in problems.ByLine)
             writer.WriteLine($"{path}:{problem.Line}: {problem.Message}");
+    }
+
+    static void PrintWarnings(string path, Problems problems)
+    {
+        foreach (var warning in problems.Warnings)
+            Console.Error.WriteLine($"{path}:{warning.Line}: warning: {warning.Message}");
     }
 
     static string Summary(Deployment deployment)
@@ -130,13 +143,17 @@ static class DeployCommands
             ["valid"] = problems.IsEmpty,
             ["memory_mib"] = deployment is null ? null : CapacityChecks.Memory(deployment),
             ["connections"] = deployment is null ? null : CapacityChecks.Connections(deployment),
-            ["problems"] = new JsonArray([
-                .. problems.ByLine.Select(p => new JsonObject
-                {
-                    ["line"] = p.Line,
-                    ["code"] = p.Code,
-                    ["message"] = p.Message,
-                }),
-            ]),
+            ["problems"] = ToJson(problems.ByLine),
+            ["warnings"] = ToJson(problems.Warnings),
         };
+
+    static JsonArray ToJson(IEnumerable<FileProblem> problems) =>
+        new([
+            .. problems.Select(p => new JsonObject
+            {
+                ["line"] = p.Line,
+                ["code"] = p.Code,
+                ["message"] = p.Message,
+            }),
+        ]);
 }

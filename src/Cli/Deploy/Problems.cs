@@ -9,7 +9,8 @@ sealed record FileProblem(int Line, string Code, string Message);
 /// <summary>Collects the problems of a file, so that one run reports all of them.</summary>
 sealed class Problems
 {
-    readonly List<FileProblem> _found = [];
+    readonly List<FileProblem> _found = [],
+        _warnings = [];
 
     public bool IsEmpty => _found.Count == 0;
 
@@ -17,6 +18,11 @@ sealed class Problems
     public IEnumerable<FileProblem> ByLine => _found.Distinct().OrderBy(p => p.Line);
 
     public void Add(int line, string code, string message) => _found.Add(new(line, code, Shown.Line(message)));
+
+    public IEnumerable<FileProblem> Warnings => _warnings;
+
+    /// <summary>Reports a likely mistake that can be intended. The file stays valid.</summary>
+    public void Warn(int line, string code, string message) => _warnings.Add(new(line, code, Shown.Line(message)));
 
     /// <summary>Reports a name that is not one of the known ones.</summary>
     /// <returns>The name that was probably meant. Checking continues with it, which avoids follow-up errors.</returns>

@@ -73,6 +73,7 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
     void Check()
     {
         Rendering.RejectHostAll(deployment, "Compose", problems);
+        AgreementChecks.CheckReplication(deployment, problems);
         HashSet<string> names = [.. Server.Ports.Keys, .. Helpers.Values, .. OtherServices];
         foreach (var replica in _replicas.OrderByDescending(r => IsMain(r.Service)).Where(r => !names.Add(Name(r))))
             problems.Unsupported(

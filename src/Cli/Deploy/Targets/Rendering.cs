@@ -19,6 +19,21 @@ static class Rendering
         (Server.Influx, "Pipeline__Influx__Token", "INFLUX_TOKEN"),
     ];
 
+    /// <exception cref="IOException">The file has content that an earlier rendering didn't write.</exception>
+    public static void EnsureReplaceable(string path)
+    {
+        // Pipes and devices such as /dev/stdout have no length, and reading them would block.
+        if (
+            File.Exists(path)
+            && (File.ResolveLinkTarget(Path.GetFullPath(path), returnFinalTarget: true) ?? new FileInfo(path))
+                is FileInfo { Exists: true, Length: > 0 }
+            && File.ReadLines(path).FirstOrDefault() != Header
+        )
+            throw new IOException(
+                $"{path} wasn't written by pipeline deploy render, so nothing was changed. Choose another --output, or move the file."
+            );
+    }
+
     /// <summary>A double-quoted string. YAML and systemd have the same escapes.</summary>
     public static string Quote(string text) =>
         $"\"{Shown.Line(text.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal))}\"";

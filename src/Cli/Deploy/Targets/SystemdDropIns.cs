@@ -31,11 +31,13 @@ sealed class SystemdDropIns(Deployment deployment, Problems problems)
     public static void Save(Dictionary<string, string> files, string folder)
     {
         Directory.CreateDirectory(folder);
-        foreach (
-            var unit in Directory
-                .GetDirectories(folder, "pipeline*.service.d")
-                .Where(d => File.Exists(Path.Combine(d, FileName)))
-        )
+        var earlier = Directory
+            .GetDirectories(folder, "pipeline*.service.d")
+            .Where(d => File.Exists(Path.Combine(d, FileName)))
+            .ToList();
+        foreach (var unit in earlier)
+            Rendering.EnsureReplaceable(Path.Combine(unit, FileName));
+        foreach (var unit in earlier)
         {
             File.Delete(Path.Combine(unit, FileName));
             if (!Directory.EnumerateFileSystemEntries(unit).Any())
