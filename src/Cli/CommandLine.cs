@@ -55,6 +55,7 @@ static class CommandLine
         // A word that begins with @ is a name like any other, and no file of more words.
         var parsed = root.Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
         var invocation = new InvocationConfiguration { EnableDefaultExceptionHandler = false };
+        invocation.Error = new UsageErrorWriter(invocation.Error, words);
         // By default, the process exits two seconds after Ctrl-C. The demo needs longer to remove its data.
         if (parsed.CommandResult.Command.Name == DemoCommand.Name)
             invocation.ProcessTerminationTimeout = null;

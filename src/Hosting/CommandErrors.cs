@@ -26,7 +26,7 @@ static class CommandErrors
         catch (Exception e)
         {
             var ofKafka = KafkaErrors.Describe(e);
-            var message = describe(e) ?? ofKafka ?? Describe(e);
+            var message = Passwords.Hide(describe(e) ?? ofKafka ?? Describe(e));
             try
             {
                 Console.Error.WriteLine(

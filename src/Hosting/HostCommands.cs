@@ -57,7 +57,7 @@ public sealed class HostCommands(string name, IReadOnlyList<HostCommand> own)
     public string Refusal(string word)
     {
         var near = NearNames.Like(word, _all.Select(c => c.Word));
-        return $"{name}: unknown command {NearNames.Shown(word)}.{(near.Count > 0 ? $" Did you mean {near[0]}?" : "")} Use --help to list the commands.";
+        return $"{name}: unknown command {NearNames.Shown(Passwords.Hide(word))}.{(near.Count > 0 ? $" Did you mean {near[0]}?" : "")} Use --help to list the commands.";
     }
 
     /// <summary>As it is typed: a host of the program <c>pipeline</c> is a word of that.</summary>

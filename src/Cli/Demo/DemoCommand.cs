@@ -55,7 +55,7 @@ static class DemoCommand
         };
         if (FindUsageError(postgres, source, port) is { } error)
         {
-            Console.Error.WriteLine($"pipeline demo: {Shown.Line(error)}");
+            Console.Error.WriteLine($"pipeline demo: {Shown.Line(Passwords.Hide(error))}");
             return CommandLine.WrongUsage;
         }
 

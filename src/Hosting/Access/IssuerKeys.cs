@@ -68,7 +68,7 @@ sealed class IssuerKeys(AuthOptions options, TokenLog log, TimeProvider clock)
             var why = e.Data[HttpDocumentRetriever.StatusCode] is { } status
                 ? $"HTTP status {status:D}."
                 : e.GetBaseException().Message;
-            log.Rejected(new($"The issuer's keys can't be read from {address}.", why));
+            log.Rejected(new($"The issuer's keys can't be read from {Passwords.Hide(address)}.", Passwords.Hide(why)));
             throw;
         }
     }

@@ -11,9 +11,9 @@ sealed record SettingsReport(IReadOnlyList<string> Warnings, IReadOnlyList<strin
     public int? Print(bool validateOnly)
     {
         foreach (var warning in Warnings)
-            Console.Error.WriteLine($"configuration: warning: {warning}");
+            Console.Error.WriteLine($"configuration: warning: {Passwords.Hide(warning)}");
         foreach (var error in Errors)
-            Console.Error.WriteLine($"configuration: {error}");
+            Console.Error.WriteLine($"configuration: {Passwords.Hide(error)}");
         if (validateOnly)
             Console.WriteLine(
                 Errors.Count switch

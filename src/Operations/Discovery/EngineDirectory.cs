@@ -46,14 +46,15 @@ sealed class EngineDirectory : IEngineDirectory
         // If the engine hangs during a probe, it hasn't been silent for long enough until the next one fails.
         HangDetectionTime = 2 * (options.ProbeTimeout + ProbeInterval);
         DnsUrl = DiscoveryOptions.ParseUrl(options.Dns);
-        Update(
-            EngineSource.Static,
-            [.. staticEngines.Select(e => new Uri(e.TrimEnd('/') + "/")).Where(url => url != DnsUrl)]
-        );
+        Update(EngineSource.Static, [.. staticEngines.Select(ParseStatic).Where(url => url != DnsUrl)]);
         HasStaticEngines = Known.Count > 0;
         Proxy = new StaticEngineProxy(_listed[EngineSource.Static], HttpClient.DefaultProxy);
         UsesRegistered = options.UseRegistered ?? (!HasStaticEngines && DnsUrl is null);
     }
+
+    /// <summary>HttpClient ignores a URL's user and password, but logs and <c>/health</c> would show them.</summary>
+    static Uri ParseStatic(string address) =>
+        new(new Uri(address.TrimEnd('/') + "/").GetComponents(UriComponents.HttpRequestUrl, UriFormat.UriEscaped));
 
     public bool HasStaticEngines { get; }
 

@@ -54,6 +54,21 @@ static class ConnectionUri
     public static NpgsqlConnectionStringBuilder Read(string text)
     {
         var rest = text[(text.IndexOf("://", StringComparison.Ordinal) + 3)..];
+        try
+        {
+            return ReadAfterScheme(rest);
+        }
+        catch (ArgumentException) when (rest.IndexOfAny(['/', '?']) is >= 0 and var end && end < rest.LastIndexOf('@'))
+        {
+            // The original error may quote a part of the password as a port or a parameter.
+            throw new ArgumentException(
+                "it has / or ? before @. In a password or a parameter, write / as %2F, ? as %3F and @ as %40"
+            );
+        }
+    }
+
+    static NpgsqlConnectionStringBuilder ReadAfterScheme(string rest)
+    {
         var end = rest.IndexOfAny(['/', '?']);
         var (place, tail) = end < 0 ? (rest, "") : (rest[..end], rest[end..]);
         var query = tail.IndexOf('?', StringComparison.Ordinal);
@@ -66,6 +81,9 @@ static class ConnectionUri
         Set(builder, "password", user.ElementAtOrDefault(1) ?? "");
         Set(builder, "dbname", database.TrimStart('/'));
         var servers = place[(at + 1)..].Split(',').Select(HostAndPort).ToList();
+        // If the host was left out, the password is where the port should be.
+        if (at < 0 && !servers.TrueForAll(s => s.Port.All(char.IsAsciiDigit)))
+            throw new ArgumentException("its port is not a number, or @ and the host are missing after the password");
         var (hosts, ports) = (servers.Select(s => s.Host).ToArray(), servers.Select(s => s.Port).ToArray());
         foreach (
             var parameter in (query < 0 ? "" : tail[(query + 1)..]).Split('&', StringSplitOptions.RemoveEmptyEntries)

@@ -72,6 +72,16 @@ sealed class PostgresOptions : IValidatableObject
         var builder = ConnectionUri.Is(text) ? ConnectionUri.Read(text) : ReadKeywords(text);
         if (string.IsNullOrEmpty(builder.Host))
             throw new ArgumentException("it has no host");
+        // Connection errors quote these three values.
+        if (
+            $"{builder.Host} {builder.Username} {builder.Database}".Contains(
+                "password=",
+                StringComparison.OrdinalIgnoreCase
+            )
+        )
+            throw new ArgumentException(
+                "the password is part of another value. Separate keywords with semicolons, and start a URI's parameters with ?"
+            );
         void Default(string keyword, object value)
         {
             if (!builder.ShouldSerialize(keyword))
@@ -113,6 +123,13 @@ sealed class PostgresOptions : IValidatableObject
         {
             // Npgsql 10 says that of an unknown keyword without a value.
             throw new ArgumentException("it contains an unknown keyword");
+        }
+        catch (ArgumentException e) when (e.ParamName?.All(c => char.IsAsciiLetter(c) || c is ' ' or '_') == false)
+        {
+            // Npgsql quotes everything before an equals sign as a keyword, such as a URI with a misspelled scheme.
+            throw new ArgumentException(
+                "it must start with postgres://, or be Keyword=value pairs with quotes around a value that has a semicolon"
+            );
         }
     }
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.WebUtilities;
 using Pipeline.Cli.Api;
+using Pipeline.Hosting;
 using Pipeline.Importers;
 using Pipeline.Importers.Files;
 using Pipeline.Importers.LabelStudio;
@@ -94,7 +95,7 @@ static class ImportCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            Console.Error.WriteLine($"pipeline: {Shown.Line(e.Message)}");
+            Console.Error.WriteLine($"pipeline: {Shown.Line(Passwords.Hide(e.Message))}");
             return CommandLine.Refused;
         }
     }

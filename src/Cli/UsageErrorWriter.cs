@@ -1,0 +1,20 @@
+using System.Text;
+using Pipeline.Hosting;
+
+namespace Pipeline.Cli;
+
+/// <summary>Hides passwords in the parser's errors, which quote every argument that it didn't expect.</summary>
+sealed class UsageErrorWriter(TextWriter inner, string[] args) : TextWriter
+{
+    public override Encoding Encoding => inner.Encoding;
+
+    public override void Write(char value) => inner.Write(value);
+
+    public override void Write(string? value)
+    {
+        var text = value ?? "";
+        foreach (var (_, secret) in args.Zip(args.Skip(1)).Where(pair => Passwords.IsSecretOption(pair.First)))
+            text = text.Replace($"'{secret}'", $"'{Passwords.Hidden}'", StringComparison.Ordinal);
+        inner.Write(Passwords.Hide(text));
+    }
+}
