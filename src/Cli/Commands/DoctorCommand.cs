@@ -64,10 +64,12 @@ static class DoctorCommand
                 var instances = AskAsync(IngestApi.Address(parsed), "health/instances", key, stop);
                 var ingestHealth = AskAsync(IngestApi.Address(parsed), "health", key, stop);
                 var processorsHealth = AskAsync(processors, "health", key, stop);
+                var dead = Texts(await instances, "dead_addresses");
+                if (await processorsHealth is null && MustRespond(given, await instances))
+                    dead.Add(processors);
+                InstanceFindings.RemoveEngines(await ingestHealth, dead);
                 findings.AddRange(Findings.OfIngest(await ingestHealth, await delivery));
-                findings.AddRange(
-                    OfProcessors(await processorsHealth, await servers, await instances, given is not null)
-                );
+                findings.AddRange(OfProcessors(await processorsHealth, await servers, await instances, given));
                 Listing.Write(
                     parsed,
                     findings.Select(f => Row(f, parsed.GetValue(Listing.Json))),
@@ -90,20 +92,19 @@ static class DoctorCommand
         JsonObject? health,
         JsonObject? servers,
         JsonObject? instances,
-        bool isUrlGiven
+        string? givenUrl
     )
     {
-        var names = (instances?["processors"] as JsonArray ?? []).Select(n => $"{n}").ToList();
+        var names = Texts(instances, "processors");
         var registered = (instances?["findings"] as JsonArray ?? []).Select(f => new Finding(
             JsonFields.Text(f, "host"),
             JsonFields.Text(f, "finding"),
             JsonFields.Text(f, "fix"),
             (string?)f!["processor"]
         ));
-        // A heartbeat stays live for some seconds after a crash, so a processor at the default URL must respond.
-        var isExpected =
-            isUrlGiven || (instances?["addresses"] as JsonArray ?? []).Any(a => $"{a}".TrimEnd('/') == Default);
-        if (!isExpected && health?["roads"] is null && names.Count > 0)
+        if (!MustRespond(givenUrl, instances) && health?["roads"] is null)
+            return registered;
+        if (health is null && IsReportedAsDead(givenUrl ?? Default, instances))
             return registered;
         List<Finding> direct =
         [
@@ -111,8 +112,9 @@ static class DoctorCommand
             .. ServerFindings.Of(servers?["servers"] as JsonArray),
         ];
         var name = JsonFields.Text(health, "instance");
-        // A processor that hasn't registered may have the roles that seem to be missing.
-        var areRolesKnown = health?["roads"] is null || names.Contains(name);
+        // A processor that hasn't registered may have the roles that seem to be missing. If there is no processor
+        // at all, "is not responding" already says so.
+        var areRolesKnown = health?["roads"] is null ? names.Count > 0 : names.Contains(name);
         return direct.Concat(
             registered.Where(f =>
                 f switch
@@ -125,6 +127,23 @@ static class DoctorCommand
             )
         );
     }
+
+    /// <summary>
+    /// A heartbeat stays live for some seconds after a crash, so a processor at the default URL must respond. The
+    /// default is ignored only if the processors have registered other addresses.
+    /// </summary>
+    static bool MustRespond(string? givenUrl, JsonObject? instances) =>
+        givenUrl is not null
+        || Texts(instances, "processors").Count == 0
+        || Texts(instances, "addresses").Exists(a => InstanceFindings.IsSameAddress(a, Default));
+
+    /// <summary>A URL that no processor has registered, such as a service's name, may lead to any of them.</summary>
+    static bool IsReportedAsDead(string url, JsonObject? instances) =>
+        Texts(instances, "dead_addresses") is [_, ..] dead
+        && !Texts(instances, "addresses").Except(dead).Any(live => InstanceFindings.IsSameAddress(live, url));
+
+    static List<string> Texts(JsonObject? response, string field) =>
+        [.. (response?[field] as JsonArray ?? []).Select(item => $"{item}")];
 
     static JsonNode Row(Finding finding, bool asJson) =>
         new JsonObject

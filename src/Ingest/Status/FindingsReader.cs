@@ -20,9 +20,11 @@ sealed record FindingResponse(string Host, string? Processor, string Finding, st
 
 /// <param name="Processors">The names of the registered processors.</param>
 /// <param name="Addresses">Their addresses.</param>
+/// <param name="DeadAddresses">The addresses of those that are reported as not responding.</param>
 sealed record InstanceHealth(
     IReadOnlyList<string> Processors,
     IReadOnlyList<string> Addresses,
+    IReadOnlyList<string> DeadAddresses,
     IReadOnlyList<FindingResponse> Findings
 );
 
@@ -60,7 +62,9 @@ sealed class FindingsReader(
         {
             delivery = new JsonObject { ["code"] = "store_unavailable" };
         }
-        var findings = Findings.OfIngest(ToJson(health.Describe()), delivery).Select(Describe);
+        var ownHealth = ToJson(health.Describe());
+        InstanceFindings.RemoveEngines(ownHealth, instances?.DeadAddresses ?? []);
+        var findings = Findings.OfIngest(ownHealth, delivery).Select(Describe);
         return new FindingList(
             [.. findings, .. instances?.Findings ?? []],
             delivery is not null && !delivery.ContainsKey("code")
@@ -75,6 +79,12 @@ sealed class FindingsReader(
         return new InstanceHealth(
             [.. processors.Select(h => h.Name)],
             [.. processors.Select(h => h.Address).OfType<string>()],
+            [
+                .. instances
+                    .Where(i => !i.IsLive && !i.Heartbeat.IsIngest)
+                    .Select(i => i.Heartbeat.Address)
+                    .OfType<string>(),
+            ],
             [.. findings.Select(Describe)]
         );
     }

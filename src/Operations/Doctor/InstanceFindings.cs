@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Pipeline.Hosting.Health;
 using Pipeline.Operations.Instances;
 
@@ -45,6 +46,19 @@ static class InstanceFindings
             .. ServerFindings.Of([.. servers.Select(s => s?.DeepClone())]),
         ];
     }
+
+    /// <summary>
+    /// Removes the engines of dead processors from Ingest's <c>/health</c>, because each has a finding of its own.
+    /// </summary>
+    public static void RemoveEngines(JsonObject? ingestHealth, IReadOnlyList<string> deadAddresses) =>
+        (ingestHealth?["engines"] as JsonArray)?.RemoveAll(engine =>
+            deadAddresses.Any(dead => IsSameAddress(dead, JsonFields.Text(engine, "address")))
+        );
+
+    public static bool IsSameAddress(string one, string other) => Normalize(one) == Normalize(other);
+
+    static string Normalize(string address) =>
+        address.TrimEnd('/').Replace("//localhost:", "//127.0.0.1:", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>The same rules as in <c>pipeline deploy check</c>. A silent processor has its own finding.</summary>
     static IEnumerable<Finding> MissingRoles(List<Heartbeat> processors, IEnumerable<string> ingestServers)
