@@ -87,6 +87,31 @@ public sealed class OutlookTests
         Assert.Equal(isUrgent, forecast.IsUrgent);
     }
 
+    [Theory]
+    [InlineData(4, false)]
+    [InlineData(59, false)]
+    [InlineData(60, true)]
+    public void A_disk_has_a_forecast_after_an_hour_but_a_full_one_is_urgent_at_once(int minutes, bool hasForecast)
+    {
+        static Snapshot Ago(int minutes) =>
+            Processor.MinutesAgo(minutes) with
+            {
+                Reserves =
+                [
+                    new Reserve(Reserve.DiskBytes, "kafka", Left: (100 + minutes) * GiB),
+                    new Reserve(Reserve.DiskBytes, "postgres", Used: (100 - minutes) * GiB),
+                    new Reserve(Reserve.DiskBytes, "rabbitmq", Left: 0),
+                ],
+            };
+
+        Assert.Collection(
+            Forecasts.Of(History(Enumerable.Range(0, minutes + 1).Select(Ago)), null),
+            kafka => Assert.Equal((hasForecast, hasForecast), (kafka.RunsOutAt is not null, kafka.IsUrgent)),
+            postgres => Assert.Equal(hasForecast, postgres.Summary.Contains("grows", StringComparison.Ordinal)),
+            full => Assert.True(full.IsUrgent)
+        );
+    }
+
     [Fact]
     public void The_forecast_for_PostgreSQL_needs_the_size_of_its_disk()
     {

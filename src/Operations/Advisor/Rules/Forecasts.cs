@@ -10,6 +10,9 @@ static class Forecasts
     const double Day = 86_400,
         HorizonS = 3650 * Day;
 
+    /// <summary>A new installation allocates tables and files in its first minutes, which isn't growth.</summary>
+    const double DiskHistoryMinS = 3600;
+
     /// <param name="postgresDiskBytes">How large the database may become, if that is known.</param>
     public static List<SpaceForecast> Of(SnapshotHistory history, long? postgresDiskBytes)
     {
@@ -34,7 +37,8 @@ static class Forecasts
     static SpaceForecast Predict(Reserve reserve, double? left, List<(double X, double Y)> points, DateTime now)
     {
         var spanS = points.Count == 0 ? 0 : points.Max(p => p.X) - points.Min(p => p.X);
-        double? shrinksPerS = points.Count >= 5 && spanS > 0 ? -Slope(points) : null;
+        var isTooEarly = reserve.Kind == Reserve.DiskBytes && spanS < DiskHistoryMinS;
+        double? shrinksPerS = points.Count >= 5 && spanS > 0 && !isTooEarly ? -Slope(points) : null;
         var lastsS =
             left <= 0 ? 0
             : shrinksPerS > 0 && left / shrinksPerS < HorizonS ? left / shrinksPerS
@@ -43,6 +47,7 @@ static class Forecasts
         {
             (0, _) => "It has run out.",
             ({ } seconds, _) => $"At the rate of the last {Duration(spanS)}, it runs out in {Duration(seconds)}.",
+            _ when isTooEarly => "A forecast needs an hour of snapshots.",
             (_, null) => "A forecast needs more snapshots.",
             (_, > 0) when left is null => $"It grows by {Bytes(shrinksPerS.Value * Day)} a day. Set "
                 + $"{AdvisorOptions.Section}:{nameof(AdvisorOptions.PostgresDiskBytes)} to see when it runs out.",
@@ -53,7 +58,7 @@ static class Forecasts
             reserve.Server,
             reserve.Address,
             lastsS is { } s ? now.AddSeconds(s) : null,
-            lastsS == 0 || lastsS < 7 * Day && (reserve.Kind != Reserve.DiskBytes || spanS >= 3600),
+            lastsS < 7 * Day,
             $"{Describe(reserve, left is { } known ? Math.Max(0, known) : null)} {outlook}"
         );
     }
