@@ -8,9 +8,13 @@ static class SchemaRegistryFrame
 {
     const int WithInt32 = 5,
         WithInt64 = 9,
-        WithGuid = 17;
+        WithGuid = 17,
+        Glue = 18;
 
-    public static bool HasMagicByte(ReadOnlySpan<byte> value) => value is [0 or 1, ..];
+    public static bool HasMagicByte(ReadOnlySpan<byte> value) => value is [0 or 1 or 3, ..];
+
+    /// <summary>In AWS Glue's frame, the second byte is 5 for zlib and 0 for no compression.</summary>
+    public static bool IsCompressedGlue(ReadOnlySpan<byte> value) => value is [3, 5, ..] && value.Length > Glue;
 
     /// <returns>The frame's length in bytes, or null if the value has none.</returns>
     public static int? LengthOf(ReadOnlySpan<byte> value) =>
@@ -24,6 +28,7 @@ static class SchemaRegistryFrame
             [0, _, _, _, _, ..] => WithInt32,
             // Confluent's version 1.
             [1, ..] when value.Length >= WithGuid => WithGuid,
+            [3, 0, ..] when value.Length >= Glue => Glue,
             _ => null,
         };
 }

@@ -54,6 +54,13 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
         $"The record appears to be Protobuf. {SendJson}"
     );
 
+    static readonly UnsupportedFormat CompressedGlue = new(
+        FaultReason.UnsupportedFormat,
+        "glue_zlib",
+        "The record was compressed by the serializer of AWS Glue Schema Registry. Expected uncompressed JSON. "
+            + "Set the serializer's compression to NONE, and use Kafka's compression.type instead."
+    );
+
     public EventFault Fault => new(Reason, Name);
 
     /// <summary>Identifies the content of a record that could not be parsed.</summary>
@@ -88,6 +95,8 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
         bool Declares(string format) =>
             envelope.ContentType?.Contains(format, StringComparison.OrdinalIgnoreCase) == true;
         ReadOnlySpan<byte> content = envelope.Content;
+        if (SchemaRegistryFrame.IsCompressedGlue(content))
+            return CompressedGlue;
         // Avro's single-object encoding and its container file have markers.
         if (Declares("avro") || content.StartsWith<byte>([0xC3, 0x01]) || content.StartsWith("Obj\u0001"u8))
             return Avro;
