@@ -12,8 +12,7 @@ namespace Pipeline.Processors.Retries;
 sealed class MessageHandling(RetryQueues retries, FailureWork work, ILogger<MessageHandling> log)
 {
     /// <summary>
-    /// Well below RabbitMQ's consumer timeout of 30 minutes, after which it would take the message back and count a
-    /// delivery.
+    /// Well below RabbitMQ's consumer timeout of 30 minutes, after which it would take the message back.
     /// </summary>
     static readonly TimeSpan WaitMost = TimeSpan.FromMinutes(5);
 
@@ -103,7 +102,7 @@ sealed class MessageHandling(RetryQueues retries, FailureWork work, ILogger<Mess
     }
 
     /// <summary>
-    /// Until RabbitMQ has it, also while the process stops: giving the message back instead would count towards its
+    /// Until RabbitMQ has it, also while the process stops: giving the message back instead can count towards its
     /// delivery limit. Not once the message is another's.
     /// </summary>
     public async Task HandOverAsync(Func<CancellationToken, Task> call, Delivery message, CancellationToken lost)

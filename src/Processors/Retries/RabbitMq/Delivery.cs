@@ -11,13 +11,11 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 /// </param>
 sealed record Delivery(string Queue, IReadOnlyBasicProperties Properties, byte[] Body, CancellationToken Stopping)
 {
-    /// <summary>
-    /// Whether it was delivered before, to somebody who gave no answer: his process or his connection ended.
-    /// </summary>
-    public bool IsRepeated =>
-        Properties.Headers?.TryGetValue(DeliveryCount, out var count) == true && count is not (0 or 0L);
+    /// <summary>Whether it was delivered before and not acknowledged.</summary>
+    public bool IsRepeated => Properties.Headers?.Any(h => IsCount(h.Key) && h.Value is not (0 or 0L)) == true;
 
-    const string DeliveryCount = "x-delivery-count";
+    /// <summary>Since RabbitMQ 4.3, a negative acknowledgement or a consumer timeout raises only the second.</summary>
+    static bool IsCount(string header) => header is "x-delivery-count" or "x-acquired-count";
 
     /// <summary>
     /// Its properties without the server's count, and without the sender's name: the server takes no message in another
@@ -28,6 +26,6 @@ sealed record Delivery(string Queue, IReadOnlyBasicProperties Properties, byte[]
         {
             Persistent = true,
             UserId = null,
-            Headers = Properties.Headers?.Where(h => h.Key != DeliveryCount).ToDictionary(),
+            Headers = Properties.Headers?.Where(h => !IsCount(h.Key)).ToDictionary(),
         };
 }
