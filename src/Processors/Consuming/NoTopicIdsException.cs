@@ -10,6 +10,7 @@ sealed class NoTopicIdsException(string topic)
         new Error(
             ErrorCode.Local_UnsupportedFeature,
             $"The broker reports no id for topic {topic}. Processors need a broker with topic ids, such as Kafka 2.8 or "
-                + "later with inter.broker.protocol.version 2.8 or later. Check Pipeline:Kafka:BootstrapServers."
+                + "later with inter.broker.protocol.version 2.8 or later, or a Redpanda newer than 25.2. "
+                + "Check Pipeline:Kafka:BootstrapServers, and see docs/managed-services.md."
         )
     );
