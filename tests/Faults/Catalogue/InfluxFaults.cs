@@ -24,22 +24,26 @@ abstract class InfluxFault(string name, int usualSeconds) : Fault(name, usualSec
 
     public override Task WaitForEffectsAsync(FaultRun run) => FenceLog.WaitForNewEventsAsync(run);
 
+    /// <summary>Waits until InfluxDB has exactly as many points as the stored events should have.</summary>
+    public static async Task WaitForPointsAsync(FaultRun run, int refused = 0)
+    {
+        var rows = await run.Database.RowsAsync("SELECT event_id, value FROM rev_1.unpacked_events", r =>
+            RawEvent.Read(r.GetFieldValue<byte[]>(1)) with
+            {
+                Id = r.GetGuid(0).ToString(),
+            }
+        );
+        var expected = Points.Of(rows) - refused;
+        await Until.TrueAsync($"InfluxDB holds {expected} points", PointsWithin, run.Influx!.PointsAsync, points =>
+            points == expected
+        );
+    }
+
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
         await FenceLog.CheckNotHeldUpAsync(run, findings, run.HealingAtUtc);
         if (!LosesPoints)
-        {
-            var rows = await run.Database.RowsAsync("SELECT event_id, value FROM rev_1.unpacked_events", r =>
-                RawEvent.Read(r.GetFieldValue<byte[]>(1)) with
-                {
-                    Id = r.GetGuid(0).ToString(),
-                }
-            );
-            var expected = Points.Of(rows) - RefusedPoints;
-            await Until.TrueAsync($"InfluxDB holds {expected} points", PointsWithin, run.Influx!.PointsAsync, points =>
-                points == expected
-            );
-        }
+            await WaitForPointsAsync(run, RefusedPoints);
         var deadLetters = await run.Database.ValueAsync<long>(
             "SELECT count(*) FROM control.dead_letters WHERE consumer = 'events-influx' AND reason = 'influx_refused'"
         );

@@ -14,6 +14,8 @@ sealed class FaultLoad(FaultRun run) : IAsyncDisposable
     );
     Task _running = Task.CompletedTask;
 
+    public HttpClients Http => _http;
+
     public DirectProducer Direct { get; } =
         new(run.Brokers, run.Topic.Name, run.Ledger, run.Fault.FaultLoad, new Random(run.Random.Next()));
 

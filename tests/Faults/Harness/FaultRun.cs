@@ -3,6 +3,7 @@ using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Npgsql;
 using Pipeline.Faults.Servers;
+using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Support;
 
 namespace Pipeline.Faults.Harness;
@@ -171,6 +172,14 @@ sealed class FaultRun : IAsyncDisposable
         );
     }
 
+    /// <summary>Continues the load with new clients.</summary>
+    public async Task RestartLoadAsync()
+    {
+        await FaultLoad.DisposeAsync();
+        FaultLoad = new FaultLoad(this);
+        FaultLoad.Begin();
+    }
+
     /// <summary>Waits for all partitions and consumers, which can start far apart on a busy machine.</summary>
     public Task ConsumersRunningAsync() =>
         Until.TrueAsync("the consumers are processing all partitions", Within, async () =>
@@ -328,13 +337,11 @@ sealed class FaultRun : IAsyncDisposable
             {
                 try
                 {
-                    ends = await topic.EndsAsync();
+                    ends = await ReadEndsAsync(topic);
                     return "";
                 }
                 catch (KafkaException e)
                 {
-                    // librdkafka keeps a cached leader, and a cached "no leader", until it requests metadata again.
-                    await topic.RefreshAsync();
                     return e is ListOffsetsException failed
                         ? string.Join(
                             ", ",
@@ -346,6 +353,25 @@ sealed class FaultRun : IAsyncDisposable
             error => error.Length == 0
         );
         return ends;
+    }
+
+    /// <summary>Uses a new client, because an older one may have cached leaders from before the fault.</summary>
+    async Task<Dictionary<int, long>> ReadEndsAsync(TestTopic topic)
+    {
+        using var admin = ClusterProbe.CreateAdmin(new() { BootstrapServers = Brokers, AllowAutoCreateTopics = false });
+        var ends = await admin.ListOffsetsAsync(
+            Enumerable
+                .Range(0, topic.Partitions)
+                .Select(p => new TopicPartitionOffsetSpec
+                {
+                    TopicPartition = new(topic.Name, p),
+                    OffsetSpec = OffsetSpec.Latest(),
+                }),
+            new ListOffsetsOptions { RequestTimeout = TimeSpan.FromSeconds(10) }
+        );
+        return ends
+            .ResultInfos.Select(r => r.TopicPartitionOffsetError)
+            .ToDictionary(r => r.Partition.Value, r => r.Offset.Value);
     }
 
     public Task PassedAtLeastAsync(long offsets, TimeSpan? within = null) =>

@@ -55,6 +55,9 @@ sealed class HttpClients(Func<Uri?> ingest, Ledger ledger, LoadShape shape, Rand
         await Task.WhenAll(_underWay);
     }
 
+    /// <summary>Posts one extra batch, and returns whether every event has its final result.</summary>
+    public Task<bool> PostAsync(string batchId, SentEvent[] events) => PostAsync(Body(batchId, events), events);
+
     (string Id, SentEvent[] Events) NextBatch() =>
         (
             $"{_run}-{_batches++}",

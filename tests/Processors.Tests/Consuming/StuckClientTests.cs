@@ -1,10 +1,14 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Analysis.Replays;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Hosting.Kafka.Watchdog;
+using Pipeline.Operations.Doctor;
 using Pipeline.Processors.AnalysisJobs.Adapters;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Health;
 using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Consuming;
@@ -75,6 +79,7 @@ public sealed class StuckClientTests : IAsyncLifetime
         (config.StatisticsIntervalMs, config.LingerMs) = (20, 200_000);
         using var producer = new ProducerBuilder<Null, string>(config)
             .SetStatisticsHandler((_, statistics) => progress.Update(statistics))
+            .SetLogHandler((_, _) => { })
             .Build();
         producer.Produce(_topic.Name, new() { Value = "acknowledged" });
         producer.Flush(Stop);
@@ -113,12 +118,23 @@ public sealed class StuckClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_consumer_that_cannot_join_an_available_group_is_stuck()
+    public async Task A_consumer_that_cannot_join_an_available_group_is_reported_by_doctor()
     {
         var progress = new GroupProgress(new ConsumerConfig { GroupId = _topic.Name }, _topic.Name);
         using var watch = Watchdog.Watch("consumer", () => progress.GetWaits(GroupState.Unknown, []), () => { });
 
         await CheckUntilStuckAsync("consumer");
+
+        var health = new JsonObject
+        {
+            ["roads"] = new JsonObject(),
+            ["stuck_kafka_clients"] = JsonSerializer.SerializeToNode(Watchdog.Stuck, HealthDetails.Json),
+        };
+        Assert.Contains(
+            "consumer could not join",
+            Assert.Single(Findings.OfProcessors(health, null)).What,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
