@@ -77,6 +77,7 @@ static class CommandLine
         root.Subcommands.Add(TopicsCommand.Make());
         root.Subcommands.Add(InstancesCommand.Make());
         root.Subcommands.Add(DoctorCommand.Make(settings));
+        root.Subcommands.Add(IncidentCommands.Make());
         root.Subcommands.Add(AdviseCommand.Make());
         root.Subcommands.Add(ReplayCommands.Make());
         root.Subcommands.Add(SwitchCommands.Make());

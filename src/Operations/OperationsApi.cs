@@ -3,6 +3,7 @@ using Pipeline.Operations.Advisor;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.DeadLetters;
 using Pipeline.Operations.Erasure;
+using Pipeline.Operations.Incidents;
 using Pipeline.Operations.Instances;
 using Pipeline.Operations.Keys;
 using Pipeline.Operations.Replays;
@@ -28,6 +29,7 @@ static class OperationsApi
             .AddTrafficRules()
             .AddReplayApi()
             .AddErasureApi()
+            .AddIncidents()
             .AddAdvice();
 
     /// <returns>
@@ -65,6 +67,7 @@ static class OperationsApi
         allTenants.MapTrafficRules();
         allTenants.MapAudit();
         allTenants.MapAdvice();
+        allTenants.MapIncidents();
         allTenants.MapInstances();
         return (anyTenant, allTenants);
     }

@@ -81,6 +81,17 @@ groups:
             PostgreSQL differ by {{ $value | printf "%.0f" }}. This is a bug, and it may affect more events.
           runbook_url: docs/alerts.md#conservationbroken
 
+      - alert: KafkaLostRecords
+        # Every Ingest reports all incidents. The range keeps the alert firing while Ingest restarts.
+        expr: max(last_over_time(pipeline_unacknowledged_incidents[15m])) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: Kafka lost records, so accepted events may be missing
+          description: >-
+            Unacknowledged incidents: {{ $value | printf "%.0f" }}. pipeline doctor names the partitions and the period
+            to send again. The alert fires until you run pipeline incidents acknowledge.
+          runbook_url: docs/alerts.md#kafkalostrecords
+
   - name: parts
     rules:
       - alert: HostDown

@@ -169,3 +169,19 @@ tests:
     promql_expr_test:
       - { expr: 'count(ALERTS{alertname="HostDown",instance="b",alertstate="firing"})', eval_time: 45m, exp_samples: *fires }
       - { expr: 'count(ALERTS{alertname="Unanswered",cause=~"IngestDown|HostDown",alertstate="firing"})', eval_time: 45m, exp_samples: [] }
+
+  - name: KafkaLostRecords fires at once, and also while Ingest restarts
+    interval: 1m
+    input_series:
+      - { series: 'pipeline_unacknowledged_incidents{instance="a"}', values: 0 0 3 3 stale _x7 3x5 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertname="KafkaLostRecords",alertstate="firing"})', eval_time: 2m, exp_samples: *fires }
+      - { expr: 'count(ALERTS{alertname="KafkaLostRecords",alertstate="firing"})', eval_time: 11m, exp_samples: *fires }
+
+  - name: KafkaLostRecords rests before an incident and after it is acknowledged
+    interval: 1m
+    input_series:
+      - { series: 'pipeline_unacknowledged_incidents{instance="a"}', values: 0 0 3 3 0 0 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertname="KafkaLostRecords",alertstate="firing"})', eval_time: 1m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="KafkaLostRecords",alertstate="firing"})', eval_time: 4m, exp_samples: [] }

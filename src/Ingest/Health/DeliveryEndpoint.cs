@@ -3,6 +3,7 @@ using Pipeline.Hosting.Http;
 using Pipeline.Importers.Connectors;
 using Pipeline.Importers.Connectors.Api;
 using Pipeline.Operations.DeadLetters;
+using Pipeline.Operations.Incidents;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Reporting.Performance;
 using Pipeline.Sinks.DeadLetters;
@@ -30,6 +31,7 @@ sealed class DeliveryReader(
     TrafficRuleStore rules,
     DeadLetterReader deadLetters,
     ConnectorStore connectors,
+    IncidentStore incidents,
     PerformanceReader? influx = null
 )
 {
@@ -65,6 +67,7 @@ sealed class DeliveryReader(
                     c.OwnWorkOnly,
                     c.Error,
                 }),
+            incidents = await incidents.ListAsync(all: false, cancellationToken),
             influxdb_error = await influxError,
         };
     }

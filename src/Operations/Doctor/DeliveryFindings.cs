@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Pipeline.Operations.Incidents;
 
 namespace Pipeline.Operations.Doctor;
 
@@ -9,6 +10,8 @@ static class DeliveryFindings
 
     public static IEnumerable<Finding> Of(JsonObject? delivery)
     {
+        foreach (var finding in IncidentFindings.Of(delivery?["incidents"] as JsonArray))
+            yield return finding;
         foreach (var rule in delivery?["traffic_rules"] as JsonArray ?? [])
         {
             var (id, kind) = (JsonFields.Text(rule, "id"), JsonFields.Text(rule, "kind"));

@@ -39,6 +39,8 @@ public sealed class DescriptionTests
         "/api/v1/ops/dead-letters/redrive",
         "/api/v1/ops/dead-letters/{consumer}/{topic_id}/{partition}/{offset}",
         "/api/v1/ops/findings",
+        "/api/v1/ops/incidents",
+        "/api/v1/ops/incidents/{id}/acknowledge",
         "/api/v1/ops/instances",
         "/api/v1/ops/logs",
         "/api/v1/ops/queues",
