@@ -30,7 +30,6 @@ using Pipeline.Operations.Audit;
 using Pipeline.Operations.Discovery;
 using Pipeline.Operations.Keys;
 using Pipeline.Reporting;
-using Pipeline.Reporting.People;
 using Pipeline.Reporting.Performance;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Influx;
@@ -88,7 +87,6 @@ static class IngestHost
         services.AddBacklog();
         services.AddReporting();
         services.AddReplicaReads(builder.Configuration);
-        services.AddSingleton<IPendingWork, PendingWork>();
         services.AddPerformance(builder.Configuration);
         services.AddOperations();
         services.AddKafkaOperations();

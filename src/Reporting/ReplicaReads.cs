@@ -1,6 +1,7 @@
 using Pipeline.Hosting.Health;
 using Pipeline.Reporting.AnnotationTasks;
 using Pipeline.Reporting.Attention;
+using Pipeline.Reporting.Completeness;
 using Pipeline.Reporting.Insights;
 using Pipeline.Reporting.People;
 using Pipeline.Reporting.Plans;
@@ -22,16 +23,19 @@ static class ReplicaReads
     [
         typeof(AnnotationTaskReader),
         typeof(AttentionFinder),
+        typeof(CompletenessCheck),
         typeof(DirectoryReader),
         typeof(ErrorMessageReader),
         typeof(MemberMetricsReader),
         typeof(MemberReader),
         typeof(MetricsReader),
+        typeof(MissingWorkReader),
         typeof(OpenTaskReader),
         typeof(PeopleMetricsReader),
         typeof(ProgressReader),
         typeof(QualityReader),
         typeof(RawCountsReader),
+        typeof(TaskBacklogReader),
         typeof(TeamHistoryReader),
         typeof(ThroughputReader),
         typeof(TimelineReader),
@@ -84,6 +88,14 @@ static class ReplicaReads
             }
         );
 
+    /// <summary>For a handler that must see what the primary has committed since the request began.</summary>
+    /// <exception cref="TimeoutException">The replica is behind. The filter then runs the handler on the primary.</exception>
+    public static async Task CatchUpAgainAsync(HttpContext http)
+    {
+        if (http.Features.Get<ReadReplica>() is { } replica && !await replica.CatchUpAsync(http.RequestAborted))
+            throw new TimeoutException("The replica fell behind the primary or failed during a request.");
+    }
+
     /// <param name="readers">The replica's readers by their position among the handler's parameters.</param>
     static async ValueTask<object?> InvokeAsync(
         EndpointFilterInvocationContext context,
@@ -97,6 +109,7 @@ static class ReplicaReads
         var ofPrimary = readers.ToDictionary(r => r.Key, r => context.Arguments[r.Key]);
         foreach (var (position, reader) in readers)
             context.Arguments[position] = reader;
+        context.HttpContext.Features.Set(replica);
         try
         {
             return await next(context);
@@ -106,6 +119,7 @@ static class ReplicaReads
         {
             replica.Suspend(e);
         }
+        context.HttpContext.Features.Set<ReadReplica>(null);
         foreach (var (position, reader) in ofPrimary)
             context.Arguments[position] = reader;
         return await next(context);

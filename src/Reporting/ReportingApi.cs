@@ -1,5 +1,6 @@
 using Pipeline.Reporting.AnnotationTasks;
 using Pipeline.Reporting.Attention;
+using Pipeline.Reporting.Completeness;
 using Pipeline.Reporting.Insights;
 using Pipeline.Reporting.Names;
 using Pipeline.Reporting.People;
@@ -19,7 +20,7 @@ static class ReportingApi
         services.AddUserActivity();
         services.AddPlans();
         services.AddStatistics().AddQuality().AddInsights().AddPeople().AddNames().AddAnnotationTasks();
-        services.AddAttention();
+        services.AddAttention().AddCompleteness();
     }
 
     public static void MapReporting(this IEndpointRouteBuilder api)

@@ -170,7 +170,7 @@ public sealed class StatusTests
             relay.Hold();
             // The first request comes before any probe has failed.
             var first = await GetAsync<PipelineStatus>(ingest, "status");
-            Assert.Equal(("unknown", null), (first.State, first.EventsBehind));
+            Assert.Equal(("unknown", null, false), (first.State, first.EventsBehind, first.IsComplete));
             await StatusAsync(ingest, s =>
                 s.Cause == $"{server}_unavailable" && s.Stores.Any(store => store.Store == server && !store.IsAvailable)
             );
@@ -238,7 +238,8 @@ public sealed class StatusTests
         TopicStatus[] Topics,
         ConsumerStatus[] Consumers,
         StoreStatus[] Stores,
-        ProcessorStatus[] Processors
+        ProcessorStatus[] Processors,
+        bool IsComplete
     );
 
     sealed record TopicStatus(double? RatePerS);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Contracts;
@@ -182,7 +183,7 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
         SendAsync(new HttpRequestMessage(HttpMethod.Delete, path), stop);
 
     /// <summary>The answer's own bytes, however many they are.</summary>
-    public async Task CopyAsync(
+    public async Task<HttpResponseHeaders> CopyAsync(
         string path,
         IEnumerable<KeyValuePair<string, string?>> query,
         Stream output,
@@ -193,6 +194,7 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
         using var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, stop);
         await AcceptAsync(request, answer, stop);
         await answer.Content.CopyToAsync(output, stop);
+        return answer.Headers;
     }
 
     async Task<JsonNode> SendAsync(HttpRequestMessage request, CancellationToken stop)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Pipeline.Cli.Api;
 using Pipeline.Hosting;
+using Pipeline.Reporting.Completeness;
 
 namespace Pipeline.Cli.Commands;
 
@@ -43,11 +44,21 @@ static class ExportCommand
                 return await IngestApi.AskAsync(parsed, async api =>
                 {
                     await using var output = ProcessContext.Current.OpenStandardOutput();
-                    await api.CopyAsync(Tables[parsed.GetValue(Table)!], query, output, stop);
+                    var headers = await api.CopyAsync(Tables[parsed.GetValue(Table)!], query, output, stop);
+                    if (headers.TryGetValues(CompletenessHeaders.Reasons, out var reasons))
+                        WarnIncomplete(reasons.SelectMany(codes => codes.Split(',')));
                     return CommandLine.Done;
                 });
             }
         );
         return export;
+    }
+
+    static void WarnIncomplete(IEnumerable<string> codes)
+    {
+        foreach (var code in codes)
+            Console.Error.WriteLine(
+                $"pipeline: the table may be incomplete ({Shown.Line(code)}). {IncompleteReason.Find(code)?.Detail}"
+            );
     }
 }

@@ -1,3 +1,5 @@
+using Pipeline.Reporting.Completeness;
+
 namespace Pipeline.Ingest.Status;
 
 /// <summary>Whether the accepted events are stored, and the state of each part. Unknown values are null.</summary>
@@ -20,7 +22,13 @@ sealed record PipelineStatus(
     IReadOnlyList<ConsumerStatus> Consumers,
     IReadOnlyList<StoreStatus> Stores,
     IReadOnlyList<ProcessorStatus> Processors
-);
+)
+{
+    /// <summary>Whether incomplete_reasons is empty. Unlike state, it also covers losses and background work.</summary>
+    public bool IsComplete => IncompleteReasons.Count == 0;
+
+    public IReadOnlyList<IncompleteReason> IncompleteReasons { get; init; } = [IncompleteReason.BacklogUnknown];
+}
 
 /// <param name="RatePerS">Records appended per second, over about 10 seconds.</param>
 /// <param name="Lag">The lag of the consumer that is furthest behind.</param>

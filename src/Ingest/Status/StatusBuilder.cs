@@ -24,7 +24,7 @@ sealed class StatusBuilder(
         Unknown = "unknown";
 
     /// <summary>A busy pipeline always has some events in flight, so younger ones don't count as behind.</summary>
-    static readonly TimeSpan InFlightFor = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan InFlightFor = TimeSpan.FromSeconds(10);
 
     static readonly string[] StatesWorstFirst = ["stopped", "paused", "waiting", "acquiring", Running],
         BreakersWorstFirst = ["open", "half_open", "closed"];
@@ -102,6 +102,7 @@ sealed class StatusBuilder(
         // The stored offset of a stopped partition may be beyond its end, which hides new events.
         var mayBeMore =
             state == "stopped"
+            || topic is { IsTruncated: true }
             || others.Exists(p => LagOf(p) is null)
             || state != Running && (database!.HasOtherTopics || others.Count > 0);
         return events == 0 && mayBeMore ? null : events;

@@ -1,6 +1,8 @@
+using Microsoft.AspNetCore.Http.HttpResults;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
 using Pipeline.Operations.Discovery;
+using Pipeline.Reporting.Completeness;
 using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Ingest.Status;
@@ -8,8 +10,14 @@ namespace Pipeline.Ingest.Status;
 /// <summary>The operator routes return 200 during an outage, because that is when operators need them.</summary>
 static class StatusEndpoints
 {
-    public static void AddStatus(this IServiceCollection services) =>
+    /// <summary>Longer than the check waits for events in flight and for their tasks.</summary>
+    static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(15);
+
+    public static void AddStatus(this IServiceCollection services)
+    {
         services.AddSingleton<StatusReader>().AddSingleton<FindingsReader>().AddRegistration<IngestHeartbeat>();
+        services.AddSingleton<PendingWork>().AddSingleton<IPendingWork>(p => p.GetRequiredService<PendingWork>());
+    }
 
     /// <summary>For <c>pipeline doctor</c>, which needs neither the operations API nor its scope.</summary>
     public static void MapInstanceHealth(this IEndpointRouteBuilder app) =>
@@ -23,9 +31,7 @@ static class StatusEndpoints
     public static void MapStatus(this IEndpointRouteBuilder operations)
     {
         operations
-            .MapGet("status", async (StatusReader reader, CancellationToken cancellationToken) =>
-                TypedResults.Json(await reader.ReadAsync(cancellationToken), ApiJson.Options)
-            )
+            .MapGet("status", GetStatusAsync)
             .WithName("GetStatus")
             .WithSummary("Show whether all events are stored, and the state of topics, consumers and stores")
             .Produces<PipelineStatus>()
@@ -38,5 +44,36 @@ static class StatusEndpoints
             .WithSummary("List the problems that pipeline doctor finds, each with a fix")
             .Produces<FindingList>()
             .ProducesProblems(400);
+    }
+
+    static async Task<JsonHttpResult<PipelineStatus>> GetStatusAsync(
+        HttpContext http,
+        StatusReader reader,
+        PendingWork pendingWork,
+        CompletenessCheck completeness,
+        TimeProvider clock,
+        CancellationToken cancellationToken
+    )
+    {
+        var reading = await reader.ReadAsync(cancellationToken);
+        var status = reading.Status;
+        using var deadline = new CancellationTokenSource(CheckTimeout, clock);
+        try
+        {
+            if (status.Cause != "postgres_unavailable")
+                status = status with { IncompleteReasons = await CheckAsync(deadline.Token).WaitAsync(deadline.Token) };
+        }
+        catch (Exception e) when (e is OperationCanceledException || StoreFilter.IsUnavailable(e))
+        {
+            // The status keeps its default reason, backlog_unknown.
+        }
+        return TypedResults.Json(status, ApiJson.Options);
+
+        async Task<List<IncompleteReason>> CheckAsync(CancellationToken token)
+        {
+            var scope = new CompletenessScope(http);
+            var pending = await pendingWork.FindAsync(scope, reading, token);
+            return await completeness.RunAsync(scope, pending, token);
+        }
     }
 }

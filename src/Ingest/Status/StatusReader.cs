@@ -14,7 +14,19 @@ sealed record DatabaseSnapshot(IReadOnlyList<Instance> Instances, long OpenDeadL
 /// <summary>The events topic.</summary>
 /// <param name="Ends">The end of each partition.</param>
 /// <param name="Unstored">Null if PostgreSQL is unavailable.</param>
-sealed record TopicSnapshot(IReadOnlyDictionary<int, long> Ends, double? RatePerS, Unstored? Unstored);
+sealed record TopicSnapshot(IReadOnlyDictionary<int, long> Ends, double? RatePerS, Unstored? Unstored)
+{
+    public string Id { get; init; } = "";
+
+    public IReadOnlyList<int> UnstoredPartitions { get; init; } = [];
+
+    /// <summary>Whether a partition ends before its stored offset, as after Kafka was restored.</summary>
+    public bool IsTruncated { get; init; }
+}
+
+/// <param name="Status">Its completeness is not checked yet.</param>
+/// <param name="Topic">Null if Kafka is unavailable.</param>
+sealed record StatusReading(PipelineStatus Status, TopicSnapshot? Topic);
 
 /// <summary>
 /// Measures the backlog for each request. <see cref="TopicBacklog"/> won't do, because it is up to 10 seconds old and
@@ -39,13 +51,13 @@ sealed class StatusReader(
     static readonly TimeSpan PostgresTimeout = TimeSpan.FromSeconds(4),
         KafkaTimeout = TimeSpan.FromSeconds(8);
 
-    public async Task<PipelineStatus> ReadAsync(CancellationToken cancellationToken)
+    public async Task<StatusReading> ReadAsync(CancellationToken cancellationToken)
     {
         var now = clock.GetUtcNow();
         var topic = TryAsync(Dependencies.Kafka, KafkaTimeout, ReadTopicAsync, cancellationToken);
         var stored = await TryAsync(Dependencies.Postgres, PostgresTimeout, ReadDatabaseAsync, cancellationToken);
         var probes = watch.Dependencies.Where(d => d.State is not null).ToDictionary(d => d.Name, d => d.State!);
-        return new StatusBuilder(kafka.EventsTopic, await topic, stored, probes).Build(now);
+        return new(new StatusBuilder(kafka.EventsTopic, await topic, stored, probes).Build(now), await topic);
     }
 
     async Task<DatabaseSnapshot> ReadDatabaseAsync(CancellationToken cancellationToken)
@@ -59,7 +71,7 @@ sealed class StatusReader(
 
     async Task<TopicSnapshot> ReadTopicAsync(CancellationToken cancellationToken)
     {
-        using var topic = new TopicLog(kafka, clock);
+        var topic = new TopicLog(kafka, clock);
         try
         {
             var described = await topic.DescribeAsync();
@@ -73,13 +85,32 @@ sealed class StatusReader(
                 token => offsets.ReadAsync(described.Id, token),
                 cancellationToken
             );
-            var unstored = stored is null ? null : await CountUnstoredAsync(topic, held, stored);
-            return new TopicSnapshot(held.ToDictionary(h => h.Key, h => h.Value.End), backlog.RatePerS, unstored);
+            var ends = held.ToDictionary(h => h.Key, h => h.Value.End);
+            if (stored is null)
+                return new TopicSnapshot(ends, backlog.RatePerS, null);
+            bool EndsEarly(KeyValuePair<int, HeldOffsets> h) => h.Value.End < stored.GetValueOrDefault(h.Key);
+            return new TopicSnapshot(ends, backlog.RatePerS, await CountUnstoredAsync(topic, held, stored))
+            {
+                Id = described.Id,
+                UnstoredPartitions = [.. ends.Keys.Where(p => stored.GetValueOrDefault(p, held[p].Start) < ends[p])],
+                // A busy consumer passes an end that was read earlier, but never one that is read later.
+                IsTruncated = held.Any(EndsEarly) && (await topic.HeldAsync(described.Partitions)).Any(EndsEarly),
+            };
         }
         catch (Exception e) when (IsKafkaFailure(e))
         {
             topic.Recover(e);
             throw;
+        }
+        finally
+        {
+            // Closing a client blocks for much longer than the measurement takes.
+            _ = Task.Factory.StartNew(
+                topic.Dispose,
+                CancellationToken.None,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            );
         }
     }
 

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Cors.Infrastructure;
 using Microsoft.Extensions.Options;
 using Pipeline.Hosting.Http;
+using Pipeline.Reporting.Completeness;
 
 namespace Pipeline.Ingest.Web;
 
@@ -21,7 +22,7 @@ static class CorsServices
         policy
             .AllowAnyHeader()
             .WithMethods("GET", "POST", "DELETE")
-            .WithExposedHeaders("Retry-After", "Date")
+            .WithExposedHeaders("Retry-After", "Date", CompletenessHeaders.IsComplete, CompletenessHeaders.Reasons)
             .SetPreflightMaxAge(TimeSpan.FromHours(2));
         if (options.AnswersCredentials)
             policy.AllowCredentials();

@@ -1,3 +1,4 @@
+using Pipeline.Reporting.Completeness;
 using Pipeline.Reporting.Queries;
 using Pipeline.Reporting.Statistics;
 
@@ -35,7 +36,8 @@ static class AttentionEndpoint
         TimeProvider clock,
         AttentionFinder finder,
         MemberReader members,
-        MetricsReader metrics
+        MetricsReader metrics,
+        CompletenessCheck completeness
     )
     {
         var now = WindowTimes.Now(clock);
@@ -45,9 +47,11 @@ static class AttentionEndpoint
             return invalidZone;
         if (WindowTimes.Read(to == "now" ? null : to, "to", now, out var asOf, zone) is { } invalidTime)
             return invalidTime;
+        var moment = asOf < now ? asOf : now;
+        var reasons = await completeness.RunAsync(CompletenessScope.AsOf(http, projectId, moment), http.RequestAborted);
         var query = MetricsQuery.For(http.Tenant(), userId: null, projectId);
         query = await members.ResolveSpellingAsync(query, http.RequestAborted);
-        var list = await finder.FindAsync(query, asOf < now ? asOf : now, zone, http.RequestAborted);
+        var list = await finder.FindAsync(query, moment, zone, reasons, http.RequestAborted);
         var tasks = await metrics.ReadTaskCompletenessAsync(http.RequestAborted);
         return TypedResults.Json(
             list with

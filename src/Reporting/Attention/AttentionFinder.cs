@@ -1,3 +1,4 @@
+using Pipeline.Reporting.Completeness;
 using Pipeline.Reporting.Queries;
 
 namespace Pipeline.Reporting.Attention;
@@ -11,11 +12,19 @@ sealed class AttentionFinder(TeamHistoryReader histories, ErrorMessageReader err
         MetricsQuery query,
         DateTime now,
         TimeZoneInfo zone,
+        IReadOnlyList<IncompleteReason> reasons,
         CancellationToken cancellationToken
     )
     {
         var history = await histories.ReadAsync(query, now, zone, cancellationToken);
-        var checks = RunChecks(history);
+        // Work that isn't counted yet looks like work that wasn't done. A tool's errors and delays are real either way.
+        var isPaused = reasons.Any(reason => reason.IsBacklog);
+        var checks = isPaused
+            ?
+            [
+                [.. ToolCheck.Find(history)],
+            ]
+            : RunChecks(history);
         // Each check gets a place before any gets a second one, so that many backlogs can't hide a person's problem.
         var selected = checks
             .SelectMany((found, urgency) => found.Select((item, rank) => (Item: item, Urgency: urgency, Rank: rank)))
@@ -44,7 +53,10 @@ sealed class AttentionFinder(TeamHistoryReader histories, ErrorMessageReader err
             items,
             checks.Sum(found => found.Count) - items.Count,
             history.Work.DistinctBy(row => row.ProjectId).Count(),
-            history.Work.CountPeople()
+            history.Work.CountPeople(),
+            isPaused,
+            reasons.Count == 0,
+            reasons
         );
     }
 

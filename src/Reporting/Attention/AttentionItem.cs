@@ -1,3 +1,5 @@
+using Pipeline.Reporting.Completeness;
+
 namespace Pipeline.Reporting.Attention;
 
 /// <summary>One thing that a team lead should look at.</summary>
@@ -37,12 +39,17 @@ sealed record AttentionItem(
 /// <param name="More">The number of further items, which didn't fit into the list.</param>
 /// <param name="Projects">The projects with events in the last three weeks.</param>
 /// <param name="People">The people with events in the last three weeks.</param>
+/// <param name="ChecksPaused">Whether only tools were checked, because a backlog would mislead the other checks.</param>
+/// <param name="IsComplete">Whether incomplete_reasons is empty.</param>
 sealed record AttentionList(
     DateTime AsOf,
     IReadOnlyList<AttentionItem> Items,
     int More,
     int Projects,
     int People,
+    bool ChecksPaused,
+    bool IsComplete,
+    IReadOnlyList<IncompleteReason> IncompleteReasons,
     DateTime? TasksCompleteFrom = null,
     DateTime? TasksCompleteTo = null
 );

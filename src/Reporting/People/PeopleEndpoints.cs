@@ -59,8 +59,6 @@ static class PeopleEndpoints
         services
             .AddOnQueryPool<DirectoryReader>()
             .AddOnQueryPool<TimesheetReader>()
-            .AddOnQueryPool<TimesheetCompleteness>()
-            .AddOnQueryPool<MissingWorkReader>()
             .AddOnQueryPool<WorkloadReader>()
             .AddSingleton<PeopleMetricsReader>()
             .AddSingleton<TimesheetEntries>();

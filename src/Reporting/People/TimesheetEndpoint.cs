@@ -1,3 +1,4 @@
+using Pipeline.Reporting.Completeness;
 using Pipeline.Reporting.Exports;
 using Pipeline.Reporting.Statistics;
 
@@ -47,7 +48,7 @@ static class TimesheetEndpoint
                 "Export each user's hours, tasks, reviews and projects by day, week or month, as CSV, XLSX or JSON"
             )
             .WithDescription(
-                "Returns one row for each user and bucket with activity. date is the bucket's first day in tz. Hours are the active time in all selected projects, with overlapping time counted once. A user's rows add up to their total for the window."
+                "Returns one row for each user and bucket with activity. date is the bucket's first day in tz. Hours are the active time in all selected projects, with overlapping time counted once. A user's rows add up to their total for the window. The headers X-Is-Complete and X-Incomplete-Reasons report whether work may be missing."
             )
             .AddEndpointFilter<StoreFilter>()
             .ReadsFromReplica()
@@ -62,6 +63,7 @@ static class TimesheetEndpoint
         [FromQuery(Name = "user_id"), Description("Include only this user.")] string? userId,
         [AsParameters] TableFormat format,
         TimesheetEntries entries,
+        CompletenessCheck completeness,
         CancellationToken cancellationToken
     )
     {
@@ -71,10 +73,14 @@ static class TimesheetEndpoint
             return invalidZone;
         if (parameters.SplitIntoBuckets(bucket ?? "day", ref query) is { } invalidBuckets)
             return invalidBuckets;
-        return await format.StreamAsync(
+        var scope = new CompletenessScope(parameters.Http, query) { IsPeriodTotal = true };
+        var reasons = await completeness.RunAsync(scope, cancellationToken);
+        var table = await format.StreamAsync(
             "timesheet",
             entries.PagesAsync(query, zone, cancellationToken),
             TableFormat.Csv
         );
+        CompletenessHeaders.Add(parameters.Http.Response, reasons);
+        return table;
     }
 }

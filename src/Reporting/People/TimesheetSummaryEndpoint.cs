@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Pipeline.Reporting.Completeness;
 using Pipeline.Reporting.Exports;
 using Pipeline.Reporting.Statistics;
 
@@ -64,7 +65,6 @@ static class TimesheetSummaryEndpoint
         (new("amount", 2), p => p.Amount),
     ];
 
-    /// <summary>Always uses the primary: a replica may lack work that is stored while the completeness is checked.</summary>
     public static void Map(IEndpointRouteBuilder api) =>
         api.MapGet("stats/timesheet/summary", GetAsync)
             .WithName("GetTimesheetSummary")
@@ -85,7 +85,7 @@ static class TimesheetSummaryEndpoint
             string? payBy,
         [AsParameters] TableFormat format,
         WorkloadReader workloads,
-        TimesheetCompleteness completeness,
+        CompletenessCheck completeness,
         MissingWorkReader missingWork,
         CancellationToken cancellationToken
     )
@@ -99,14 +99,17 @@ static class TimesheetSummaryEndpoint
             query = query with { Edges = [TimeBuckets.Begin(query.Edges[0], BucketUnit.Day, zone), query.Edges[^1]] };
         var (unit, caller) = (payBy ?? Hour, parameters.Http.Caller());
 
-        // Checked first: work that is stored in between is then reported as missing, and never the other way round.
-        var reasons = format.IsJson
-            ? await completeness.CheckAsync(query, caller, unit == AcceptedTask, cancellationToken)
-            : [];
+        var scope = new CompletenessScope(parameters.Http, query)
+        {
+            IsPeriodTotal = true,
+            NeedsVerdicts = unit == AcceptedTask,
+        };
+        var reasons = await completeness.RunAsync(scope, cancellationToken);
         var work = await workloads.ReadAsync(query, withCompletions: true, cancellationToken);
         var people = work.OrderBy(p => p.UserName ?? p.UserId, StringComparer.OrdinalIgnoreCase)
             .Select(p => new TimesheetPerson(p.UserId, p.UserName, Sum([p.Values], unit, rate)))
             .ToList();
+        CompletenessHeaders.Add(parameters.Http.Response, reasons);
         if (!format.IsJson)
         {
             var rows = people.Select(IReadOnlyList<object?> (p) => [.. Columns.Select(c => c.Of(p))]);

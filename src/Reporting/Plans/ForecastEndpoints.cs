@@ -1,4 +1,5 @@
 using Pipeline.Contracts.Ids;
+using Pipeline.Reporting.Completeness;
 using Pipeline.Reporting.Queries;
 using Pipeline.Reporting.Statistics;
 
@@ -76,11 +77,16 @@ static class ForecastEndpoints
         [AsParameters] ForecastQuery query,
         HttpContext http,
         ProgressReader progress,
-        MetricsReader metrics
+        MetricsReader metrics,
+        CompletenessCheck completeness
     )
     {
         if ((query.Read(out var moment) ?? PlanEndpoints.ReadProjectId(http, ref projectId)) is { } problem)
             return problem;
+        var reasons = await completeness.RunAsync(
+            CompletenessScope.AsOf(http, projectId, moment.Until),
+            http.RequestAborted
+        );
         var days = moment.DayStarts(HistoryDays);
         var projects = await progress.ReadAsync(http.Tenant(), projectId, days, moment.Until, http.RequestAborted);
         var outlook = new ProjectOutlook(projects.Single(), moment.Today, withProjection: true);
@@ -92,7 +98,9 @@ static class ForecastEndpoints
                 outlook.History(),
                 outlook.Projection(),
                 tasks.From,
-                tasks.To
+                tasks.To,
+                reasons.Count == 0,
+                reasons
             ),
             ApiJson.Options
         );
@@ -103,11 +111,16 @@ static class ForecastEndpoints
         [AsParameters] ForecastQuery query,
         HttpContext http,
         ProgressReader progress,
-        MetricsReader metrics
+        MetricsReader metrics,
+        CompletenessCheck completeness
     )
     {
         if ((query.Read(out var moment) ?? WindowQuery.CheckIds(projectId)) is { } problem)
             return problem;
+        var reasons = await completeness.RunAsync(
+            CompletenessScope.AsOf(http, projectId, moment.Until),
+            http.RequestAborted
+        );
         var histories = await progress.ReadAsync(
             http.Tenant(),
             projectId is null ? null : IdText.Normal(projectId),
@@ -133,7 +146,7 @@ static class ForecastEndpoints
         );
         var tasks = await metrics.ReadTaskCompletenessAsync(http.RequestAborted);
         return TypedResults.Json(
-            new ProjectOverview(moment.Today, counts, projects, tasks.From, tasks.To),
+            new ProjectOverview(moment.Today, counts, projects, tasks.From, tasks.To, reasons.Count == 0, reasons),
             ApiJson.Options
         );
     }

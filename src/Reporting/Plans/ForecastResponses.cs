@@ -1,3 +1,5 @@
+using Pipeline.Reporting.Completeness;
+
 namespace Pipeline.Reporting.Plans;
 
 /// <param name="Status">late, at_risk, unknown, on_track, no_deadline or finished.</param>
@@ -50,13 +52,16 @@ sealed record FutureDay(DateOnly Date, long DoneP10, long DoneP50, long DoneP90)
 /// <param name="History">At most 90 days, and today.</param>
 /// <param name="Projection">From today to the end of the range, and at most 26 weeks.</param>
 /// <param name="TasksCompleteFrom">Null if no task data is missing.</param>
+/// <param name="IsComplete">Whether incomplete_reasons is empty. If not, counts, dates and statuses are provisional.</param>
 sealed record ProjectForecast(
     DateOnly Today,
     ProjectProgress Project,
     IReadOnlyList<PastDay> History,
     IReadOnlyList<FutureDay> Projection,
     DateTime? TasksCompleteFrom,
-    DateTime? TasksCompleteTo
+    DateTime? TasksCompleteTo,
+    bool IsComplete,
+    IReadOnlyList<IncompleteReason> IncompleteReasons
 );
 
 /// <summary>The number of projects with each status.</summary>
@@ -65,10 +70,13 @@ sealed record ProjectCounts(int Late, int AtRisk, int Unknown, int OnTrack, int 
 /// <param name="Today">The first day that isn't over.</param>
 /// <param name="Projects">By status, starting with late, and then by due date and name.</param>
 /// <param name="TasksCompleteFrom">Null if no task data is missing.</param>
+/// <param name="IsComplete">Whether incomplete_reasons is empty. If not, counts, dates and statuses are provisional.</param>
 sealed record ProjectOverview(
     DateOnly Today,
     ProjectCounts Counts,
     IReadOnlyList<ProjectProgress> Projects,
     DateTime? TasksCompleteFrom,
-    DateTime? TasksCompleteTo
+    DateTime? TasksCompleteTo,
+    bool IsComplete,
+    IReadOnlyList<IncompleteReason> IncompleteReasons
 );

@@ -153,8 +153,12 @@ public sealed class BoundKeyTests
 
     static string Comparable(Answer response)
     {
-        // A timesheet's completeness depends on the events that other tests have sent by then.
-        var text = Regex.Replace(response.Text, "\"is_complete\":\\w+,\"incomplete_reasons\":[^]]*]", "");
+        // Completeness depends on the events that other tests have sent by then.
+        var text = Regex.Replace(
+            response.Text,
+            "(\"checks_paused\":\\w+,)?\"is_complete\":\\w+,\"incomplete_reasons\":[^]]*]",
+            ""
+        );
         // This count covers the whole tenant, so a bound key gets null, which the caller checks.
         text = Regex.Replace(text, "\"events_not_accepted\":\\w+", "");
         return $"{response.Status} {Regex.Replace(text, "\"(last_updated|trace_?[iI]d)\":\"[^\"]*\"", "")}";

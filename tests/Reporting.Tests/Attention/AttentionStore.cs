@@ -79,6 +79,7 @@ public sealed class AttentionStore : IAsyncDisposable
             MetricsQuery.For(tenant, null, projectId),
             now,
             TimeZoneInfo.FindSystemTimeZoneById(zone),
+            reasons: [],
             Stop
         );
 

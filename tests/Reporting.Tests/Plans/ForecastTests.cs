@@ -33,7 +33,7 @@ public sealed class ForecastTests
         await MoveAsync(id, "2025-03-17T00:00Z", 50, null, Accepted);
         await PlanAsync(id, 170, due);
 
-        var (today, project, history, projection, _, _) = await GetAsync(id, AsOfSunday);
+        var (today, project, history, projection, _, _, _, _) = await GetAsync(id, AsOfSunday);
         Assert.Equal((March(17), status, "accepted"), (today, project.Status, project.DoneWhen));
         Assert.Equal((170, 100, 70, 3), (project.Total, project.Done, project.Left, project.WaitingForReview));
         Assert.Equal((10, needed, 10), (project.Pace!.PerDay, project.Pace.NeededPerDay, project.Pace.WorkingDays));
@@ -181,7 +181,7 @@ public sealed class ForecastTests
         foreach (var project in listed)
             Assert.Equivalent(project, (await GetAsync(project.ProjectId, AsOfSunday)).Project, strict: true);
 
-        var (_, late, _, projection, _, _) = await GetAsync("listed z", AsOfSunday);
+        var (_, late, _, projection, _, _, _, _) = await GetAsync("listed z", AsOfSunday);
         Assert.True(late.Forecast.FinishP10 < late.Forecast.FinishP90);
         Assert.Equal(late.Forecast.FinishP50, projection.First(day => day.DoneP50 == 300).Date);
         Assert.Equal(late.Forecast.FinishP90, projection[^1].Date);
@@ -193,7 +193,7 @@ public sealed class ForecastTests
     {
         await WorkAsync("endless", null, Accepted);
         await PlanAsync("endless", 1_000_000_000, "2030-01-01");
-        var (_, project, _, projection, _, _) = await GetAsync("endless", AsOfSunday);
+        var (_, project, _, projection, _, _, _, _) = await GetAsync("endless", AsOfSunday);
         Assert.Equal(("late", 2125, 182), (project.Status, project.Forecast.FinishP50!.Value.Year, projection.Count));
 
         var today = (await GetAsync("endless", "to=9999-12-31")).Today;

@@ -7,9 +7,9 @@ using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Envelopes;
 using Pipeline.Sinks.IngestCounts;
 
-namespace Pipeline.Reporting.People;
+namespace Pipeline.Reporting.Completeness;
 
-/// <summary>Finds events that were sent but not stored, and that may be work of a timesheet.</summary>
+/// <summary>Finds work that was sent, but that a response doesn't count until someone acts.</summary>
 sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? cipher = null)
 {
     const int InspectedMax = 2000;
@@ -23,18 +23,38 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
     /// </summary>
     static readonly string DroppedSql = $"""
         SELECT EXISTS (SELECT FROM control.switches s JOIN pipeline.switched w ON w.switch_id = s.id
-            WHERE s.kind IN ('drop', 'sample') AND w.events > 0 AND coalesce(s.tenant, $1) = $1
+            WHERE s.kind IN ('drop', 'sample') AND w.events > 0 AND (s.tenant = $1::text) IS NOT FALSE
                 AND (s.user_id IS NULL OR cardinality($2::text[]) = 0 OR s.user_id = ANY ($2))
                 AND (s.project_id = $3::text) IS NOT FALSE
                 AND (s.event_type <= {(int)EventType.UserInteraction}) IS NOT FALSE
-                AND least(s.ended_at, s.expires_at) >= $4
+                AND least(s.ended_at, s.expires_at) >= coalesce($4::timestamptz, now())
                 AND (s.made_at - interval '7 days' < $5 OR least(s.ended_at, s.expires_at) > now()))
         """;
 
-    /// <summary>Whether a traffic rule dropped events that may be work of the query.</summary>
-    public Task<bool> HasDroppedAsync(MetricsQuery query, CancellationToken cancellationToken) =>
+    /// <summary>The tenants and times of lost events are unknown, so an incident counts for every scope.</summary>
+    public async Task<IEnumerable<IncompleteReason>> FindIncidentsAsync(CancellationToken cancellationToken)
+    {
+        const string sql = """
+            SELECT DISTINCT kind = 'compaction' FROM control.incidents
+            WHERE is_event_topic AND acknowledged_at IS NULL ORDER BY 1
+            """;
+        var rows = await database.Command(sql).ToListAsync<bool>(cancellationToken);
+        return rows.Select(isCompaction =>
+            isCompaction ? IncompleteReason.EventsCompacted : IncompleteReason.OpenIncident
+        );
+    }
+
+    /// <summary>Whether a traffic rule dropped events of the scope. Without a query, only active rules count.</summary>
+    public Task<bool> HasDroppedAsync(CompletenessScope scope, CancellationToken cancellationToken) =>
         database
-            .Command(DroppedSql, query.Tenant, query.UserIds, query.ProjectId, query.Edges[0], query.Edges[^1])
+            .Command(
+                DroppedSql,
+                scope.Tenant,
+                scope.Query?.UserIds ?? [],
+                scope.Query?.ProjectId,
+                scope.Query?.Edges[0],
+                scope.Until
+            )
             .SingleAsync<bool>(cancellationToken);
 
     /// <summary>The tenant's events that Ingest rejected, or that their senders gave up, during the window.</summary>
@@ -52,17 +72,19 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
     /// Events can arrive months late, so an open dead letter counts unless it is older than the window or its content
     /// rules it out. Those beyond the first <see cref="InspectedMax"/> count without being read.
     /// </summary>
-    public async Task<long> CountDeadLettersAsync(
-        MetricsQuery query,
-        bool isTenantBound,
-        CancellationToken cancellationToken
-    )
+    public async Task<long> CountDeadLettersAsync(CompletenessScope scope, CancellationToken cancellationToken)
     {
         // An event's time can be up to a day after its receipt.
-        var filter = new DeadLetterFilter("events-postgres", Tenant: query.Tenant, From: query.Edges[0].AddDays(-1))
+        var filter = new DeadLetterFilter(
+            "events-postgres",
+            Tenant: scope.Tenant,
+            From: scope.Query?.Edges[0].AddDays(-1)
+        )
         {
-            KnownTenantOnly = isTenantBound,
+            KnownTenantOnly = scope.Http.Caller().Tenant is not null,
         };
+        if (scope.Query is not { } query)
+            return await Select("count(*)").SingleAsync<long>(cancellationToken);
         var (inspected, count) = (0, 0L);
         var first = Select(DeadLetterRow.Columns, $" ORDER BY failed_first LIMIT {InspectedMax}");
         await foreach (var deadLetter in DeadLetterRow.StreamAsync(first, cipher, cancellationToken))
@@ -83,6 +105,27 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
             command.CommandText = $"SELECT {columns} FROM pipeline.dead_letters{where}{end}";
             return command;
         }
+    }
+
+    /// <summary>
+    /// A submission never gets a verdict if a later one replaced it, or if its task was reopened or deleted. A returned
+    /// task can still have other annotators' submissions to review.
+    /// </summary>
+    public Task<long> CountAwaitingReviewAsync(MetricsQuery query, CancellationToken cancellationToken)
+    {
+        var sql = new QuerySql(query);
+        var text = $"""
+            SELECT count(*) FROM pipeline.task_outcomes o
+            WHERE {sql.InWindow("at")}{sql.AndUser()}{sql.AndProject()}
+                AND outcome IS NULL AND {PeopleSql.Only("user_id")}
+                AND EXISTS (SELECT FROM pipeline.task_states s
+                    WHERE (s.tenant, s.project_id, s.task_id) = (o.tenant, o.project_id, o.task_id)
+                        AND s.state IN ({(int)TaskPhase.Submitted}, {(int)TaskPhase.Returned}))
+                AND NOT EXISTS (SELECT FROM pipeline.task_outcomes l
+                    WHERE (l.tenant, l.project_id, l.task_id) = (o.tenant, o.project_id, o.task_id)
+                        AND l.n > o.n AND l.submission_id IS NOT DISTINCT FROM o.submission_id)
+            """;
+        return sql.Command(database, text).SingleAsync<long>(cancellationToken);
     }
 
     /// <summary>A field that is missing or unreadable rules nothing out.</summary>

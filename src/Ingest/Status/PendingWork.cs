@@ -1,0 +1,101 @@
+using Npgsql;
+using Pipeline.Importers.Connectors;
+using Pipeline.Ingest.Backlog;
+using Pipeline.Reporting.Completeness;
+using Pipeline.Sinks.Offsets;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Ingest.Status;
+
+/// <summary>Reports work that is still in Kafka or in a connected tool to the completeness check.</summary>
+sealed class PendingWork(
+    StatusReader reader,
+    TopicBacklog lastKnown,
+    StoredOffsetReader offsets,
+    NpgsqlDataSource database,
+    ConnectorStore connectors,
+    TimeProvider clock
+) : IPendingWork
+{
+    const string QueuedSql =
+        "SELECT EXISTS (SELECT FROM control.waiting_batches WHERE (tenant = $1::text) IS NOT FALSE)";
+
+    /// <summary>A producer can set a record's timestamp, so even a record that looks old may have just arrived.</summary>
+    static readonly TimeSpan WaitMin = TimeSpan.FromSeconds(2);
+
+    static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    readonly Lock _lock = new();
+    Task<StatusReading>? _reading;
+
+    /// <summary>Concurrent requests share one reading, because each needs its own Kafka client.</summary>
+    public async Task<List<IncompleteReason>> FindAsync(CompletenessScope scope, CancellationToken cancellationToken)
+    {
+        Task<StatusReading> reading;
+        lock (_lock)
+            reading = _reading = _reading is { IsCompleted: false }
+                ? _reading
+                : Task.Run(() => reader.ReadAsync(CancellationToken.None), CancellationToken.None);
+        return await FindAsync(scope, await reading.WaitAsync(cancellationToken), cancellationToken);
+    }
+
+    public async Task<List<IncompleteReason>> FindAsync(
+        CompletenessScope scope,
+        StatusReading reading,
+        CancellationToken cancellationToken
+    )
+    {
+        List<IncompleteReason> reasons = [];
+        if (reading.Status.Consumers[0].State == "stopped")
+            reasons.Add(IncompleteReason.PartitionStopped);
+        else if (reading.Status.EventsBehind is null)
+            reasons.Add(IncompleteReason.BacklogUnknown with { IsBacklog = lastKnown.Unstored?.Oldest is not null });
+        if (
+            await database.Command(QueuedSql, scope.Tenant).SingleAsync<bool>(cancellationToken)
+            || await AreEventsWaitingAsync(reading, cancellationToken)
+        )
+            reasons.Add(IncompleteReason.EventsWaiting);
+
+        var rows = await connectors.ListAsync(scope.Tenant, cancellationToken);
+        // While the period is in progress, no sync can be later than its end.
+        var isOver = scope.Until <= clock.GetUtcNow().UtcDateTime;
+        bool IsBehind(ConnectorRow row) =>
+            row.LastSyncAt is null
+            || (row.LastSyncAt < scope.Until && (isOver || row.IsBehind || row.ErrorCode is not null));
+        // A connector that fails or has stalled is no backlog: the silence of its tool needs attention.
+        var isPullingHistory = rows.Exists(row => row is { LastSyncAt: null, ErrorCode: null, IsBehind: false });
+        if (rows.Exists(IsBehind))
+            reasons.Add(IncompleteReason.ConnectorBehind with { IsBacklog = isPullingHistory });
+        if (rows.Exists(row => row.ReadState().OwnWorkOnly))
+            reasons.Add(IncompleteReason.ConnectorOwnWorkOnly);
+        return reasons;
+    }
+
+    /// <summary>
+    /// A busy topic always holds a few new events. Ignoring them would miss a file that was just imported, and reporting
+    /// them would make the result flicker. So this waits for them, until the status would call them behind.
+    /// </summary>
+    async Task<bool> AreEventsWaitingAsync(StatusReading reading, CancellationToken cancellationToken)
+    {
+        if (reading is not ({ EventsBehind: > 0 } status, { Unstored: { } unstored } topic))
+            return false;
+        if (status.Cause is not (null or "acquiring"))
+            return true;
+        // Of other topics, Ingest knows only what the heartbeats report.
+        if (status.State == "behind" && status.EventsBehind > unstored.Events)
+            return true;
+
+        var started = clock.GetTimestamp();
+        var age = unstored.Oldest < status.At ? status.At - unstored.Oldest.Value : TimeSpan.Zero;
+        while (true)
+        {
+            var waited = clock.GetElapsedTime(started);
+            var stored = await offsets.ReadAsync(topic.Id, cancellationToken);
+            if (topic.UnstoredPartitions.All(partition => stored.GetValueOrDefault(partition) >= topic.Ends[partition]))
+                return false;
+            if (waited >= WaitMin && age + waited >= StatusBuilder.InFlightFor)
+                return true;
+            await Task.Delay(PollInterval, clock, cancellationToken);
+        }
+    }
+}
