@@ -25,6 +25,7 @@ public sealed class ConsolePipeline : IAsyncDisposable
             TestServers.IsEmbedded,
             "The simulated team doesn't fit into the embedded broker. Install Java 17 for Kafka."
         );
+        TestServers.NeedsPostgresClient();
         _pipeline = await PipelineUnderTest.CreateAsync(Partitions);
         await _pipeline.WithAnalysisAsync(Partitions);
         var (_, created) = await _pipeline.CommandAsync("Cli", ["keys", "init"]);
@@ -57,6 +58,7 @@ public sealed class ConsolePipeline : IAsyncDisposable
         return $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} PIPELINE_API_KEY={key} "
             + $"TOKEN_SIGNING_KEY={Convert.ToBase64String(signingKey.ExportPkcs8PrivateKey())} "
             + $"PROCESSORS_URL={processors.Url.GetLeftPart(UriPartial.Authority)} "
+            + $"DATABASE_URL='{_pipeline.Database.Uri}' "
             + $"KAFKA={_pipeline.Topic.Servers} TOPIC={_pipeline.Topic.Name} DEVTOOL={HostBuild.Program("DevTool")}";
     }
 

@@ -1,14 +1,8 @@
 // This spec gets an Ingest of its own that takes no snapshots, so the advice depends only on the rows inserted here.
-import { execFileSync } from 'node:child_process';
-import { expect, expectAccessible, loaded, MARKUP, number, readTable, test } from './support.js';
+import { expect, expectAccessible, loaded, MARKUP, number, readTable, sql, test } from './support.js';
 
 const PROCESS = `${MARKUP}:42`;
 const TENANT = `Acme Inc. ${MARKUP}`;
-
-function sql(text, variables = {}, url = process.env.DATABASE_URL) {
-  const options = Object.entries({ ON_ERROR_STOP: 1, ...variables }).map(([name, value]) => `-v${name}=${value}`);
-  execFileSync('psql', ['-X', ...options, url], { input: text });
-}
 
 function insert(table, minutesAgo, row) {
   const key = table === 'snapshots' ? "'1.0.0', 'process'" : "'process'";

@@ -1,5 +1,6 @@
 // Shared by all specs. PIPELINE_API_KEY is an admin key for all tenants. The default tenant holds a simulated team,
 // which specs only read. A spec that sends events or changes anything uses a tenant of its own.
+import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import AxeBuilder from '@axe-core/playwright';
@@ -40,6 +41,12 @@ export async function api(key, method, path, body) {
   const text = await response.text();
   expect(response.ok, `${method} ${path}: ${response.status} ${text}`).toBe(true);
   return text ? JSON.parse(text) : undefined;
+}
+
+/** Runs SQL with psql. */
+export function sql(text, variables = {}, url = process.env.DATABASE_URL) {
+  const options = Object.entries({ ON_ERROR_STOP: 1, ...variables }).map(([name, value]) => `-v${name}=${value}`);
+  execFileSync('psql', ['-X', ...options, url], { input: text });
 }
 
 /** @param limits `tenant`, `user_id` and `project_id` */

@@ -254,6 +254,16 @@ export interface paths {
         post: operations["SaveBaseline"];
         delete: operations["DeleteBaseline"];
     };
+    "/api/v1/ops/incidents": {
+        parameters: {
+        };
+        get: operations["ListIncidents"];
+    };
+    "/api/v1/ops/incidents/{id}/acknowledge": {
+        parameters: {
+        };
+        post: operations["AcknowledgeIncident"];
+    };
 }
 export type webhooks = Record<string, never>;
 export interface components {
@@ -338,6 +348,9 @@ export interface components {
             more: number;
             projects: number;
             people: number;
+            checks_paused: boolean;
+            is_complete: boolean;
+            incomplete_reasons: components["schemas"]["IncompleteReason"][];
             tasks_complete_from?: null | string;
             tasks_complete_to?: null | string;
         };
@@ -670,6 +683,23 @@ export interface components {
             reason: string;
             detail: string;
         };
+        Incident: {
+            id: number;
+            kind: string;
+            topic: string;
+            partition: number;
+            is_event_topic: boolean;
+            from_offset: number;
+            to_offset: number;
+            lost_after: null | string;
+            detected_at: string;
+            stops_partition: boolean;
+            acknowledged_at: null | string;
+            acknowledged_by: null | string;
+        };
+        IncidentList: {
+            incidents: components["schemas"]["Incident"][];
+        };
         IncompleteReason: {
             code: string;
             detail: string;
@@ -930,6 +960,8 @@ export interface components {
             consumers: components["schemas"]["ConsumerStatus"][];
             stores: components["schemas"]["StoreStatus"][];
             processors: components["schemas"]["ProcessorStatus"][];
+            is_complete: boolean;
+            incomplete_reasons: components["schemas"]["IncompleteReason"][];
         };
         Plan: {
             total_tasks?: null | number;
@@ -959,6 +991,8 @@ export interface components {
             projection: components["schemas"]["FutureDay"][];
             tasks_complete_from: null | string;
             tasks_complete_to: null | string;
+            is_complete: boolean;
+            incomplete_reasons: components["schemas"]["IncompleteReason"][];
         };
         ProjectOfUser: {
             project_id: string;
@@ -974,6 +1008,8 @@ export interface components {
             projects: components["schemas"]["ProjectProgress"][];
             tasks_complete_from: null | string;
             tasks_complete_to: null | string;
+            is_complete: boolean;
+            incomplete_reasons: components["schemas"]["IncompleteReason"][];
         };
         ProjectProgress: {
             project_id: string;
@@ -2532,6 +2568,34 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["DeletedBaseline"];
+                };
+            };
+        };
+    };
+    ListIncidents: {
+        parameters: {
+            query?: {
+                all?: boolean;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["IncidentList"];
+                };
+            };
+        };
+    };
+    AcknowledgeIncident: {
+        parameters: {
+            path: {
+                id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["Incident"];
                 };
             };
         };

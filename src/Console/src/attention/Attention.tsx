@@ -1,32 +1,51 @@
 import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
 import type { Schema } from '../api/client';
 import { me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
+import { Incomplete } from '../shell/Incomplete';
 import { PersonLink, ProjectLink, TaskLink } from '../shell/links';
 import { pageUrl } from '../shell/location';
 import { selectedProject, timeZone } from '../shell/selection';
 import { Card } from '../ui/Card';
 import { Definition } from '../ui/Definition';
-import { formatCode, formatCount, formatDateTime } from '../ui/format';
+import { formatCode, formatCount } from '../ui/format';
 import { Icon } from '../ui/Icon';
 import { Badge, Load } from '../ui/Messages';
 import { KINDS } from './kinds';
 import './attention.css';
 
 const REFRESH_MS = 300_000;
+const PAUSED_REFRESH_MS = 30_000;
 
 /** What needs attention now, in the selected project or in all. It ignores the selected period. */
 export function Attention(): VNode {
   const query = { project_id: selectedProject(), tz: timeZone() };
-  const attention = useQuery('/api/v1/stats/attention', { query }, REFRESH_MS);
+  const [isPaused, setPaused] = useState(false);
+  const attention = useQuery('/api/v1/stats/attention', { query }, isPaused ? PAUSED_REFRESH_MS : REFRESH_MS);
+  useEffect(() => setPaused(attention.data?.checks_paused ?? false), [attention.data]);
   return (
     <div class="attention stack">
-      <Load query={attention}>{list => (list.items.length > 0 ? <Items {...list} /> : <AllClear {...list} />)}</Load>
+      <Load query={attention}>
+        {list => (
+          <>
+            <Incomplete title={warningOf(list)} reasons={list.incomplete_reasons} />
+            {list.items.length > 0 ? <Items {...list} /> : list.is_complete && <AllClear {...list} />}
+          </>
+        )}
+      </Load>
     </div>
   );
 }
 
-function AllClear({ projects, people, tasks_complete_to }: Schema<'AttentionList'>): VNode {
+function warningOf({ checks_paused, items }: Schema<'AttentionList'>): string {
+  if (checks_paused) return 'Most “Needs attention” checks are paused until all work is counted';
+  return items.length > 0
+    ? '“Needs attention” may be incomplete'
+    : 'Nothing needs attention so far, but the data may be incomplete';
+}
+
+function AllClear({ projects, people }: Schema<'AttentionList'>): VNode {
   return (
     <p class="card attention-clear" role="status">
       <Icon name="check" />
@@ -36,18 +55,17 @@ function AllClear({ projects, people, tasks_complete_to }: Schema<'AttentionList
           {projects > 0
             ? `Checked reviews, stuck tasks, acceptance rates, daily work, tools and sources for ${formatCount(people, 'person', 'people')}.`
             : 'There was no work in the last three weeks. The checks start when events arrive.'}
-          {taskLag(tasks_complete_to)}
         </span>
       </span>
     </p>
   );
 }
 
-function Items({ items, more, tasks_complete_to }: Schema<'AttentionList'>): VNode {
+function Items({ items, more }: Schema<'AttentionList'>): VNode {
   const hint = selectedProject() ? '' : ' Open a project to see its own list.';
   const hidden = more > 0 ? ` ${formatCount(more, 'more item')} didn't fit.${hint}` : '';
   return (
-    <Card title="Needs attention" subtitle={`Most urgent first.${hidden}${taskLag(tasks_complete_to)}`}>
+    <Card title="Needs attention" subtitle={`Most urgent first.${hidden}`}>
       <ol class="attention-items">
         {items.map(item => (
           <Item key={item.text} {...item} />
@@ -89,8 +107,4 @@ function Item(item: Schema<'AttentionItem'>): VNode {
       </div>
     </li>
   );
-}
-
-function taskLag(completeTo?: string | null): string {
-  return completeTo ? ` Tasks are only counted up to ${formatDateTime(completeTo)}.` : '';
 }

@@ -5,12 +5,13 @@ import { can } from '../api/identity';
 import { useQuery } from '../api/useQuery';
 import { Attention } from '../attention/Attention';
 import { ProjectFilter, TimeZoneFilter } from '../shell/Filters';
+import { Incomplete } from '../shell/Incomplete';
 import { ProjectLink } from '../shell/links';
 import { pageUrl } from '../shell/location';
 import { Page } from '../shell/Page';
 import { timeZone } from '../shell/selection';
 import { formatCount, formatDate, formatNumber, NONE, projectName } from '../ui/format';
-import { Badge, Banner, Empty, Load } from '../ui/Messages';
+import { Badge, Empty, Load } from '../ui/Messages';
 import { Progress } from '../ui/Stat';
 import { type Column, Table } from '../ui/Table';
 import { BurnUp } from './BurnUp';
@@ -20,7 +21,7 @@ import {
   formatPace,
   formatRange,
   MEANINGS,
-  MissingTasks,
+  Outlook,
   type Project,
   REASONS,
   REFRESH_MS,
@@ -40,14 +41,16 @@ export function AllProjects(): VNode {
       <Load query={overview}>
         {data =>
           data.projects.length === 0 ? (
-            <Empty title="No projects yet">
-              Projects appear with their first event. <a href={pageUrl('sources')}>Connect a tool or import a file</a>{' '}
-              to get started.
-            </Empty>
+            <>
+              <Incomplete title="Projects may be missing" reasons={data.incomplete_reasons} />
+              <Empty title="No projects yet">
+                Projects appear with their first event. <a href={pageUrl('sources')}>Connect a tool or import a file</a>{' '}
+                to get started.
+              </Empty>
+            </>
           ) : (
             <>
               <Summary {...data} />
-              <MissingTasks {...data} />
               <Table
                 title="Progress"
                 columns={columns(data.today, overview.reload)}
@@ -65,7 +68,8 @@ export function AllProjects(): VNode {
   );
 }
 
-function Summary({ counts, projects }: Schema<'ProjectOverview'>): VNode {
+function Summary(data: Schema<'ProjectOverview'>): VNode {
+  const { counts, projects } = data;
   const { late, at_risk, on_track, unknown, no_deadline, finished } = counts;
   const ofAll = (count: number, state: string): string =>
     `${formatNumber(count)} of ${formatCount(projects.length, 'project')} ${count === 1 ? 'is' : 'are'} ${state}`;
@@ -86,9 +90,13 @@ function Summary({ counts, projects }: Schema<'ProjectOverview'>): VNode {
       return `${formatNumber(count)} ${label}`;
     });
   return (
-    <Banner tone={status === 'no_deadline' ? 'accent' : (STATUSES[status]?.[1] ?? 'neutral')} title={titles[status]}>
+    <Outlook
+      data={data}
+      tone={status === 'no_deadline' ? 'accent' : (STATUSES[status]?.[1] ?? 'neutral')}
+      title={titles[status]}
+    >
       {others.join(' · ')}
-    </Banner>
+    </Outlook>
   );
 }
 

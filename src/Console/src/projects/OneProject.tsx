@@ -8,7 +8,7 @@ import { Page } from '../shell/Page';
 import { timeZone } from '../shell/selection';
 import { ProjectTasks } from '../tasks/ProjectTasks';
 import { formatCount, formatDate, formatNumber, projectName } from '../ui/format';
-import { Banner, Load } from '../ui/Messages';
+import { Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
 import { BurnUp } from './BurnUp';
 import { PlanButton } from './PlanButton';
@@ -17,7 +17,7 @@ import {
   formatPace,
   formatRange,
   MEANINGS,
-  MissingTasks,
+  Outlook,
   type Project,
   REFRESH_MS,
   STATUSES,
@@ -44,14 +44,14 @@ export function OneProject({ id }: { id: string }): VNode {
           const [title, detail] = answer(project, data.today);
           return (
             <>
-              <Banner
+              <Outlook
+                data={data}
                 tone={STATUSES[project.status]?.[1] ?? 'neutral'}
                 title={title}
                 action={can('analyses') && <PlanButton project={project} onChange={forecast.reload} />}
               >
                 {detail}
-              </Banner>
-              <MissingTasks {...data} />
+              </Outlook>
               <Numbers {...project} />
               <Attention />
               {data.history.length > 0 && <BurnUp title="Tasks done" forecast={data} />}

@@ -1,6 +1,7 @@
 // What the list of projects and the page of one project have in common.
-import type { VNode } from 'preact';
+import type { ComponentProps, VNode } from 'preact';
 import type { Schema } from '../api/client';
+import { Incomplete } from '../shell/Incomplete';
 import { formatDate, formatDateTime, formatNumber, formatPercent } from '../ui/format';
 import { Banner, type Tone } from '../ui/Messages';
 
@@ -52,15 +53,27 @@ export function formatRange({ finish_p10: first, finish_p90: last }: Project['fo
   return `${formatDate(first, isSameYear ? { year: undefined } : {})} – ${formatDate(last)}`;
 }
 
-export function MissingTasks(data: {
-  tasks_complete_from: string | null;
-  tasks_complete_to: string | null;
-}): VNode | null {
-  const { tasks_complete_from: from, tasks_complete_to: to } = data;
-  return from || to ? (
-    <Banner tone="warn">
-      {from && `Work before ${formatDateTime(from)} is missing, because its events have expired. `}
-      {to && `Work after ${formatDateTime(to)} is still being counted.`}
-    </Banner>
-  ) : null;
+interface OutlookProps extends ComponentProps<typeof Banner> {
+  data: Schema<'ProjectOverview'> | Schema<'ProjectForecast'>;
+}
+
+/** A page's main answer. While work is missing, it is marked as provisional, has no color and comes with the reasons. */
+export function Outlook({ data, ...banner }: OutlookProps): VNode {
+  const from = data.tasks_complete_from;
+  return (
+    <>
+      {data.is_complete ? (
+        <Banner {...banner} />
+      ) : (
+        <Banner {...banner} tone="neutral" title={`Provisional · ${banner.title}`} />
+      )}
+      <Incomplete
+        title="Work may be missing, so counts and finish dates may be wrong"
+        reasons={data.incomplete_reasons}
+      />
+      {from && (
+        <Banner tone="warn">Work before {formatDateTime(from)} is missing, because its events have expired.</Banner>
+      )}
+    </>
+  );
 }

@@ -8,10 +8,14 @@ import { formatCount, formatNumber } from '../ui/format';
 import { Banner } from '../ui/Messages';
 
 export const TOOLS: Record<string, { title: string; tokenHint: string }> = {
-  'label-studio': { title: 'Label Studio', tokenHint: 'Create one under Account & Settings → Personal Access Token.' },
+  'label-studio': {
+    title: 'Label Studio',
+    tokenHint:
+      'Create one under Account & Settings → Personal Access Token. On Enterprise, use an owner or administrator.',
+  },
   cvat: {
     title: 'CVAT',
-    tokenHint: "Create one that isn't read-only under Profile → Security, or enter NAME:PASSWORD.",
+    tokenHint: 'Create a read-only one under Profile → Security, or enter NAME:PASSWORD.',
   },
 };
 

@@ -1,19 +1,21 @@
 import type { VNode } from 'preact';
 import { request } from '../api/client';
 import { useAsync, useQuery } from '../api/useQuery';
+import { Incomplete } from '../shell/Incomplete';
 import { pageUrl } from '../shell/location';
 import { Page } from '../shell/Page';
 import { formatNumber, formatTime } from '../ui/format';
 import { Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
 import { Findings } from './Findings';
+import { Incidents } from './Incidents';
 import { Instances } from './Instances';
 import { Parts } from './Parts';
 import { TrafficRules } from './TrafficRules';
 import { Verdict } from './Verdict';
 
 const REFRESH_MS = 5000;
-const TIMEOUT_MS = 20_000;
+const TIMEOUT_MS = 30_000;
 
 export function StatusPage(): VNode {
   // Without a timeout, an Ingest that hangs would leave its last response on the page.
@@ -26,10 +28,11 @@ export function StatusPage(): VNode {
   const findings = useQuery('/api/v1/ops/findings', {}, 2 * REFRESH_MS);
   const hasPostgres = status.data?.cause !== 'postgres_unavailable';
   const rules = useQuery('/api/v1/ops/switches', hasPostgres ? {} : null, REFRESH_MS);
+  const incidents = useQuery('/api/v1/ops/incidents', hasPostgres ? {} : null, REFRESH_MS);
   const instances = useQuery('/api/v1/ops/instances', {}, REFRESH_MS);
   const isDropping = rules.data?.switches.some(rule => rule.kind === 'drop' || rule.kind === 'sample') ?? false;
   const reload = (): void => {
-    for (const query of [status, findings, rules, instances]) query.reload();
+    for (const query of [status, findings, rules, incidents, instances]) query.reload();
   };
   return (
     <Page title="Status" subtitle={status.data && `All tenants · updated at ${formatTime(status.data.at)}`}>
@@ -38,6 +41,8 @@ export function StatusPage(): VNode {
         {data => (
           <>
             <Verdict status={data} findings={findings.data?.findings.length ?? 0} isDropping={isDropping} />
+            <Incomplete title="Reports may be incomplete" reasons={data.incomplete_reasons} isStatusPage />
+            {hasPostgres && <Incidents query={incidents} onChange={reload} />}
             <Stats>
               <Stat
                 label="Waiting"

@@ -13,6 +13,8 @@ const CAUSES: Record<string, string> = {
   acquiring: 'The processors are taking over their partitions. This usually takes a few seconds.',
 };
 
+const LOSSES = ['unacknowledged_incident', 'events_compacted'];
+
 interface VerdictProps {
   status: Schema<'PipelineStatus'>;
   findings: number;
@@ -28,7 +30,7 @@ export function Verdict({ status, findings, isDropping }: VerdictProps): VNode {
   if (state === 'unknown')
     return (
       <Banner tone="bad" title="It is unknown whether everything is stored">
-        {explanation ?? "The processors haven't reported the lag of every topic yet."}
+        {explanation ?? "The processors haven't reported the lag of every topic yet, or Kafka has just lost records."}
       </Banner>
     );
   if (state === 'behind')
@@ -41,6 +43,7 @@ export function Verdict({ status, findings, isDropping }: VerdictProps): VNode {
   const influx = status.consumers.find(({ consumer, state }) => consumer === 'events-influx' && state !== 'running');
   const exceptions = [
     deadLetters && formatCount(deadLetters, 'dead letter'),
+    status.incomplete_reasons.some(({ code }) => LOSSES.includes(code)) && 'what Kafka lost',
     isDropping && 'what traffic rules drop',
     influx?.lag && `${formatCount(influx.lag, 'event')} waiting for InfluxDB`,
   ]
@@ -50,7 +53,7 @@ export function Verdict({ status, findings, isDropping }: VerdictProps): VNode {
   const isStored = state === 'stored';
   return (
     <Banner
-      tone={cause || except || findings ? 'warn' : 'good'}
+      tone={cause || except || findings || !status.is_complete ? 'warn' : 'good'}
       title={`${isStored ? 'Everything is stored' : 'Events are stored as they arrive'}${except}`}
     >
       {explanation ??

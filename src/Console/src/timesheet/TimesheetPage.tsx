@@ -1,9 +1,10 @@
 import type { VNode } from 'preact';
 import { download, type Schema } from '../api/client';
-import { canOperate, canSeeTeam, me } from '../api/identity';
+import { canSeeTeam, me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
 import { matchingPeople, NoPeople, PersonSearch } from '../people/search';
 import { Filters } from '../shell/Filters';
+import { Incomplete } from '../shell/Incomplete';
 import { currentUrl, pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import { selectedProject, selectedWindow, type WindowParams } from '../shell/selection';
@@ -122,16 +123,9 @@ function Completeness({ summary }: { summary: Summary }): VNode {
       </Banner>
     );
   return (
-    <Banner tone="warn" title="This timesheet may be incomplete">
-      {summary.incomplete_reasons.map(({ code, detail }) => (
-        <p key={code}>
-          {detail}{' '}
-          {canOperate() && code === 'open_dead_letters' && <a href={pageUrl('dead-letters')}>Open dead letters</a>}
-          {canOperate() && code.startsWith('connector') && <a href={pageUrl('sources')}>Open sources</a>}
-        </p>
-      ))}
+    <Incomplete title="This timesheet may be incomplete" reasons={summary.incomplete_reasons} isHeadline>
       {notAccepted}
-    </Banner>
+    </Incomplete>
   );
 }
 
