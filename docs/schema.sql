@@ -1159,6 +1159,7 @@ $function$;
 CREATE OR REPLACE FUNCTION rev_1.ensure_week(p_logged_at timestamp with time zone)
  RETURNS void
  LANGUAGE plpgsql
+ SET "DateStyle" TO 'ISO'
 AS $function$
 DECLARE
     monday date := date_trunc('week', p_logged_at AT TIME ZONE 'UTC')::date;

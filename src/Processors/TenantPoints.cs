@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Net;
 using Pipeline.Operations.Tenants;
 using Pipeline.Sinks.Influx;
+using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors;
 
@@ -29,8 +30,16 @@ sealed class TenantPoints(InfluxWriter influx, PointBuckets buckets, PointTroubl
             return troubles.Refusal(tenant);
         if (troubles.Refusal(Others) is { } full)
             return full;
-        foreach (var known in await buckets.AddAsync(tenant, stop))
-            _known.TryAdd(known, true);
+        try
+        {
+            foreach (var known in await buckets.AddAsync(tenant, stop))
+                _known.TryAdd(known, true);
+        }
+        catch (Exception e) when (PostgresFaults.IsRejection(e))
+        {
+            // events-postgres keeps this tenant's events as dead letters.
+            return $"PostgreSQL rejected the tenant's name: {e.Message}";
+        }
         return _known.ContainsKey(tenant)
             ? null
             : troubles.Note(

@@ -46,14 +46,15 @@ public sealed class PipelineUnderTest : IAsyncDisposable
         bool withInflux = false,
         InfluxStore? influx = null,
         Func<string, Task<TestTopic>>? newTopic = null,
-        bool isEmpty = false
+        bool isEmpty = false,
+        string? databaseOptions = null
     )
     {
         var id = $"t{Guid.NewGuid():N}"[..16];
         var topic = newTopic is null ? await TestTopic.CreateAsync(id, partitions) : await newTopic(id);
         var database = await TestDatabase.CreateAsync(
             id,
-            options: isEmpty ? "" : await MigratedTemplate.OptionsAsync()
+            options: databaseOptions ?? (isEmpty ? "" : await MigratedTemplate.OptionsAsync())
         );
         return new PipelineUnderTest(
             id,

@@ -6,7 +6,7 @@ namespace Pipeline.Analysis.Jobs;
 interface IJobProducer
 {
     /// <returns>The record's position when the broker has acknowledged it, otherwise the error.</returns>
-    Task<(JobPosition? Position, string? Error)> ProduceAsync(
+    Task<(JobPosition? Position, string? Error, bool IsTooLarge)> ProduceAsync(
         string tenant,
         string requestId,
         ReadOnlyMemory<byte> request

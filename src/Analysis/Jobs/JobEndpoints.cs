@@ -101,7 +101,11 @@ static class JobEndpoints
             request.Algorithm,
             request.Priority
         );
-        var (submission, state, problem) = await submitter.SubmitAsync(job, pseudonymized, http.RequestAborted);
+        var (submission, state, problem, isTooLarge) = await submitter.SubmitAsync(
+            job,
+            pseudonymized,
+            http.RequestAborted
+        );
         if (submission == Submission.Conflict)
             return new Problem(
                 409,
@@ -111,6 +115,8 @@ static class JobEndpoints
             {
                 Parameter = "/request_id",
             };
+        if (isTooLarge)
+            return new Problem(413, "too_large", $"The job exceeds {problem}. Use POST analyze for larger requests.");
         if (problem is not null)
             return new Problem(
                 503,

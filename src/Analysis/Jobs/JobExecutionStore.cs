@@ -169,7 +169,8 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
             if (attempt == AdmitAttemptsMax)
                 throw new NpgsqlException("Other processes kept inserting the same analysis job concurrently.");
             var batch = pending.Column(i => jobs[i]);
-            var rows = await database
+            await using var session = await database.OpenConnectionAsync(cancellationToken);
+            var rows = await session
                 .Command(
                     AdmitSql,
                     batch.Column(j => j.Job.Key.Tenant),
@@ -187,7 +188,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
                     batch.Column(j => j.Job.Position?.Partition),
                     batch.Column(j => j.Job.Position?.Offset)
                 )
-                .ToListAsync<(long Ordinal, int Admission)>(cancellationToken);
+                .PrepareAndListAsync<(long Ordinal, int Admission)>(cancellationToken);
             foreach (var (ordinal, admission) in rows)
                 admissions[pending[ordinal - 1]] = (Admission)admission;
             pending = [.. pending.Where(i => admissions[i] == default)];

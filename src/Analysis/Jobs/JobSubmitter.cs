@@ -5,7 +5,13 @@ namespace Pipeline.Analysis.Jobs;
 
 /// <param name="State">The job's current state.</param>
 /// <param name="Problem">Why the request may not be in the topic. Null if it is, or no longer needs to be.</param>
-readonly record struct JobSubmissionResult(Submission Submission, TaskState State, string? Problem);
+/// <param name="IsTooLarge">The topic can never accept it, and <paramref name="Problem"/> names the limit.</param>
+readonly record struct JobSubmissionResult(
+    Submission Submission,
+    TaskState State,
+    string? Problem,
+    bool IsTooLarge = false
+);
 
 /// <summary>
 /// Writes a request to PostgreSQL and to its topic. A repeated request is produced again until a processor has read it,
@@ -39,12 +45,16 @@ sealed class JobSubmitter(JobSubmissionStore jobs, IJobProducer producer, TimePr
             if (submission == Submission.Conflict || state != TaskState.Submitted)
                 return new(submission, state, null);
             // 2. Produce the record. After a crash here the job runs, and the client's retry gets the same job.
-            var (position, problem) = await producer.ProduceAsync(job.Key.Tenant, job.Key.RequestId, request);
+            var (position, problem, isTooLarge) = await producer.ProduceAsync(
+                job.Key.Tenant,
+                job.Key.RequestId,
+                request
+            );
             if (position is null)
             {
                 if (submission == Submission.New)
                     await jobs.RemoveAsync(job, at, CancellationToken.None);
-                return new(submission, state, problem);
+                return new(submission, state, problem, isTooLarge);
             }
             // 3. If the broker was slow, the job may have been abandoned meanwhile, and then its record is not run.
             if (

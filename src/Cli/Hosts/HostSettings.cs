@@ -126,7 +126,7 @@ sealed class HostSettings(string[] words)
         (settings.Pooling, settings.CommandTimeout) = (false, 0);
         // The word of the process that has the locks: the hosts' own names are theirs.
         settings.ApplicationName = application;
-        await using var database = NpgsqlDataSource.Create(settings);
+        await using var database = SessionSettings.CreateDataSource(settings);
         return await run(new HostDatabase(database, settings, keys, seal));
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Pipeline.Hosting.Kafka;
@@ -27,6 +26,9 @@ sealed record LogBound(
     /// 61 bytes and more, so that the size is always met first.
     /// </summary>
     public static readonly LogBound Embedded = new(5 * 1024 * 1024, null, InMemory: true);
+
+    /// <inheritdoc cref="TopicConfig.BatchBytesMax"/>
+    public long? BatchBytesMax { get; init; }
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
@@ -67,15 +69,11 @@ sealed record LogBound(
     /// </summary>
     internal static LogBound Of(IReadOnlyDictionary<string, string> settings)
     {
+        var config = new TopicConfig(settings);
         var policy = settings.GetValueOrDefault("cleanup.policy", "delete");
         var bound = policy.Contains("delete", StringComparison.Ordinal)
-            ? new LogBound(Limit(settings, "retention.bytes"), Limit(settings, "retention.ms"))
+            ? new LogBound(config.Limit("retention.bytes"), config.Limit("retention.ms"))
             : None;
-        return bound with { IsCompacted = policy.Contains("compact", StringComparison.Ordinal) };
+        return bound with { IsCompacted = config.IsCompacted, BatchBytesMax = config.BatchBytesMax };
     }
-
-    static long? Limit(IReadOnlyDictionary<string, string> settings, string name) =>
-        long.TryParse(settings.GetValueOrDefault(name), CultureInfo.InvariantCulture, out var limit) && limit >= 0
-            ? limit
-            : null;
 }

@@ -78,7 +78,9 @@ sealed record BatchAnswer(
                         IdOf(slot, batch, i),
                         "rejected",
                         slot.Fault.Code,
-                        FaultDetail.Of(slot.Fault, batch.Bytes(i)),
+                        slot.ExceededTopicLimit
+                            ? $"The event has {batch.Outgoing(i).Length} bytes and exceeds {batch.TopicLimit}."
+                            : FaultDetail.Of(slot.Fault, batch.Bytes(i)),
                         slot.Fault.Field
                     )
                 : slot.Verdict == Verdict.NoRoom

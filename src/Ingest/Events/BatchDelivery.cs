@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Contracts;
+using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Ingest.Events;
 
@@ -63,7 +64,7 @@ sealed class BatchDelivery(EventBatch batch, BatchHeaders headers, BatchRoom? ro
         room?.Settle(index, partition, offset);
         batch[index].Verdict = error.IsError ? Verdict.Retry : Verdict.Accepted;
         if (error.IsError)
-            LastError = error.Reason;
+            (LastError, batch[index].ExceededTopicLimit) = (error.Reason, ProducerBatchSize.IsExceeded(error));
         CountDown();
     }
 

@@ -49,6 +49,9 @@ struct EventSlot
     public EventType Type;
     public EventFault Fault;
     public Verdict Verdict;
+
+    /// <summary>The broker rejected the record batch with this event for its size.</summary>
+    public bool ExceededTopicLimit;
     public RoomTicket Room;
 }
 
@@ -79,6 +82,9 @@ sealed class EventBatch(RequestBody body) : IDisposable
 
     /// <summary>What was read otherwise than it was written.</summary>
     public BatchNotes Notes { get; private set; } = new();
+
+    /// <summary>Names the topic's size limit, if an event exceeded it.</summary>
+    public string? TopicLimit { get; set; }
 
     public ReadOnlySpan<byte> Body => body.Span;
 

@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Microsoft.Extensions.Options;
+using Pipeline.Contracts.Events;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Hosting.Kafka.Watchdog;
@@ -43,9 +44,10 @@ sealed class EventProducer : IDisposable
         _backlog = backlog;
         _log = log;
         var (config, serializer) = (_options.Producer(ingest.Value.InFlightBytesMax), new OutgoingEventSerializer());
+        BatchSize = new ProducerBatchSize(config, TimeProvider.System);
         _producer = new(
             () =>
-                new ProducerBuilder<OutgoingEvent, OutgoingEvent>(ProducerProgress.WithStatistics(config))
+                new ProducerBuilder<OutgoingEvent, OutgoingEvent>(ProducerProgress.WithStatistics(BatchSize.Config))
                     .SetKeySerializer(serializer)
                     .SetValueSerializer(serializer),
             _options.DeliveryTimeout + ReportGrace,
@@ -56,8 +58,10 @@ sealed class EventProducer : IDisposable
         _ = _producer.Client;
     }
 
-    /// <summary>Keeps the client alive for a dependent producer of another record type.</summary>
-    public SharedClient<IProducer<OutgoingEvent, OutgoingEvent>>.Rental Rent() => _producer.Rent();
+    public ProducerBatchSize BatchSize { get; }
+
+    /// <summary>Keeps the client alive, also for a dependent producer of another record type.</summary>
+    public SizedClient<OutgoingEvent, OutgoingEvent> Rent() => BatchSize.Rent(_producer, _backlog.Bound?.BatchBytesMax);
 
     /// <summary>Requests a topic's metadata over the producer's connections, and blocks until it arrives.</summary>
     public Metadata GetMetadata(string topic, TimeSpan timeout) =>
@@ -92,7 +96,33 @@ sealed class EventProducer : IDisposable
         }
         delivery.Produced();
         await delivery.Done;
-        return delivery;
+        return delivery.LastError is not null && HandleSizeErrors(batch, producer.BatchBytes)
+            ? await ProduceAsync(batch, headers)
+            : delivery;
+    }
+
+    /// <summary>Rejects the events that are too large for the topic, and resets those that failed along with them.</summary>
+    /// <returns>Whether to produce again. Each round either rejects an event or uses smaller batches.</returns>
+    bool HandleSizeErrors(EventBatch batch, int batchBytes)
+    {
+        var (failed, canResend) = (
+            Enumerable.Range(0, batch.Count).Where(i => batch[i].Verdict == Verdict.Retry).ToList(),
+            false
+        );
+        foreach (var i in failed.Where(i => batch[i].ExceededTopicLimit))
+            if (ProducerBatchSize.WasAlone(batch.Outgoing(i).Length, batchBytes))
+            {
+                (batch[i].Verdict, batch[i].Fault) = (Verdict.Rejected, new EventFault(FaultReason.TooLarge));
+                batch.TopicLimit = ProducerBatchSize.DescribeLimit(_options.EventsTopic, _backlog.Bound?.BatchBytesMax);
+                canResend = true;
+            }
+            else
+                canResend |= BatchSize.TryShrink(batchBytes);
+        if (!canResend)
+            return false;
+        foreach (var i in failed.Where(i => batch[i].Verdict == Verdict.Retry))
+            (batch[i].Verdict, batch[i].ExceededTopicLimit) = (Verdict.Pending, false);
+        return true;
     }
 
     void Produce(IProducer<OutgoingEvent, OutgoingEvent> producer, BatchDelivery delivery, int index)

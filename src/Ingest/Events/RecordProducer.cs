@@ -17,12 +17,26 @@ sealed class RecordProducer(EventProducer events, IOptions<KafkaOptions> kafka, 
     {
         if (Traces.Parent() is { } trace)
             message.Headers.Add(Topics.TraceHeaderName, trace);
+        while (true)
+        {
+            using var owner = events.Rent();
+            var delivery = await ProduceOnceAsync(owner.Client, new TopicPartition(topic, partition), message);
+            if (!ProducerBatchSize.IsExceeded(delivery.Error))
+                return delivery;
+            if (ProducerBatchSize.WasAlone(ProducerBatchSize.SizeOf(message), owner.BatchBytes))
+                return delivery with { IsTooLarge = true };
+            if (!events.BatchSize.TryShrink(owner.BatchBytes))
+                return delivery;
+        }
+    }
+
+    async Task<Delivery> ProduceOnceAsync(IClient client, TopicPartition target, Message<byte[], byte[]> message)
+    {
         var done = new TaskCompletionSource<Delivery>(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
-            using var owner = events.Rent();
-            using var producer = new DependentProducerBuilder<byte[], byte[]>(owner.Client.Handle).Build();
-            producer.Produce(new TopicPartition(topic, partition), message, report =>
+            using var producer = new DependentProducerBuilder<byte[], byte[]>(client.Handle).Build();
+            producer.Produce(target, message, report =>
                 done.TrySetResult(
                     new Delivery(
                         Acknowledgement.ErrorOf(report) is { IsError: true } error ? error : null,
@@ -47,4 +61,4 @@ sealed class RecordProducer(EventProducer events, IOptions<KafkaOptions> kafka, 
 
 /// <param name="Error">Why the record is not known to be in the topic; null where it is.</param>
 /// <param name="Offset">Less than 0 where it is not known to be in the log.</param>
-readonly record struct Delivery(Error? Error, int Partition = -1, long Offset = -1);
+readonly record struct Delivery(Error? Error, int Partition = -1, long Offset = -1, bool IsTooLarge = false);

@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using Npgsql;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Events;
 using Pipeline.Sinks.Postgres;
 
@@ -43,6 +44,10 @@ static class IngestHealthServices
                 throw new InvalidOperationException($"{e.Message}: {cause.LastError}", e);
             }
             var topic = metadata.Topics[0];
+            if (MissingTopic.IsCause(topic.Error))
+                throw new InvalidOperationException(
+                    new MissingTopic(options.EventsTopic, nameof(options.EventsTopic), topic.Error.Code).Message
+                );
             if (topic.Error.IsError)
                 throw new InvalidOperationException(topic.Error.Reason);
             state.UnderReplicated = topic.Partitions.Count(p => p.InSyncReplicas.Length < p.Replicas.Length);

@@ -3,6 +3,7 @@ using Confluent.Kafka;
 using Microsoft.Extensions.Options;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Contracts;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Events;
 using Pipeline.Sinks.AnalysisJobs;
 
@@ -11,7 +12,7 @@ namespace Pipeline.Ingest.Kafka;
 /// <summary>Produces analysis jobs to the requests topic.</summary>
 sealed class KafkaJobProducer(RecordProducer records, IOptions<KafkaOptions> kafka, TimeProvider clock) : IJobProducer
 {
-    public async Task<(JobPosition? Position, string? Error)> ProduceAsync(
+    public async Task<(JobPosition? Position, string? Error, bool IsTooLarge)> ProduceAsync(
         string tenant,
         string requestId,
         ReadOnlyMemory<byte> request
@@ -35,8 +36,16 @@ sealed class KafkaJobProducer(RecordProducer records, IOptions<KafkaOptions> kaf
         };
         var topic = kafka.Value.RequestsTopic;
         var delivery = await records.ProduceAsync(topic, Partition.Any, message);
-        return delivery.Error is { } error
-            ? (null, error.Reason)
-            : (new JobPosition(topic, delivery.Partition, delivery.Offset), null);
+        return delivery switch
+        {
+            { IsTooLarge: true } => (null, ProducerBatchSize.DescribeLimit(topic, null), true),
+            { Error: { } error } when MissingTopic.IsCause(error) => (
+                null,
+                new MissingTopic(topic, nameof(KafkaOptions.RequestsTopic), error.Code).Message,
+                false
+            ),
+            { Error: { } error } => (null, error.Reason, false),
+            _ => (new JobPosition(topic, delivery.Partition, delivery.Offset), null, false),
+        };
     }
 }

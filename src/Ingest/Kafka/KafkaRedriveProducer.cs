@@ -37,7 +37,10 @@ sealed class KafkaRedriveProducer(RecordProducer producer, TopicBacklog backlog,
         if (delivery.Error?.Code is ErrorCode.Local_UnknownPartition)
             delivery = await producer.ProduceAsync(Topic, Partition.Any, ToMessage(record));
         room?.Settle(ticket, delivery.Partition, delivery.Offset);
-        return new RedriveDelivery(delivery.Error?.Reason, delivery.Error is { Code: not ErrorCode.MsgSizeTooLarge });
+        return new RedriveDelivery(
+            delivery.Error?.Reason,
+            delivery.Error is { Code: not (ErrorCode.MsgSizeTooLarge or ErrorCode.RecordListTooLarge) }
+        );
     }
 
     static Message<byte[], byte[]> ToMessage(RedriveRecord record) =>

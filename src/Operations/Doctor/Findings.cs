@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Operations.Doctor;
 
@@ -127,6 +128,17 @@ static class Findings
         {
             foreach (var finding in Dependencies(Processors, health))
                 yield return finding;
+            foreach (var topic in health["missing_topics"] as JsonArray ?? [])
+                yield return new Finding(Processors, $"{topic}", MissingTopic.Fix);
+            foreach (var (consumer, group) in health["groups"] as JsonObject ?? [])
+                if (Text(group, "join_error") is { Length: > 0 } error)
+                    yield return new Finding(
+                        Processors,
+                        $"{consumer} cannot join its consumer group: {error}",
+                        error.Contains("(InvalidSessionTimeout)", StringComparison.Ordinal)
+                            ? "set Pipeline:Kafka:SessionTimeout between the brokers' group.min.session.timeout.ms and group.max.session.timeout.ms"
+                            : "check Pipeline:Kafka:GroupPrefix, the group's ACLs and the brokers' group.max.size"
+                    );
             foreach (var (consumer, partitions) in health["roads"] as JsonObject ?? [])
             foreach (var partition in (partitions as JsonArray ?? []).Where(p => Text(p, "state") == "stopped"))
                 yield return new Finding(
@@ -196,11 +208,13 @@ static class Findings
     {
         foreach (var (name, state) in health["dependencies"] as JsonObject ?? [])
             if (state?["healthy"]?.GetValue<bool>() == false)
-                yield return new Finding(
-                    host,
-                    $"{name} is unavailable: {Text(state, "last_error")}",
-                    Remedies.For(name, Text(state, "last_error"))
-                );
+                yield return MissingTopic.IsMessage(Text(state, "last_error"))
+                    ? new Finding(host, Text(state, "last_error"), MissingTopic.Fix)
+                    : new Finding(
+                        host,
+                        $"{name} is unavailable: {Text(state, "last_error")}",
+                        Remedies.For(name, Text(state, "last_error"))
+                    );
         foreach (var stuck in health["stuck_kafka_clients"] as JsonArray ?? [])
             yield return new Finding(
                 host,

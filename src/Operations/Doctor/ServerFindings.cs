@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace Pipeline.Operations.Doctor;
 
-/// <summary>Reads out of <c>/health/servers</c> whose disk is nearly full, and who is too old.</summary>
+/// <summary>Finds full disks, old versions and harmful settings in <c>/health/servers</c>.</summary>
 static class ServerFindings
 {
     /// <summary>As the alert DiskFull has it.</summary>
@@ -17,6 +17,8 @@ static class ServerFindings
     /// <param name="servers">Null of a host that does not tell.</param>
     public static IEnumerable<Finding> Of(JsonArray? servers)
     {
+        foreach (var finding in OfSettings(servers, areNotes: false))
+            yield return finding;
         foreach (var server in servers ?? [])
         {
             var (kind, address) = (JsonFields.Text(server, "server"), JsonFields.Text(server, "address"));
@@ -52,6 +54,19 @@ static class ServerFindings
                 );
         }
     }
+
+    /// <summary>Settings that carry a risk, but may be deliberate.</summary>
+    public static IEnumerable<Finding> Notes(JsonArray? servers) => OfSettings(servers, areNotes: true);
+
+    static IEnumerable<Finding> OfSettings(JsonArray? servers, bool areNotes) =>
+        from server in servers ?? []
+        from setting in (server as JsonObject)?["settings"] as JsonArray ?? []
+        where (JsonFields.Text(setting, "is_note") == "true") == areNotes
+        select new Finding(
+            JsonFields.Text(server, "server"),
+            JsonFields.Text(setting, "problem"),
+            JsonFields.Text(setting, "fix")
+        );
 
     static bool IsOlder(string version, string least) =>
         Version.TryParse(version.Split('-', '+')[0], out var has)

@@ -23,6 +23,7 @@ public enum RequestPoint
 /// </summary>
 sealed class JobBatchHandler(
     JobClaims claims,
+    JobAdmitter admitter,
     JobExecutor executor,
     ResultProducer results,
     IJobFallback fallback,
@@ -51,8 +52,10 @@ sealed class JobBatchHandler(
         {
             // 1. Give each request a row, and skip those that are finished or conflicting. After a crash between here
             // and step 3, the next reader finds the jobs interrupted and runs each in isolation.
-            foreach (var (request, admission) in await AdmitAsync(requests, stop))
-                count(fallback.Outcome(triage.Add(request, admission)));
+            var admissions = await AdmitAsync(requests, stop);
+            requests = [.. admissions.Where(a => a.Admission is not null).Select(a => a.Request)];
+            foreach (var (request, admission) in admissions)
+                count(admission is null ? "invalid" : fallback.Outcome(triage.Add(request, admission.Value)));
             _armed?.Invoke(RequestPoint.RequestsAdmitted);
             // 2. Run the short jobs, a few at a time.
             _completed.Remove(triage.Run.Select(r => r.Job.Key));
@@ -121,20 +124,19 @@ sealed class JobBatchHandler(
     /// Requests with the same id are admitted one after another. The row belongs to one of them, and the others are
     /// conflicts or duplicates.
     /// </summary>
-    async Task<List<(JobRecord, Admission)>> AdmitAsync(IReadOnlyList<JobRecord> requests, CancellationToken stop)
+    async Task<List<(JobRecord Request, Admission? Admission)>> AdmitAsync(
+        IReadOnlyList<JobRecord> requests,
+        CancellationToken stop
+    )
     {
-        var admissions = new Dictionary<(JobKey, UInt128), Admission>();
+        var admissions = new Dictionary<(JobKey, UInt128), Admission?>();
         static (JobKey, UInt128) Of(JobRecord r) => (r.Job.Key, MemoryMarshal.Read<UInt128>(r.Job.Digest));
-        var result = new List<(JobRecord, Admission)>();
+        var result = new List<(JobRecord, Admission?)>();
         for (var pending = requests.DistinctBy(Of).ToList(); pending.Count > 0; )
         {
             var distinct = pending.DistinctBy(r => r.Job.Key).ToList();
-            var admitted = await claims.AdmitAsync(
-                [
-                    .. distinct.Select(r =>
-                        (r.Job with { HasResult = _completed.Contains(r.Job.Key) }, r.Request is not null && !r.IsLong)
-                    ),
-                ],
+            var admitted = await admitter.AdmitAsync(
+                distinct.ConvertAll(r => r with { Job = r.Job with { HasResult = _completed.Contains(r.Job.Key) } }),
                 stop
             );
             foreach (var (request, admission) in distinct.Zip(admitted))

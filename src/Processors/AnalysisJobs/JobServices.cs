@@ -30,13 +30,13 @@ static class JobServices
             // Without RabbitMQ there is no message that could be lost and would need replacing.
             IsolationMemory = withRabbitMq ? TimeSpan.FromMinutes(10) : TimeSpan.FromDays(3650),
         });
-        services.AddSingleton<JobClaims>();
+        services.AddSingleton<JobClaims>().AddSingleton<JobAdmitter>().AddSingleton<JobAbandoner>();
         services.AddSingleton<RunningJobs>().AddHostedService(p => p.GetRequiredService<RunningJobs>());
         services.AddSingleton<JobExecutor>().AddSingleton<JobBatchHandler>();
         if (withRabbitMq)
             services.AddRabbitMqFallback();
         else
-            services.AddSingleton<JobAbandoner>().AddSingleton<IJobFallback, NoQueueFallback>();
+            services.AddSingleton<IJobFallback, NoQueueFallback>();
         services.AddConsumer<RequestsProcessor>();
         services.AddSingleton<IJobTopics, KafkaJobTopics>().AddJobReplays(ProcessName.New());
     }
@@ -55,6 +55,8 @@ static class JobServices
     {
         services
             .AddSingleton<JobPublisher>()
+            .AddSingleton<NoQueueFallback>()
+            .AddSingleton<OversizedJobs>()
             .AddSingleton<RabbitMqFallback>()
             .AddSingleton<IJobFallback>(p => p.GetRequiredService<RabbitMqFallback>());
         services

@@ -2,6 +2,8 @@ using System.Text;
 using Confluent.Kafka;
 using Pipeline.Contracts;
 using Pipeline.Hosting;
+using Pipeline.Hosting.Kafka;
+using Pipeline.Processors.Servers;
 using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Processors.AnalysisJobs;
@@ -9,12 +11,27 @@ namespace Pipeline.Processors.AnalysisJobs;
 /// <param name="Trace">The request's <c>traceparent</c>.</param>
 readonly record struct TracedResult(JobKey Key, byte[] Result, byte[]? Trace);
 
-/// <summary>Produces results to their topic.</summary>
-sealed class ResultProducer(TopicProducer producer, KafkaOptions kafka)
+/// <summary>Produces results to their topic. A result that is too large for it is replaced by an error.</summary>
+sealed class ResultProducer(TopicProducer producer, TopicConfigReader topics, KafkaOptions kafka)
 {
     /// <inheritdoc cref="TopicProducer.ProduceAsync"/>
-    public Task ProduceAsync(IReadOnlyCollection<TracedResult> results, CancellationToken stop) =>
-        producer.ProduceAsync(kafka.ResultsTopic, [.. results.Select(Message)], stop);
+    public async Task ProduceAsync(IReadOnlyCollection<TracedResult> results, CancellationToken stop)
+    {
+        var (topic, messages) = (kafka.ResultsTopic, results.ToDictionary(Message));
+        var tooLarge = await producer.TryProduceAsync(topic, messages.Keys, stop);
+        if (tooLarge.Count == 0)
+            return;
+        var limit = ProducerBatchSize.DescribeLimit(topic, (await topics.ReadCachedAsync(topic, stop)).BatchBytesMax);
+        // An error is too large only if its tenant is. PostgreSQL rejects such a job, so it already has a dead letter.
+        await producer.TryProduceAsync(topic, [.. tooLarge.Select(m => Message(TooLarge(messages[m], limit)))], stop);
+    }
+
+    static TracedResult TooLarge(TracedResult result, string limit)
+    {
+        var message =
+            $"The result has {result.Result.Length} bytes and exceeds {limit}. Use POST analyze for larger results.";
+        return result with { Result = JobOutcomes.Abandoned(result.Key, new JobError("too_large", message, "")) };
+    }
 
     static Message<byte[], byte[]> Message(TracedResult result)
     {

@@ -11,6 +11,7 @@ using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Retries;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.AnalysisJobs;
+using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
@@ -51,6 +52,8 @@ sealed class ResultsPartition(
     TimeProvider clock
 ) : IPartitionProcessor
 {
+    const string StoreRefused = "store_refused";
+
     ConsumerPartition? _partition;
 
     public PartitionCounts Counts { get; private set; } = PartitionCounts.None;
@@ -104,10 +107,15 @@ sealed class ResultsPartition(
         {
             if (results is [var (result, record)])
             {
+                if (result.Error is { } error && StorableText.Escape(error) is var escaped && escaped != error)
+                    return await WriteAsync([new(result with { Error = escaped }, record)], stop);
+                // The job's id or tenant can't be stored, so it has no row to finish. It already has a dead letter.
+                if (result is { Error.Code: StoreRefused, Result: null, Metadata: null })
+                    return 0;
                 var deadLetter = DeadLetter(record, result.Key.Tenant, FaultReason.StoreRefused, e.Message);
                 await deadLetterStore.WriteAsync(_partition!, [deadLetter], stop);
                 Counts += new PartitionCounts(DeadLetters: 1);
-                return await postgres.RunAsync(token => store.WriteAsync([Rejected(result, e)], token), stop);
+                return await WriteAsync([new(Rejected(result, e), record)], stop);
             }
             Counts += new PartitionCounts(HalvedWrites: 1);
             return await WriteAsync([.. results.Take(results.Count / 2)], stop)
@@ -115,14 +123,14 @@ sealed class ResultsPartition(
         }
     }
 
-    /// <summary>The replacement contains only our own text and an id that PostgreSQL has stored before.</summary>
+    /// <summary>Apart from the id and the tenant, the replacement contains only our own text.</summary>
     static JobResult Rejected(JobResult result, Exception e) =>
         result with
         {
             State = TaskState.Abandoned,
             Result = null,
             Metadata = null,
-            Error = new JobError("store_refused", $"PostgreSQL rejected the result as invalid data: {e.Message}", ""),
+            Error = new JobError(StoreRefused, $"PostgreSQL rejected the result as invalid data: {e.Message}", ""),
         };
 
     List<ResultRecord> Read(IReadOnlyList<ConsumeResult<byte[], byte[]>> records, List<DeadLetter> deadLetters)
@@ -133,6 +141,7 @@ sealed class ResultsPartition(
             var tenant = WithoutNul(
                 record.Message.Headers is { Count: > 0 } headers
                 && headers.TryGetLastBytes(Topics.TenantHeaderName, out var bytes)
+                && bytes is not null
                     ? Encoding.UTF8.GetString(bytes)
                     : Topics.DefaultTenant
             );

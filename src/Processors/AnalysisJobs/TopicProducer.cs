@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Confluent.Kafka;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
@@ -9,72 +10,126 @@ namespace Pipeline.Processors.AnalysisJobs;
 /// <summary>
 /// Produces to the analysis topics with acks=all. After a fatal producer error, waiting callers fail and must retry.
 /// </summary>
-sealed class TopicProducer(
-    KafkaOptions kafka,
-    [FromKeyedServices(Dependencies.Kafka)] Breaker breaker,
-    ILogger<TopicProducer> log,
-    ClientWatchdog? watchdog = null
-) : IDisposable
+sealed class TopicProducer : IDisposable
 {
     static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(10);
 
-    readonly LastingProducer<byte[], byte[]> _producer = new LastingProducer<byte[], byte[]>(
-        () => new ProducerBuilder<byte[], byte[]>(ProducerProgress.WithStatistics(Config(kafka))),
-        DeliveryTimeout,
-        error =>
-        {
-            if (error.IsFatal)
-                log.TopicProducerReplaced(error.Reason);
-        }
-    ).WatchedBy(watchdog, "producer");
+    readonly Breaker _breaker;
+    readonly ProducerBatchSize _batchSize;
+    readonly LastingProducer<byte[], byte[]> _producer;
+
+    public TopicProducer(
+        KafkaOptions kafka,
+        [FromKeyedServices(Dependencies.Kafka)] Breaker breaker,
+        ILogger<TopicProducer> log,
+        ClientWatchdog? watchdog = null
+    )
+    {
+        _breaker = breaker;
+        _batchSize = new ProducerBatchSize(Config(kafka), TimeProvider.System);
+        _producer = new(
+            () => new ProducerBuilder<byte[], byte[]>(ProducerProgress.WithStatistics(_batchSize.Config)),
+            DeliveryTimeout,
+            error =>
+            {
+                if (error.IsFatal)
+                    log.TopicProducerReplaced(error.Reason);
+            }
+        );
+        _producer.WatchedBy(watchdog, "producer");
+    }
 
     /// <summary>The current client, or null after a fatal error.</summary>
     internal IProducer<byte[], byte[]>? InUse => _producer.InUse;
 
     /// <summary>Returns when the broker has acknowledged every message.</summary>
     /// <exception cref="KafkaException">At least one message may not be in the topic.</exception>
-    public Task ProduceAsync(
+    public async Task ProduceAsync(
         string topic,
         IReadOnlyCollection<Message<byte[], byte[]>> messages,
         CancellationToken stop
-    ) =>
-        messages.Count == 0
-            ? Task.CompletedTask
-            : breaker.RunAsync(
-                async inner =>
-                {
-                    var (remaining, done) = (
-                        messages.Count,
-                        new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
-                    );
-                    void OnDelivery(DeliveryReport<byte[], byte[]> report)
-                    {
-                        if (Acknowledgement.ErrorOf(report) is { IsError: true } error)
-                            done.TrySetException(new KafkaException(error));
-                        else if (Interlocked.Decrement(ref remaining) == 0)
-                            done.TrySetResult();
-                    }
-                    foreach (var message in messages)
-                        Produce(topic, message, OnDelivery);
-                    try
-                    {
-                        // A delivery report always arrives, except from a producer that is being replaced.
-                        await done.Task.WaitAsync(DeliveryTimeout * 2, inner);
-                    }
-                    catch (TimeoutException)
-                    {
-                        throw new KafkaException(ErrorCode.Local_MsgTimedOut);
-                    }
-                },
-                stop
-            );
+    )
+    {
+        if ((await TryProduceAsync(topic, messages, stop)).Count > 0)
+            throw new KafkaException(ErrorCode.MsgSizeTooLarge);
+    }
 
-    void Produce(string topic, Message<byte[], byte[]> message, Action<DeliveryReport<byte[], byte[]>> onDelivery)
+    /// <returns>The messages that are too large for the topic. The broker has acknowledged all others.</returns>
+    /// <exception cref="KafkaException">At least one other message may not be in the topic.</exception>
+    public async Task<List<Message<byte[], byte[]>>> TryProduceAsync(
+        string topic,
+        IReadOnlyCollection<Message<byte[], byte[]>> messages,
+        CancellationToken stop
+    )
+    {
+        List<Message<byte[], byte[]>> tooLarge = [];
+        while (messages.Count > 0)
+        {
+            using var rental = Rent();
+            var (client, batchBytes) = (rental.Client, rental.BatchBytes);
+            var rejected = await _breaker.RunAsync(token => ProduceOnceAsync(client, topic, messages, token), stop);
+            tooLarge.AddRange(rejected.Where(m => ProducerBatchSize.WasAlone(ProducerBatchSize.SizeOf(m), batchBytes)));
+            messages = [.. rejected.Except(tooLarge)];
+            if (messages.Count > 0 && !_batchSize.TryShrink(batchBytes))
+                throw new KafkaException(ErrorCode.MsgSizeTooLarge);
+        }
+        return tooLarge;
+    }
+
+    /// <returns>The messages whose batches were rejected for their size.</returns>
+    static async Task<IReadOnlyCollection<Message<byte[], byte[]>>> ProduceOnceAsync(
+        IProducer<byte[], byte[]> client,
+        string topic,
+        IReadOnlyCollection<Message<byte[], byte[]>> messages,
+        CancellationToken stop
+    )
+    {
+        var (remaining, rejected) = (messages.Count, new ConcurrentQueue<Message<byte[], byte[]>>());
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        foreach (var message in messages)
+            Produce(client, topic, message, error =>
+            {
+                if (ProducerBatchSize.IsExceeded(error))
+                    rejected.Enqueue(message);
+                else if (error.IsError)
+                    done.TrySetException(new KafkaException(error));
+                if (Interlocked.Decrement(ref remaining) == 0)
+                    done.TrySetResult();
+            });
+        try
+        {
+            // A delivery report always arrives, except from a producer that is being replaced.
+            await done.Task.WaitAsync(DeliveryTimeout * 2, stop);
+            return rejected;
+        }
+        catch (TimeoutException)
+        {
+            throw new KafkaException(ErrorCode.Local_MsgTimedOut);
+        }
+    }
+
+    static void Produce(
+        IProducer<byte[], byte[]> producer,
+        string topic,
+        Message<byte[], byte[]> message,
+        Action<Error> onDelivery
+    )
     {
         try
         {
-            using var producer = _producer.Rent();
-            producer.Client.Produce(topic, message, onDelivery);
+            producer.Produce(topic, message, report => onDelivery(Acknowledgement.ErrorOf(report)));
+        }
+        catch (KafkaException e) when (ProducerBatchSize.IsExceeded(e.Error))
+        {
+            onDelivery(e.Error);
+        }
+    }
+
+    SizedClient<byte[], byte[]> Rent()
+    {
+        try
+        {
+            return _batchSize.Rent(_producer);
         }
         catch (ObjectDisposedException)
         {
@@ -92,7 +147,7 @@ sealed class TopicProducer(
             CompressionType = CompressionType.Lz4,
             LingerMs = 2,
             MessageTimeoutMs = (int)DeliveryTimeout.TotalMilliseconds,
-            Partitioner = Partitioner.Murmur2Random,
+            Partitioner = Confluent.Kafka.Partitioner.Murmur2Random,
             DeliveryReportFields = "none",
         }.TunedBy(kafka.Client);
 

@@ -28,6 +28,7 @@ static class ConsumingServices
         ));
         services.AddSingleton<TopicDescriber>().AddSingleton<ITopicLogs, TopicLogs>().AddSingleton<TopicSetup>();
         services.AddSingleton<TimestampLookup>().AddSingleton<ITopicCatalog, KafkaTopicCatalog>();
+        services.AddSingleton<Servers.TopicConfigReader>();
         services.AddSingleton<IConfiguredTopics, ConfiguredTopics>();
         services.AddSingleton(p =>
             RecordReading.Of(p.GetRequiredService<ProcessorsOptions>(), p.GetRequiredService<TimeProvider>())

@@ -54,6 +54,7 @@ public static class FailureClassifier
             Npgsql.NpgsqlException or System.Net.Sockets.SocketException or IOException or TimeoutException => OfStore(
                 exception
             ),
+            _ when PostgresFaults.IsBrokenStatement(exception) => OfStore(exception),
             ProcessorFaultyException => new Failure(FailureKind.Fatal),
             _ => new Failure(FailureKind.Fatal, Classified: false),
         };

@@ -26,6 +26,25 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
     [JsonIgnore]
     public IReadOnlyDictionary<TopicPartition, long> LogEnds { get; init; } = new Dictionary<TopicPartition, long>();
 
+    /// <summary>Why the broker doesn't let the consumer join, if a setting or an ACL is the cause.</summary>
+    public string? JoinError { get; init; }
+
+    public GroupState After(Error error) =>
+        error.Code
+            is ErrorCode.InvalidSessionTimeout
+                or ErrorCode.GroupAuthorizationFailed
+                or ErrorCode.GroupMaxSizeReached
+                or ErrorCode.InconsistentGroupProtocol
+            ? this with
+            {
+                JoinError = $"{error.Reason} ({error.Code})",
+            }
+            : this;
+
+    /// <summary>Keeps <see cref="JoinError"/> until the consumer has joined.</summary>
+    public GroupState After(string statistics) =>
+        Read(statistics) is { } next ? next with { JoinError = next.IsJoining ? JoinError : null } : this;
+
     public bool IsJoining => JoinState != Steady;
 
     /// <summary>Reads the client's statistics; what has no group in it tells nothing new.</summary>

@@ -31,6 +31,7 @@ sealed class PartitionWorker(
     static readonly TimeSpan PauseLook = TimeSpan.FromMilliseconds(200);
 
     readonly CancellationTokenSource _end = new();
+    readonly BatchLimit _limit = new();
     Task _running = Task.CompletedTask;
     long? _processingMs;
 
@@ -192,7 +193,7 @@ sealed class PartitionWorker(
                 // Records stay in the bounded queue until it is this partition's turn, so that waiting partitions hold
                 // nothing besides it.
                 await Queue.FilledAsync(
-                    options.BatchEventsMax,
+                    _limit.Apply(options.BatchEventsMax),
                     options.BatchBytesMax,
                     processor.IsAwaited ? TimeSpan.Zero : settings.Linger,
                     due
@@ -210,7 +211,8 @@ sealed class PartitionWorker(
             RecordBatch batch;
             using (await settings.Turns.TakeAsync(alone: false, _end.Token))
             {
-                batch = Queue.Take(options.BatchEventsMax, options.BatchBytesMax, before);
+                batch = Queue.Take(_limit.Apply(options.BatchEventsMax), options.BatchBytesMax, before);
+                _limit.Started(batch.Records.Count);
                 if (Queue.BelowLowMark)
                     source.Resume(this);
                 // Not cancelled by a revocation: the batch ends in milliseconds, and the fence decides whether it still
@@ -220,6 +222,7 @@ sealed class PartitionWorker(
                 _processingMs = null;
             }
             settings.Metrics.Processed(settings.Consumer, batch.Records.Count);
+            _limit.Succeeded();
             succeeded();
             source.Store(this, NextOffset);
             if (NextOffset == end)
@@ -259,6 +262,7 @@ sealed class PartitionWorker(
         Failures = new PartitionFailures(Failures.Count + 1, e.Message, settings.Clock.GetUtcNow());
         if (e is RecordsChangedException)
             processor.Verifier?.DistrustAnchor();
+        _limit.Failed(e);
         var failure = FailureClassifier.Classify(e);
         settings.Metrics.Failure(settings.Consumer, failure);
         switch (failure.Kind)

@@ -47,7 +47,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
             .SetPartitionsRevokedHandler((_, revoked) => End(revoked))
             .SetPartitionsLostHandler((_, lost) => End(lost))
             .SetErrorHandler((_, error) => NoteError(error))
-            .SetStatisticsHandler((_, statistics) => _group = GroupState.Read(statistics) ?? _group)
+            .SetStatisticsHandler((_, statistics) => _group = _group.After(statistics))
             .SetLogHandler((_, message) => _connections.OnLog(message))
             .Build();
     }
@@ -216,6 +216,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
 
     void NoteError(Error error)
     {
+        _group = _group.After(error);
         _metrics.ClientError(_processor.Name, error.Code.ToString());
         _log.ClientError(_processor.Name, error.Code.ToString(), error.Reason);
     }

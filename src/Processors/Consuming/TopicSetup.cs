@@ -39,7 +39,7 @@ sealed class TopicSetup(
             }
             catch (KafkaException e)
             {
-                if (await ExistAsync())
+                if (await CanStartAsync(e))
                     break;
                 log.TopicsNotCreated(e.Error.Reason);
                 await Task.Delay(Pause, clock, stop);
@@ -63,7 +63,11 @@ sealed class TopicSetup(
     /// <returns>False where the cluster has fewer brokers.</returns>
     async Task<bool> TryCreateAsync(short replicas, bool isLast)
     {
-        var configuration = new Dictionary<string, string> { [TimestampType] = LogAppendTime };
+        var configuration = new Dictionary<string, string>
+        {
+            [TimestampType] = LogAppendTime,
+            ["cleanup.policy"] = "delete",
+        };
         if (replicas >= SafeReplicas)
             configuration[MinInSync] = "2";
         try
@@ -99,12 +103,17 @@ sealed class TopicSetup(
     /// The embedded broker has no admin API; its topics are made with it. Elsewhere the right to make topics may be
     /// somebody else's.
     /// </summary>
-    async Task<bool> ExistAsync()
+    async Task<bool> CanStartAsync(KafkaException failure)
     {
         try
         {
-            await describer.ReadIdsAsync(topics.Names, Timeout, CancellationToken.None);
-            return true;
+            var missing = await MissingTopics.FindAsync(describer, topics, Timeout, CancellationToken.None);
+            var isForbidden =
+                failure is CreateTopicsException rejected
+                && rejected.Results.Exists(r =>
+                    r.Error.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.PolicyViolation
+                );
+            return missing.Count == 0 || isForbidden && MissingTopics.CanWorkWithout(missing, topics.Options);
         }
         catch (KafkaException)
         {

@@ -108,12 +108,16 @@ sealed class DeadLetterOutbox(
 
     OutgoingMessage Message(UnpublishedDeadLetter next)
     {
+        var record = FailedRecord.Of(next.Source, next.DeadLetter);
+        var fits = publisher.SizeLimit.Fits(record);
         var message = Retries.RabbitMq.FailureMessage.Write(
-            FailedRecord.Of(next.Source, next.DeadLetter),
+            fits ? record : record with { Key = null, Value = null, Headers = [] },
             publisher.Names.DeadLetters,
             dead: true
         );
         message.Properties.Headers![Announced] = 1;
+        if (!fits)
+            message.Properties.Headers["pipeline-body"] = "omitted";
         return message;
     }
 }

@@ -1,3 +1,4 @@
+using Npgsql;
 using Pipeline.Contracts;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
@@ -5,6 +6,7 @@ using Pipeline.Processors.Retries;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Offsets;
+using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Schema;
 
@@ -28,8 +30,21 @@ sealed class DeadLetterStore(
     {
         if (deadLetters.Count == 0)
             return;
-        await postgres.RunAsync(s => writer.WriteAsync(log, deadLetters, s), stop);
-        processorMetrics.DeadLettered(deadLetters);
+        try
+        {
+            await postgres.RunAsync(s => writer.WriteAsync(log, deadLetters, s), stop);
+            processorMetrics.DeadLettered(deadLetters);
+        }
+        catch (Exception e) when (PostgresFaults.IsRejection(e) && deadLetters.Count > 1)
+        {
+            foreach (var deadLetter in deadLetters)
+                await WriteAsync(log, [deadLetter], stop);
+        }
+        catch (Exception e)
+            when (PostgresFaults.IsRejection(e) && StorableText.Escape(deadLetters.First()) is { } escaped)
+        {
+            await WriteAsync(log, [escaped], stop);
+        }
     }
 
     /// <inheritdoc cref="DeadLetterWriter.CloseRedrivenAsync"/>
@@ -47,16 +62,48 @@ sealed class DeadLetterStore(
         CancellationToken stop
     )
     {
-        var stored = await postgres.RunAsync(s => writer.WriteAsync(log, failed, owner, s), stop);
-        processorMetrics.DeadLettered(stored.Select(f => f.DeadLetter));
-        return stored;
+        try
+        {
+            var stored = await postgres.RunAsync(s => writer.WriteAsync(log, failed, owner, s), stop);
+            processorMetrics.DeadLettered(stored.Select(f => f.DeadLetter));
+            return stored;
+        }
+        catch (Exception e) when (PostgresFaults.IsRejection(e) && failed.Count > 1)
+        {
+            List<FailedJob> stored = [];
+            foreach (var job in failed)
+                stored.AddRange(await WriteAsync(log, [job], owner, stop));
+            return stored;
+        }
+        catch (Exception e)
+            when (PostgresFaults.IsRejection(e) && StorableText.Escape(failed.First().DeadLetter) is { } escaped)
+        {
+            var job = failed.First();
+            return await WriteAsync(
+                log,
+                [new FailedJob(escaped, job.Job, StorableText.Escape(job.Error))],
+                owner,
+                stop
+            );
+        }
     }
 
     /// <inheritdoc cref="DeadLetterWriter.WriteReceivedAsync"/>
     public async Task<bool> WriteReceivedAsync(ConsumerPartition log, DeadLetter deadLetter, CancellationToken stop)
     {
         await schema.WaitAsync(stop);
-        var isStored = await postgres.RunAsync(s => writer.WriteReceivedAsync(log, deadLetter, s), stop);
+        bool isStored;
+        try
+        {
+            isStored = await postgres.RunAsync(s => writer.WriteReceivedAsync(log, deadLetter, s), stop);
+        }
+        catch (PostgresException e)
+            when (e.SqlState == PostgresErrorCodes.UntranslatableCharacter
+                && StorableText.Escape(deadLetter) is { } escaped
+            )
+        {
+            return await WriteReceivedAsync(log, escaped, stop);
+        }
         metrics.DeadLetterReceived(isStored);
         if (isStored)
             processorMetrics.DeadLettered([deadLetter]);

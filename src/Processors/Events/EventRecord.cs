@@ -147,7 +147,16 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
         if (
             !OccurredAt.TryCorrect(Parsed.TimestampUs, Origin.SkewUs, receivedUs, out var occurredUs, out var corrected)
         )
-            return new EventFault(FaultReason.TimestampOutOfRange, "timestamp");
+        {
+            // If the event's time is possible by our own clock, the producer gave the record a wrong timestamp. The
+            // event's time replaces it, because that is the same for every consumer and replay.
+            if (
+                header is not null
+                || !OccurredAt.TryCorrect(Parsed.TimestampUs, 0, Origin.LoggedAtUs, out occurredUs, out corrected)
+            )
+                return new EventFault(FaultReason.TimestampOutOfRange, "timestamp");
+            Origin = Origin with { ReceivedAtUs = occurredUs, SkewUs = 0 };
+        }
         Origin = Origin with { EventId = IdOf(record, header), OccurredAtUs = occurredUs, Corrected = corrected };
         return EventFault.None;
     }

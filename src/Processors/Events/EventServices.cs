@@ -27,6 +27,7 @@ static class EventServices
         services.AddSessions(Sessions);
         services.AddSingleton<NewEventStore>(p => StoreOf(p));
         services.AddSingleton<LiveWork>().AddSingleton<StoredBatchReporter>().AddConsumer<EventsPostgresProcessor>();
+        services.AddSingleton<CompactionGaps>();
         services.AddErasure<PostgresErasureTarget>();
         services.AddSingleton<ReadReplayRevisions>(
             (session, lagMax, cancellationToken) => FollowedReplays.ReadAsync(session, cancellationToken, lagMax)

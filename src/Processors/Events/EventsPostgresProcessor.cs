@@ -26,7 +26,8 @@ sealed class EventsPostgresProcessor(
     ILogger<EventsPostgresProcessor> logger,
     StoredBatchReporter? reporter = null,
     TrafficRuleMonitor? rules = null,
-    NewPartitionVerifier? newVerifier = null
+    NewPartitionVerifier? newVerifier = null,
+    CompactionGaps? compaction = null
 ) : IProcessor
 {
     public string Name => Roles.EventsPostgres;
@@ -61,7 +62,8 @@ sealed class EventsPostgresProcessor(
             reporter,
             rules,
             Live,
-            newVerifier?.Invoke(partition, BeyondHead.Reacquire)
+            newVerifier?.Invoke(partition, BeyondHead.Reacquire),
+            compaction
         );
     }
 }

@@ -1,6 +1,7 @@
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Sinks.Offsets;
+using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Redaction;
 
@@ -65,8 +66,23 @@ sealed class EventsPostgresState(
     ) => postgres.RunAsync(s => erasures.FindErasedAsync(tenant, events, s), stop);
 
     /// <inheritdoc cref="StoredTimes.ReadAsync"/>
-    public Task<Dictionary<(string Tenant, Guid EventId), long>> TimesAsync(
+    public async Task<Dictionary<(string Tenant, Guid EventId), long>> TimesAsync(
         IReadOnlyCollection<(string Tenant, Guid EventId)> events,
         CancellationToken stop
-    ) => postgres.RunAsync(s => times.ReadAsync(events, s), stop);
+    )
+    {
+        try
+        {
+            return await postgres.RunAsync(s => times.ReadAsync(events, s), stop);
+        }
+        catch (Exception e) when (PostgresFaults.IsRejection(e))
+        {
+            // A tenant whose name PostgreSQL rejects has no stored events.
+            Dictionary<(string Tenant, Guid EventId), long> found = [];
+            foreach (var tenant in events.GroupBy(id => id.Tenant).Where(ids => ids.Count() < events.Count))
+            foreach (var (id, time) in await TimesAsync([.. tenant], stop))
+                found[id] = time;
+            return found;
+        }
+    }
 }

@@ -6,6 +6,7 @@ using Pipeline.Operations.TrafficRules;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Replays;
 using Pipeline.Processors.Verification;
+using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
@@ -28,7 +29,8 @@ sealed class PostgresPartition(
     StoredBatchReporter? reporter,
     TrafficRuleMonitor? rules,
     LiveOutcomes? live,
-    PartitionVerifier? verifier
+    PartitionVerifier? verifier,
+    CompactionGaps? compaction
 ) : IPartitionProcessor
 {
     readonly PoisonGuard _guard = new(options.BatchEventsMax);
@@ -108,6 +110,8 @@ sealed class PostgresPartition(
             await verifier.VerifyAsync(records, stop);
         if (PartitionHistory.KafkaIdOf(await topicId) != PartitionHistory.KafkaIdOf(_log!.TopicId))
             throw new TopicUnavailableException($"{partition.Topic} was recreated");
+        if (records.HasGaps && compaction is not null)
+            await compaction.RecordAsync(_log, records, stop);
         for (var rest = records; rest.From < rest.Next; )
         {
             var (reading, count) = _guard.First(rest);
@@ -215,6 +219,10 @@ sealed class PostgresPartition(
             else if (batch.Events.Count == 1)
             {
                 await WriteAsync(batch.Refused(new EventFault(FaultReason.StoreRefused), e.MessageText), stop);
+            }
+            else if (StorableText.TryEscape(batch))
+            {
+                await WriteAsync(batch, stop);
             }
             else
             {

@@ -44,6 +44,7 @@ sealed class HealthDetails(
         var isHealthy =
             readiness.IsReady
             && stuck.Count == 0
+            && consumers.TrueForAll(c => c.Group.JoinError is null)
             && partitions.Values.All(all => all.TrueForAll(p => p.State != PartitionState.Stopped));
         var details = new
         {
@@ -52,6 +53,7 @@ sealed class HealthDetails(
             open_to_all = services.GetRequiredService<Exposure>().IsOpenToAll,
             dependencies = watch.Dependencies.ToDictionary(d => d.Name, d => d.State),
             not_configured = missing,
+            missing_topics = services.GetRequiredService<KafkaProbe>().Missing,
             clock_skew_s = skew.Seconds,
             breakers = breakers.All.ToDictionary(
                 b => b.Dependency,

@@ -1,6 +1,5 @@
 using Pipeline.Hosting.Health;
 using Pipeline.Operations.Discovery;
-using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Servers;
 using Pipeline.Sinks.Postgres;
 
@@ -10,7 +9,7 @@ static class ProcessorHealthServices
 {
     public static void AddHealth(this IServiceCollection services)
     {
-        services.AddSingleton<KafkaProbe>().AddSingleton<ClockSkew>();
+        services.AddSingleton<KafkaProbe>().AddSingleton<ClockSkew>().AddSingleton<TopicSettingChecks>();
         services.AddDependency(Dependencies.Kafka, p => p.GetRequiredService<KafkaProbe>().ProbeAsync);
         services.AddDependency(Dependencies.Postgres, p => p.GetRequiredService<ClockSkew>().AskAsync);
         services.AddDependencyWatch();
@@ -20,22 +19,5 @@ static class ProcessorHealthServices
         services.AddSingleton<ServerStateMonitor>().AddHostedService(p => p.GetRequiredService<ServerStateMonitor>());
         services.AddSingleton<SharedGroupMonitor>().AddHostedService(p => p.GetRequiredService<SharedGroupMonitor>());
         services.AddRegistration<ProcessorHeartbeat>();
-    }
-
-    /// <summary>Runs from the start, so it rejects a broker without topic ids as soon as that responds.</summary>
-    sealed class KafkaProbe(TopicDescriber describer, NeededTopics topics, ProcessEnd end)
-    {
-        public async Task ProbeAsync(CancellationToken cancellationToken)
-        {
-            try
-            {
-                await describer.ReadIdsAsync(topics.Names, Dependency.AnswerWithin, cancellationToken);
-            }
-            catch (NoTopicIdsException e)
-            {
-                end.RejectBroker(e.Message);
-                throw;
-            }
-        }
     }
 }

@@ -8,7 +8,8 @@ namespace Pipeline.Processors.Servers;
 /// Kafka's brokers tell how full their log directories are. The client library has no call for that, so each broker is
 /// asked directly, where it wants neither TLS nor a password.
 /// </summary>
-sealed class KafkaStates(KafkaOptions kafka, SharedClient<IAdminClient> admin) : IServerStates
+sealed class KafkaStates(KafkaOptions kafka, SharedClient<IAdminClient> admin, TopicSettingChecks? checks = null)
+    : IServerStates
 {
     static readonly TimeSpan MetadataTimeout = TimeSpan.FromSeconds(3);
 
@@ -16,20 +17,41 @@ sealed class KafkaStates(KafkaOptions kafka, SharedClient<IAdminClient> admin) :
 
     public async Task<IReadOnlyList<ServerState>> ReadAsync(CancellationToken stop)
     {
-        var brokers = await Task.Run(() => admin.Use(client => client.GetMetadata(MetadataTimeout)).Brokers, stop);
+        var cluster = await Task.Run(() => admin.Use(client => client.GetMetadata(MetadataTimeout)), stop);
+        var settings = CheckTopicsAsync(cluster, stop);
         var isPlain =
             !ClientSettings.Named(kafka.Client).TryGetValue("security.protocol", out var protocol)
             || protocol.Equals("plaintext", StringComparison.OrdinalIgnoreCase);
         var states = await Task.WhenAll(
-            brokers.Select(b =>
-                isPlain
-                    ? ReadAsync(b, stop)
-                    : Task.FromResult<IEnumerable<ServerState>>([
-                        new ServerState(Server, Address(b), Problem: "disk usage is not available over TLS or SASL"),
-                    ])
-            )
+            cluster
+                .Brokers.OrderBy(b => b.BrokerId)
+                .Select(b =>
+                    isPlain
+                        ? ReadAsync(b, stop)
+                        : Task.FromResult<IEnumerable<ServerState>>([
+                            new ServerState(
+                                Server,
+                                Address(b),
+                                Problem: "disk usage is not available over TLS or SASL"
+                            ),
+                        ])
+                )
         );
-        return [.. states.SelectMany(s => s)];
+        // Topics belong to the whole cluster, so only the first entry lists their problems.
+        var problems = await settings;
+        return [.. states.SelectMany(s => s).Select((s, i) => i == 0 ? s with { Settings = problems } : s)];
+    }
+
+    async Task<IReadOnlyList<SettingProblem>> CheckTopicsAsync(Metadata cluster, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return checks is null ? [] : await checks.RunAsync(cluster, cancellationToken);
+        }
+        catch (Exception e) when (e is KafkaException or OperationCanceledException)
+        {
+            return [new($"reading the topics' settings failed: {e.Message}", "check the brokers", IsNote: true)];
+        }
     }
 
     /// <summary>

@@ -20,7 +20,8 @@ sealed class PostgresState(NpgsqlDataSource database) : IServerStates
                 $"{connection.Host}:{connection.Port}",
                 connection.PostgreSqlVersion.ToString(),
                 $"{ServerCheck.VersionMin}",
-                DataBytes: (long)(await size.ExecuteScalarAsync(stop))!
+                DataBytes: (long)(await size.ExecuteScalarAsync(stop))!,
+                Settings: await PostgresSettingChecks.RunAsync(connection, stop)
             ),
         ];
     }

@@ -8,10 +8,13 @@ using Pipeline.Processors.Retries.RabbitMq;
 namespace Pipeline.Processors.Servers;
 
 /// <summary>RabbitMQ's nodes tell their version and disk by the management API, where its address is configured.</summary>
-sealed class RabbitMqStates(RabbitMqOptions options) : IServerStates, IDisposable
+sealed class RabbitMqStates(RabbitMqOptions options, RabbitMqPublisher? publisher = null) : IServerStates, IDisposable
 {
     /// <summary>The first whose quorum queues hand messages on at least once, and after a time.</summary>
     const string VersionMin = "3.10";
+
+    /// <summary>All headers of a message must fit into one frame.</summary>
+    const int FrameBytesMin = 32 * 1024;
 
     readonly HttpClient _http = new(
         new ConnectErrors(
@@ -24,23 +27,42 @@ sealed class RabbitMqStates(RabbitMqOptions options) : IServerStates, IDisposabl
     public async Task<IReadOnlyList<ServerState>> ReadAsync(CancellationToken stop)
     {
         if (options.ManagementUrl.Length == 0)
-            return [new ServerState(Server, new Uri(options.Uri).Authority)];
+            return [new ServerState(Server, new Uri(options.Uri).Authority, Settings: [.. CheckSettings()])];
         var version = (string?)(await GetAsync("overview", stop))["rabbitmq_version"];
         return
         [
             .. (await GetAsync("nodes", stop))
                 .AsArray()
-                .Select(n => new ServerState(
-                    Server,
-                    (string?)n!["name"],
-                    version,
-                    VersionMin,
-                    // A node that is down has none of these.
-                    FreeBytes: (long?)n["disk_free"],
-                    FreeBytesMin: (long?)n["disk_free_limit"],
-                    Problem: (bool?)n["running"] == false ? "the node is not running" : null
-                )),
+                .Select(
+                    (n, i) =>
+                        new ServerState(
+                            Server,
+                            (string?)n!["name"],
+                            version,
+                            VersionMin,
+                            // A node that is down has none of these.
+                            FreeBytes: (long?)n["disk_free"],
+                            FreeBytesMin: (long?)n["disk_free_limit"],
+                            Problem: (bool?)n["running"] == false ? "the node is not running" : null,
+                            Settings: i == 0 ? [.. CheckSettings()] : null
+                        )
+                ),
         ];
+    }
+
+    IEnumerable<SettingProblem> CheckSettings()
+    {
+        if (publisher?.FrameBytesMax is > 0 and < FrameBytesMin and var frameBytes)
+            yield return new(
+                $"frame_max is {frameBytes}, so a record with large headers can't be published",
+                "set frame_max = 131072"
+            );
+        if (publisher?.SizeLimit.Bytes is { } bytes)
+            yield return new(
+                $"max_message_size is {bytes}, so larger jobs can't be queued, and larger dead letters are published without a body",
+                "set max_message_size above the topics' max.message.bytes",
+                IsNote: true
+            );
     }
 
     async Task<JsonNode> GetAsync(string path, CancellationToken stop)

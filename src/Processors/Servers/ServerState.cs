@@ -16,8 +16,13 @@ sealed record ServerState(
     long? FreeBytes = null,
     long? TotalBytes = null,
     long? FreeBytesMin = null,
-    string? Problem = null
+    string? Problem = null,
+    IReadOnlyList<SettingProblem>? Settings = null
 );
+
+/// <summary>A server setting that Pipeline relies on and can't change.</summary>
+/// <param name="IsNote">It may be a deliberate trade-off, so <c>pipeline doctor</c> shows it without failing.</param>
+sealed record SettingProblem(string Problem, string Fix, bool IsNote = false);
 
 /// <summary>Asks the servers of one kind by their own interface.</summary>
 interface IServerStates

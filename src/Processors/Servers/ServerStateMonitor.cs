@@ -4,8 +4,11 @@ using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Processors.Servers;
 
-/// <summary>Polls the servers' versions and disks for the heartbeat, which must not wait for a slow server.</summary>
-sealed class ServerStateMonitor(
+/// <summary>
+/// Polls the servers' versions, disks and settings for the heartbeat, which must not wait for a slow server. Logs each
+/// problem with a setting when it first appears.
+/// </summary>
+sealed partial class ServerStateMonitor(
     IEnumerable<IServerStates> servers,
     SchemaReady schema,
     TimeProvider clock,
@@ -20,6 +23,15 @@ sealed class ServerStateMonitor(
 
     protected override Task PrepareAsync(CancellationToken cancellationToken) => schema.WaitAsync(cancellationToken);
 
-    protected override async Task RunOnceAsync(CancellationToken cancellationToken) =>
+    protected override async Task RunOnceAsync(CancellationToken cancellationToken)
+    {
+        var known = States.SelectMany(s => s.Settings ?? []).ToList();
         States = await ServerStates.ReadAsync(servers, Clock, cancellationToken);
+        foreach (var state in States)
+        foreach (var (problem, fix, isNote) in (state.Settings ?? []).Except(known))
+            LogSetting(Logger, isNote ? LogLevel.Information : LogLevel.Warning, state.Server, problem, fix);
+    }
+
+    [LoggerMessage(EventId = 161, Message = "{Server}: {Problem}. To fix this, {Fix}")]
+    static partial void LogSetting(ILogger log, LogLevel level, string server, string problem, string fix);
 }

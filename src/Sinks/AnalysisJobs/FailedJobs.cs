@@ -53,7 +53,7 @@ static class FailedJobs
                 jobs.Column(f => DeadLetterStatement.Printable(f.Error.Path)),
                 owner
             )
-            .ToListAsync<long>(cancellationToken);
+            .PrepareAndListAsync<long>(cancellationToken);
         return [.. withoutJob, .. ordinals.Select(i => jobs[(int)i - 1])];
     }
 }

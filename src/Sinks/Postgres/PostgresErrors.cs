@@ -31,6 +31,7 @@ static class PostgresErrors
             PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.InvalidSchemaName =>
                 $" Run pipeline migrate, or check the database name in {Setting}.",
             PostgresErrorCodes.InsufficientPrivilege => $" The user in {Setting} should own the database.",
+            PostgresErrorCodes.UntranslatableCharacter => " Use a database that was created with ENCODING 'UTF8'.",
             PostgresErrorCodes.TooManyConnections => $" Raise max_connections, or lower MaxPoolSize in {Setting}.",
             // PgBouncer reports a wrong password or database as a protocol violation.
             ['0', '8', ..] or PostgresErrorCodes.ReadOnlySqlTransaction => $" Check {Setting}.",

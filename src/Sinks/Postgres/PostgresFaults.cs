@@ -52,6 +52,16 @@ static class PostgresFaults
 {
     public const string FencedState = "PL001";
 
+    /// <summary>Whether PostgreSQL rejected a value, so that the same statement can never succeed.</summary>
+    public static bool IsRejection(Exception exception) => Classify(exception) == StoreFault.Refused;
+
+    /// <summary>
+    /// If a value is rejected just when Npgsql prepares its query automatically, the query's next use breaks the
+    /// connection (https://github.com/npgsql/npgsql/issues/6391). Preparing it explicitly avoids that.
+    /// </summary>
+    public static bool IsBrokenStatement(Exception exception) =>
+        exception.Message.StartsWith("Received unexpected backend message DataRow", StringComparison.Ordinal);
+
     public static StoreFault Classify(Exception exception) =>
         exception switch
         {
@@ -65,11 +75,14 @@ static class PostgresFaults
             // the log is acquired again.
             PostgresException p when p.SqlState == PostgresErrorCodes.CheckViolation => StoreFault.Transient,
             PostgresException p when p.SqlState.StartsWith("23", StringComparison.Ordinal) => StoreFault.Fatal,
+            // The TEMPORARY privilege is missing. The host keeps running, so that pipeline doctor can report it.
+            PostgresException { Routine: "InitTempTableNamespace" } => StoreFault.Transient,
             // 28, 3D: the server refuses us or has no such database, as it does while it is being set up; 42: our SQL
             // does not fit the schema.
             PostgresException p when p.SqlState.StartsWith("42", StringComparison.Ordinal) => StoreFault.Fatal,
             NpgsqlException or IOException or SocketException or TimeoutException or UnfinishedRestoreException =>
                 StoreFault.Transient,
+            _ when IsBrokenStatement(exception) => StoreFault.Transient,
             _ => StoreFault.Fatal,
         };
 }

@@ -16,7 +16,9 @@ static class PostgresServices
     /// </param>
     public static void AddPostgres(this IServiceCollection services, string application, bool needsSessions)
     {
-        services.AddSingleton(p => NpgsqlDataSource.Create(p.GetRequiredService<PostgresOptions>().Build(application)));
+        services.AddSingleton(p =>
+            SessionSettings.CreateDataSource(p.GetRequiredService<PostgresOptions>().Build(application))
+        );
         services
             .AddSingleton<DeadLetterCipher>()
             .AddSingleton<SchemaReady>()
@@ -37,7 +39,7 @@ static class PostgresServices
             var settings = p.GetRequiredService<PostgresOptions>().Build($"pipeline-{purpose}");
             settings.Pooling = false;
             settings.CommandTimeout = commandTimeout ?? settings.CommandTimeout;
-            return NpgsqlDataSource.Create(settings);
+            return SessionSettings.CreateDataSource(settings);
         });
         services.AddKeyedSingleton(purpose, (p, _) =>
             new WorkSessions(p.GetRequiredKeyedService<NpgsqlDataSource>(purpose), p.GetRequiredService<SchemaReady>())

@@ -12,7 +12,7 @@ static class QueryPool
 
     public static void AddQueryPool(this IServiceCollection services) =>
         services.AddKeyedSingleton(Key, (p, _) =>
-            NpgsqlDataSource.Create(p.GetRequiredService<PostgresOptions>().Build("pipeline-statistics"))
+            SessionSettings.CreateDataSource(p.GetRequiredService<PostgresOptions>().Build("pipeline-statistics"))
         );
 
     /// <summary>Adds a singleton whose constructor receives this pool as its <see cref="NpgsqlDataSource"/>.</summary>

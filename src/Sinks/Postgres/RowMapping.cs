@@ -24,6 +24,19 @@ static class RowMapping
     public static async Task<List<T>> ToListAsync<T>(this NpgsqlCommand command, CancellationToken cancellationToken) =>
         await command.StreamAsync<T>(cancellationToken).ToListAsync(cancellationToken);
 
+    /// <summary>
+    /// For a query whose values PostgreSQL may reject; see <see cref="PostgresFaults.IsBrokenStatement"/>. The command
+    /// needs an open connection that keeps its session.
+    /// </summary>
+    public static async Task<List<T>> PrepareAndListAsync<T>(
+        this NpgsqlCommand command,
+        CancellationToken cancellationToken
+    )
+    {
+        await command.PrepareAsync(cancellationToken);
+        return await command.ToListAsync<T>(cancellationToken);
+    }
+
     public static async Task<T?> FirstOrDefaultAsync<T>(
         this NpgsqlCommand command,
         CancellationToken cancellationToken

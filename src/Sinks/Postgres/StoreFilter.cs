@@ -19,6 +19,10 @@ sealed class StoreFilter(IOptions<IngestOptions> options) : IEndpointFilter
         {
             return await next(context);
         }
+        catch (Npgsql.PostgresException e) when (e.SqlState == Npgsql.PostgresErrorCodes.UntranslatableCharacter)
+        {
+            return new Problem(422, "store_refused", PostgresErrors.Describe(e)!);
+        }
         catch (Exception e) when (IsUnavailable(e))
         {
             return new Problem(503, "store_unavailable", UnavailableMessage) { RetryAfter = options.Value.RetryAfter };

@@ -14,6 +14,7 @@ public sealed class SmokePipeline : IAsyncDisposable
 {
     Task? _started;
     EmbeddedBroker? _broker;
+    UnusualSettings? _unusual;
 
     public RabbitQueues? Queues { get; private set; }
 
@@ -24,35 +25,41 @@ public sealed class SmokePipeline : IAsyncDisposable
     public HostProcess Processors { get; private set; } = null!;
 
     /// <param name="bare">Use the embedded broker and PostgreSQL only, instead of all servers of the test run.</param>
-    public Task StartOnceAsync(bool bare) => _started ??= StartAsync(bare);
+    /// <param name="unusual">Use Kafka and PostgreSQL only, with <see cref="UnusualSettings"/>.</param>
+    public Task StartOnceAsync(bool bare, bool unusual = false) => _started ??= StartAsync(bare, unusual);
 
-    async Task StartAsync(bool bare)
+    async Task StartAsync(bool bare, bool unusual)
     {
         const int partitions = 4;
         _broker = bare ? await EmbeddedBroker.StartAsync("unused:1") : null;
-        Queues = !bare && TestServers.HasRabbitMq ? RabbitQueues.Create(consumer: "analysis") : null;
-        Task<TestTopic> NewTopicAsync(string name) => TestTopic.CreateAsync(name, partitions, _broker?.Servers, bare);
+        Queues = !bare && !unusual && TestServers.HasRabbitMq ? RabbitQueues.Create(consumer: "analysis") : null;
+        Task<TestTopic> NewTopicAsync(string name) =>
+            TestTopic.CreateAsync(name, partitions, _broker?.Servers, bare, unusual ? UnusualSettings.Topic : []);
+        _unusual = unusual ? new UnusualSettings() : null;
         Stores = await PipelineUnderTest.CreateAsync(
-            withInflux: !bare && TestServers.HasInflux,
+            withInflux: !bare && !unusual && TestServers.HasInflux,
             newTopic: NewTopicAsync,
-            isEmpty: true
+            databaseOptions: _unusual is null ? "" : await _unusual.CreateOwnerAsync()
         );
+        (string, string)[] postgres = _unusual is null ? [] : [await _unusual.ApplyAsync(Stores.Database)];
         await Stores.WithAnalysisAsync(NewTopicAsync);
         // An erasure waits this long for writes that may be in flight.
         (string, string)[] influx = Stores.Influx is null ? [] : [("Pipeline__Influx__Timeout", "00:00:03")];
         Processors = await Stores.StartProcessorsAsync([
             .. influx,
+            .. postgres,
             .. Queues?.Settings ?? [],
             ("Pipeline__Processors__Roles", "events-postgres,events-influx,failures,analysis,results-postgres"),
             ("Pipeline__Analysis__PythonFolder", Path.Combine(TestServers.Repository, "python")),
             ("Pipeline__Advisor__SnapshotInterval", "2s"),
             ("Pipeline__Kafka__AcceptNewLogs", $"{bare || TestServers.IsEmbedded}"),
         ]);
-        Ingest = await Stores.StartIngestAsync(
+        Ingest = await Stores.StartIngestAsync([
+            .. postgres,
             ("Pipeline__Ingest__Operations", "true"),
             ("Pipeline__Ingest__Demo", "true"),
-            ("Pipeline__Analysis__Engines__0", Processors.Url.ToString())
-        );
+            ("Pipeline__Analysis__Engines__0", Processors.Url.ToString()),
+        ]);
         await Stores.StoredToTheEndAsync();
     }
 
@@ -97,6 +104,7 @@ public sealed class SmokePipeline : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await using var broker = _broker;
+        await using var unusual = _unusual;
         await using var queues = Queues;
         await using var stores = Stores;
         if (_started is { IsCompletedSuccessfully: true })

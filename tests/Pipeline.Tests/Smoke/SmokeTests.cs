@@ -255,12 +255,19 @@ public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pi
 /// <summary>The smoke tests on what a machine without servers gets: the embedded broker and PostgreSQL.</summary>
 public sealed class EmbeddedBrokerSmokeTests(SmokePipeline pipeline) : SmokeTests(pipeline, bare: true);
 
+/// <summary>The smoke tests on a database and topics that have many unusual settings at once.</summary>
+[Slow]
+public sealed class UnusualSettingsSmokeTests(SmokePipeline pipeline)
+    : SmokeTests(pipeline, bare: false, unusual: true);
+
 /// <summary>One short end-to-end test per main feature. Each uses its own users and projects.</summary>
-public abstract class SmokeTests(SmokePipeline pipeline, bool bare) : IClassFixture<SmokePipeline>, IAsyncLifetime
+public abstract class SmokeTests(SmokePipeline pipeline, bool bare, bool unusual = false)
+    : IClassFixture<SmokePipeline>,
+        IAsyncLifetime
 {
     protected SmokePipeline Shared => pipeline;
 
-    public async ValueTask InitializeAsync() => await pipeline.StartOnceAsync(bare);
+    public async ValueTask InitializeAsync() => await pipeline.StartOnceAsync(bare, unusual);
 
     public ValueTask DisposeAsync()
     {
@@ -270,7 +277,7 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare) : IClassFixt
         return default;
     }
 
-    protected static JsonObject Annotation(string user, string project) =>
+    internal static JsonObject Annotation(string user, string project) =>
         new()
         {
             ["event_id"] = Guid.NewGuid().ToString(),

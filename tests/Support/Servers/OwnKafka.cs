@@ -82,6 +82,10 @@ public sealed class OwnKafka : IAsyncDisposable
     public static Task<OwnKafka> StartBehindProxyAsync(int proxyPort) =>
         new OwnKafka(brokers: 1).LaunchAsync("", new Listener("PROXIED", $"127.0.0.1:{proxyPort}"));
 
+    /// <summary>Starts one broker with additional properties.</summary>
+    public static Task<OwnKafka> StartWithAsync(params string[] settings) =>
+        new OwnKafka(brokers: 1).LaunchAsync(string.Join('\n', settings));
+
     /// <summary>Starts three brokers, which detect a dead one after 4 s instead of 9 s.</summary>
     public static Task<OwnKafka> StartClusterAsync() =>
         new OwnKafka(brokers: 3).LaunchAsync("broker.session.timeout.ms=4000\nbroker.heartbeat.interval.ms=1000");

@@ -43,13 +43,17 @@ public sealed class OwnRabbit : IAsyncDisposable
         );
 
     /// <param name="authority">Signs the certificate for <see cref="EncryptedUri"/>.</param>
-    public static async Task<OwnRabbit> StartAsync(bool withManagement = false, TestAuthority? authority = null)
+    public static async Task<OwnRabbit> StartAsync(
+        bool withManagement = false,
+        TestAuthority? authority = null,
+        string settings = ""
+    )
     {
         SkipIfMissing();
         var rabbit = new OwnRabbit();
         try
         {
-            await rabbit.ConfigureAsync(withManagement, authority);
+            await rabbit.ConfigureAsync(withManagement, authority, settings);
             await rabbit.StartAgainAsync();
             return rabbit;
         }
@@ -103,10 +107,10 @@ public sealed class OwnRabbit : IAsyncDisposable
         await _epmd.DisposeAsync();
     }
 
-    async Task ConfigureAsync(bool withManagement, TestAuthority? authority)
+    async Task ConfigureAsync(bool withManagement, TestAuthority? authority, string extraSettings)
     {
         var settings = await File.ReadAllTextAsync($"{SharedSettings}/rabbitmq.conf");
-        settings += $"\ndefault_user = pipeline\ndefault_pass = {Password}\n";
+        settings += $"\ndefault_user = pipeline\ndefault_pass = {Password}\n{extraSettings}\n";
         if (withManagement)
             settings += $"management.tcp.ip = 127.0.0.1\nmanagement.tcp.port = {_management}\n";
         if (authority is not null)

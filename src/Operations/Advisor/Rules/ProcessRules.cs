@@ -16,14 +16,21 @@ sealed class ProcessRules(Snapshot snapshot, IReadOnlyList<Snapshot> lastWeek)
     Resources Resources => snapshot.Resources;
 
     public Bottleneck? UnavailableServer() =>
-        snapshot.RoundTripsMs.FirstOrDefault(s => s.Value is null).Key is { } server
+        snapshot.MissingTopic is { } missing
+            ? Found(
+                "kafka",
+                $"Kafka is running, but {missing}.",
+                [$"Kafka reported this to {snapshot.Name}."],
+                "Correct the setting, or create the topic and allow access to it."
+            )
+        : snapshot.RoundTripsMs.FirstOrDefault(s => s.Value is null).Key is { } server
             ? Found(
                 server,
                 $"{ServerName(server)} is unavailable.",
                 [$"The last probes of {ServerName(server)} by {snapshot.Name} all failed."],
                 $"Start {ServerName(server)}, or repair the connection to it. pipeline doctor shows the error."
             )
-            : null;
+        : null;
 
     /// <summary>Response times include the upload, so slow responses alone may be the clients' fault.</summary>
     public Bottleneck? SlowIngest()

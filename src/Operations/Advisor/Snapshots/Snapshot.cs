@@ -11,6 +11,7 @@ namespace Pipeline.Operations.Advisor.Snapshots;
 /// <param name="Roles">Comma-separated, or <c>ingest</c>.</param>
 /// <param name="RoundTripsMs">The fastest of each server's last 10 probes, or null if all of them failed.</param>
 /// <param name="RanReplay">Whether a replay used the process's CPU too. Its records aren't counted.</param>
+/// <param name="MissingTopic">The error of the Kafka probe, if a missing topic is its cause.</param>
 sealed record Snapshot(
     string Name,
     string Version,
@@ -26,7 +27,8 @@ sealed record Snapshot(
     IngestLoad? Ingest = null,
     EngineLoad? Engine = null,
     TenantLoad? Tenants = null,
-    bool RanReplay = false
+    bool RanReplay = false,
+    string? MissingTopic = null
 )
 {
     public static readonly JsonSerializerOptions Json = new(ApiJson.Options)

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Operations.Advisor.Snapshots;
 
@@ -18,7 +19,8 @@ sealed class SnapshotTaker(
     TenantCounter tenants,
     AdvisorOptions options,
     IMeterFactory meters,
-    TimeProvider clock
+    TimeProvider clock,
+    DependencyWatch? watch = null
 ) : IDisposable
 {
     const string Up = "pipeline_dependency_up",
@@ -95,7 +97,10 @@ sealed class SnapshotTaker(
             Of(PythonWorkers).Any() ? DescribeEngine() : null,
             tenants.Take(),
             // Only the consumers of replays have batches but no gauge of workers.
-            Of(Batches).Any(s => !Of(Workers, s.Label).Any())
+            Of(Batches).Any(s => !Of(Workers, s.Label).Any()),
+            watch
+                ?.Dependencies.Select(d => d.State is { Healthy: false } state ? state.LastError : null)
+                .FirstOrDefault(MissingTopic.IsMessage)
         );
     }
 

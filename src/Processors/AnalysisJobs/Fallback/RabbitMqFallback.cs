@@ -9,6 +9,7 @@ sealed class RabbitMqFallback(
     RetrySchedule schedule,
     JobPublisher jobs,
     JobClaims claims,
+    OversizedJobs oversized,
     TimeProvider clock
 ) : IJobFallback
 {
@@ -16,13 +17,14 @@ sealed class RabbitMqFallback(
 
     public async Task<JobRecord?> TakeOverAsync(JobTriage requests, CancellationToken stop)
     {
+        var resumeAt = await oversized.TakeOverAsync(requests, stop);
         await FailAsync(requests.Failed, stop);
         await claims.ReleaseAsync(requests.Long, stop);
         await jobs.PublishAsync([.. requests.Long.Select(j => (j.Record, j.Job.Priority))], stop);
         // A job that already ran in isolation still has its message.
         foreach (var (request, _) in requests.Suspected.Where(s => !s.WasIsolated))
             await IsolateAsync(request.Record, stop);
-        return null;
+        return resumeAt;
     }
 
     public string Outcome(string outcome) => outcome;

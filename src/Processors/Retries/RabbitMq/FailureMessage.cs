@@ -19,6 +19,7 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 /// key              the record's key, absent where it has none
 /// headers          the record's headers: name, value, name, value, … as bytes; a value may be null
 /// body             value | none (the record has no value) | framed (below)
+///                  | omitted (too large for RabbitMQ; only if announced, and then without key and headers)
 /// stage, kind, reason, message, fingerprint          the last failure
 /// failed-first, failed-last, attempt                 attempt 0: it waits for its first one, in a queue of jobs
 /// algorithm, algorithm-version                       where one was involved
@@ -56,7 +57,7 @@ static class FailureMessage
             [Prefix + "topic-id"] = record.Log.TopicId,
             [Prefix + "partition"] = record.Log.Partition,
             [Prefix + "offset"] = record.Offset,
-            [Prefix + "tenant"] = record.Tenant,
+            [Prefix + "tenant"] = Bounded(record.Tenant),
             [Prefix + "logged-at"] = Micros(record.LoggedAt),
             [Prefix + "body"] =
                 framed ? "framed"

@@ -57,6 +57,11 @@ sealed class RabbitMqPublisher(
     /// </summary>
     volatile Silence? _silence;
 
+    public MessageSizeLimit SizeLimit { get; } = new(connector.Clock);
+
+    /// <summary>The negotiated <c>frame_max</c>. 0 if there is no limit or no connection.</summary>
+    public uint FrameBytesMax => _session?.Connection.FrameMax ?? 0;
+
     public RabbitMqNames Names => topology.Names;
 
     /// <summary>
@@ -240,6 +245,7 @@ sealed class RabbitMqPublisher(
 
     void GiveUp(Session session)
     {
+        SizeLimit.Learn(session.Channel.CloseReason?.ReplyText);
         if (Interlocked.CompareExchange(ref _session, null, session) == session)
         {
             metrics.PublisherRebuilt();

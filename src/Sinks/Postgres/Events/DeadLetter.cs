@@ -4,7 +4,7 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Sinks.Postgres.Events;
 
 /// <summary>A record that is not stored, with its cause and everything that is needed to send it again.</summary>
-sealed class DeadLetter
+sealed record DeadLetter
 {
     public required long Offset { get; init; }
     public required string Tenant { get; init; }

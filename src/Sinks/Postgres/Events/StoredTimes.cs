@@ -21,14 +21,14 @@ sealed class StoredTimes(NpgsqlDataSource database)
         CancellationToken stop
     )
     {
-        await using var command = database.CreateCommand(Sql);
-        command.Parameters.Add(new NpgsqlParameter { Value = ids.Select(i => i.Tenant).ToArray() });
-        command.Parameters.Add(new NpgsqlParameter { Value = ids.Select(i => i.EventId).ToArray() });
-        await using var reader = await command.ExecuteReaderAsync(stop);
-        var times = new Dictionary<(string, Guid), long>();
-        while (await reader.ReadAsync(stop))
-            times[(reader.GetString(0), reader.GetGuid(1))] =
-                (reader.GetDateTime(2) - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-        return times;
+        await using var session = await database.OpenConnectionAsync(stop);
+        var rows = await session
+            .Command(Sql, ids.Select(i => i.Tenant).ToArray(), ids.Select(i => i.EventId).ToArray())
+            .PrepareAndListAsync<(string Tenant, Guid EventId, DateTime OccurredAt)>(stop);
+        return rows.Distinct()
+            .ToDictionary(
+                r => (r.Tenant, r.EventId),
+                r => (r.OccurredAt - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond
+            );
     }
 }

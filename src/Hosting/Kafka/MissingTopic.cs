@@ -1,0 +1,27 @@
+using Confluent.Kafka;
+
+namespace Pipeline.Hosting.Kafka;
+
+/// <summary>A configured topic that a running Kafka doesn't have, or hides from this client.</summary>
+/// <param name="Setting">The setting in <c>Pipeline:Kafka</c> that names the topic.</param>
+sealed record MissingTopic(string Name, string Setting, ErrorCode Code)
+{
+    public const string Fix =
+        "correct the setting, or create the topic and allow access to it; the processors create their own topics when they start";
+
+    const string Prefix = "the Kafka topic ";
+
+    public static bool IsCause(Error error) =>
+        error.Code
+            is ErrorCode.UnknownTopicOrPart
+                or ErrorCode.Local_UnknownTopic
+                or ErrorCode.TopicException
+                or ErrorCode.TopicAuthorizationFailed;
+
+    /// <summary>Recognizes <see cref="Message"/> in a dependency's last error.</summary>
+    public static bool IsMessage(string? error) => error?.StartsWith(Prefix, StringComparison.Ordinal) == true;
+
+    public string Message =>
+        $"{Prefix}{Name} (Pipeline:Kafka:{Setting}) "
+        + (Code == ErrorCode.TopicAuthorizationFailed ? "is denied by the broker's ACLs" : "does not exist");
+}

@@ -1,0 +1,81 @@
+using Confluent.Kafka;
+
+namespace Pipeline.Hosting.Kafka;
+
+/// <summary>
+/// Fits a producer's <c>batch.size</c> to its topics. The broker rejects a whole batch that exceeds a topic's limit,
+/// and librdkafka doesn't split it. The limit applies after compression, so only the broker can reject a record.
+/// </summary>
+sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
+{
+    /// <summary>A topic that accepts less is misconfigured, so records of ordinary size are retried, not rejected.</summary>
+    public const int BytesMin = 1024;
+
+    const int LibraryDefault = 1_000_000;
+
+    /// <summary>After this time, the full size is tried again, because the limit may have been raised.</summary>
+    static readonly TimeSpan ShrinkTime = TimeSpan.FromHours(1);
+
+    readonly Lock _sync = new();
+    readonly int _configured = config.BatchSize ?? LibraryDefault;
+    volatile int _inUse = config.BatchSize ?? LibraryDefault;
+    int _shrunk = int.MaxValue;
+    long _shrunkAt;
+
+    /// <summary>The settings for the next client.</summary>
+    public ProducerConfig Config => new(config.ToDictionary()) { BatchSize = _inUse };
+
+    public static bool IsExceeded(Error? error) =>
+        error?.Code is ErrorCode.MsgSizeTooLarge or ErrorCode.RecordListTooLarge;
+
+    /// <summary>A record that fills a batch is sent alone, so a rejection is about that record.</summary>
+    public static bool WasAlone(int recordBytes, int batchBytes) => recordBytes >= Math.Max(batchBytes, BytesMin);
+
+    public static int SizeOf(Message<byte[], byte[]> message) =>
+        (message.Key?.Length ?? 0)
+        + (message.Value?.Length ?? 0)
+        + (message.Headers?.Sum(h => h.Key.Length + (h.GetValueBytes()?.Length ?? 0)) ?? 0);
+
+    /// <summary>Names the limit in an error message.</summary>
+    public static string DescribeLimit(string topic, long? bytes) =>
+        $"the size limit of the Kafka topic {topic} ({(bytes is null ? "" : $"{bytes} bytes after compression; ")}see its max.message.bytes and segment.bytes)";
+
+    /// <summary>Rents a client, after replacing one whose batch size no longer fits.</summary>
+    /// <param name="topicLimit">If it is known, no batch has to be rejected first.</param>
+    public SizedClient<TKey, TValue> Rent<TKey, TValue>(LastingProducer<TKey, TValue> producer, long? topicLimit = null)
+    {
+        lock (_sync)
+        {
+            if (clock.GetElapsedTime(_shrunkAt) > ShrinkTime)
+                _shrunk = int.MaxValue;
+            var limit = (int)Math.Min(_shrunk, topicLimit ?? int.MaxValue);
+            var wanted = Math.Min(_configured, Math.Max(BytesMin, limit));
+            if (wanted != _inUse)
+            {
+                _inUse = wanted;
+                producer.Reconfigure();
+            }
+            return new(producer.Rent(), wanted);
+        }
+    }
+
+    /// <summary>Records that the broker rejected a batch from a client with this batch size.</summary>
+    /// <returns>False if batches can't get any smaller.</returns>
+    public bool TryShrink(int batchBytes)
+    {
+        lock (_sync)
+            (_shrunk, _shrunkAt) = (Math.Min(_shrunk, batchBytes / 4), clock.GetTimestamp());
+        return batchBytes > BytesMin;
+    }
+}
+
+/// <summary>A rented client and its batch size.</summary>
+sealed class SizedClient<TKey, TValue>(SharedClient<IProducer<TKey, TValue>>.Rental rental, int batchBytes)
+    : IDisposable
+{
+    public IProducer<TKey, TValue> Client => rental.Client;
+
+    public int BatchBytes => batchBytes;
+
+    public void Dispose() => rental.Dispose();
+}

@@ -1,0 +1,21 @@
+using System.Globalization;
+
+namespace Pipeline.Hosting.Kafka;
+
+/// <summary>A topic's settings, including those that it inherits from the broker.</summary>
+/// <param name="Error">Why the broker didn't return them.</param>
+sealed record TopicConfig(IReadOnlyDictionary<string, string> Values, string? Error = null)
+{
+    public static readonly TopicConfig Empty = new(new Dictionary<string, string>());
+
+    public bool IsCompacted => Text("cleanup.policy").Contains("compact", StringComparison.Ordinal);
+
+    /// <summary>The size of the largest record batch that the topic accepts, after compression.</summary>
+    public long? BatchBytesMax => new[] { Limit("max.message.bytes"), Limit("segment.bytes") }.Min();
+
+    public string Text(string name) => Values.GetValueOrDefault(name) ?? "";
+
+    /// <returns>Null if the setting is unknown or unlimited.</returns>
+    public long? Limit(string name) =>
+        long.TryParse(Text(name), CultureInfo.InvariantCulture, out var limit) && limit >= 0 ? limit : null;
+}

@@ -1,0 +1,42 @@
+using Pipeline.Contracts.Analysis;
+using Pipeline.Processors.Retries;
+using Pipeline.Processors.Retries.RabbitMq;
+
+namespace Pipeline.Processors.AnalysisJobs.Fallback;
+
+/// <summary>Handles jobs that are too large for RabbitMQ as if there were no RabbitMQ.</summary>
+sealed class OversizedJobs(RabbitMqPublisher publisher, NoQueueFallback withoutQueues)
+{
+    /// <summary>Removes such jobs from <paramref name="jobs"/>, and abandons them or runs them in isolation.</summary>
+    /// <returns>The job from which to read again, if any.</returns>
+    public async Task<JobRecord?> TakeOverAsync(JobTriage jobs, CancellationToken cancellationToken)
+    {
+        if (publisher.SizeLimit.Bytes is not { } limit)
+            return null;
+        var reason = $"The job needs a queue, but it exceeds RabbitMQ's max_message_size of {limit} bytes.";
+        FailureCause TooLarge(JobRecord job, string message) =>
+            JobOutcomes.Cause(new AnalysisFault(AnalysisFaultCode.TooLarge, message), job.Request);
+
+        var oversized = new JobTriage();
+        foreach (var job in Extract(jobs.Long, j => j))
+            oversized.Failed.Add((job, TooLarge(job, reason)));
+        foreach (var (job, cause) in Extract(jobs.Failed, f => f.Request))
+            oversized.Failed.Add(
+                (
+                    job,
+                    cause.Kind == FailureCause.Transient
+                        ? TooLarge(job, $"{reason} Last error: {cause.Message}")
+                        : cause
+                )
+            );
+        oversized.Suspected.AddRange(Extract(jobs.Suspected, s => s.Request));
+        return await withoutQueues.TakeOverAsync(oversized, cancellationToken);
+    }
+
+    List<T> Extract<T>(List<T> items, Func<T, JobRecord> jobOf)
+    {
+        var extracted = items.FindAll(item => !publisher.SizeLimit.Fits(jobOf(item).Record));
+        items.RemoveAll(extracted.Contains);
+        return extracted;
+    }
+}

@@ -1,0 +1,57 @@
+using Npgsql;
+using Pipeline.Analysis.Jobs;
+using Pipeline.Contracts.Events;
+using Pipeline.Processors.DeadLetters;
+using Pipeline.Processors.Retries;
+using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Processors.AnalysisJobs;
+
+/// <summary>Gives jobs their rows. A job whose row PostgreSQL rejects gets a dead letter and an error instead.</summary>
+sealed class JobAdmitter(JobClaims claims, DeadLetterStore deadLetters, ResultProducer results, TimeProvider clock)
+{
+    /// <returns>Each job's admission, or null for a job that was rejected.</returns>
+    public async Task<Admission?[]> AdmitAsync(List<JobRecord> jobs, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var admissions = await claims.AdmitAsync(
+                jobs.ConvertAll(j => (j.Job, j.Request is not null && !j.IsLong)),
+                cancellationToken
+            );
+            return [.. admissions.Select(a => (Admission?)a)];
+        }
+        catch (PostgresException e) when (PostgresFaults.IsRejection(e))
+        {
+            if (jobs is not [var only])
+                return
+                [
+                    .. await AdmitAsync(jobs[..(jobs.Count / 2)], cancellationToken),
+                    .. await AdmitAsync(jobs[(jobs.Count / 2)..], cancellationToken),
+                ];
+            // If only the algorithm's name is the cause, the job gets its row and ends in the usual way.
+            var algorithm = StorableText.EscapeName(only.Job.Algorithm);
+            if (algorithm != only.Job.Algorithm)
+                return await AdmitAsync(
+                    [only with { Job = only.Job with { Algorithm = algorithm } }],
+                    cancellationToken
+                );
+            await RejectAsync(only, e.MessageText, cancellationToken);
+            return [null];
+        }
+    }
+
+    async Task RejectAsync(JobRecord job, string reason, CancellationToken cancellationToken)
+    {
+        var cause = new FailureCause(
+            "receiving",
+            FailureCause.Invalid,
+            FaultReason.StoreRefused,
+            $"PostgreSQL rejected the job's id or tenant: {reason}"
+        );
+        var (record, key) = (job.Record.Again(cause, clock.GetUtcNow()), job.Job.Key);
+        await deadLetters.WriteAsync(record.Log, [record.ToDeadLetter()], cancellationToken);
+        await results.ProduceAsync([new(key, JobOutcomes.Abandoned(key, cause), record.Trace)], cancellationToken);
+    }
+}

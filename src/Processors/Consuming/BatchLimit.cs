@@ -1,0 +1,41 @@
+using Npgsql;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Processors.Consuming;
+
+/// <summary>
+/// Shrinks a partition's batches after a failure that the same batch might repeat forever, such as a timeout. They
+/// grow again while they succeed.
+/// </summary>
+sealed class BatchLimit
+{
+    const int SuccessesBeforeGrowth = 20;
+
+    int _limit = int.MaxValue,
+        _inProgress,
+        _successes;
+
+    public int Apply(int recordsMax) => Math.Min(recordsMax, _limit);
+
+    public void Started(int records) => _inProgress = records;
+
+    public void Succeeded()
+    {
+        _inProgress = 0;
+        if (++_successes == SuccessesBeforeGrowth)
+            (_limit, _successes) = ((int)Math.Min(2L * _limit, int.MaxValue), 0);
+    }
+
+    public void Failed(Exception exception)
+    {
+        if (_inProgress > 0 && (IsTimeout(exception) || PostgresFaults.IsBrokenStatement(exception)))
+            (_limit, _successes) = (Math.Max(1, _inProgress / 2), 0);
+        _inProgress = 0;
+    }
+
+    /// <summary>25P04 is <c>transaction_timeout</c>. A <see cref="TimeoutException"/> is the client's own limit.</summary>
+    static bool IsTimeout(Exception exception) =>
+        exception
+            is PostgresException { SqlState: PostgresErrorCodes.QueryCanceled or "25P04" }
+                or NpgsqlException { InnerException: TimeoutException };
+}

@@ -1,0 +1,28 @@
+using Pipeline.Hosting.Health;
+using Pipeline.Processors.Consuming;
+
+namespace Pipeline.Processors.Health;
+
+/// <summary>Runs from the start, so it rejects a broker without topic ids as soon as that responds.</summary>
+sealed class KafkaProbe(TopicDescriber describer, NeededTopics topics, ProcessEnd end)
+{
+    /// <summary>Describes the missing topics that the process can work without.</summary>
+    public IReadOnlyList<string> Missing { get; private set; } = [];
+
+    public async Task ProbeAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var missing = await MissingTopics.FindAsync(describer, topics, Dependency.AnswerWithin, cancellationToken);
+            var canWork = MissingTopics.CanWorkWithout(missing, topics.Options);
+            Missing = canWork ? [.. missing.Select(m => m.Message)] : [];
+            if (!canWork)
+                throw new InvalidOperationException(string.Join("; ", missing.Select(m => m.Message)));
+        }
+        catch (NoTopicIdsException e)
+        {
+            end.RejectBroker(e.Message);
+            throw;
+        }
+    }
+}

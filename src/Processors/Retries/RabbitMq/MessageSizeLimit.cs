@@ -1,0 +1,32 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Pipeline.Processors.Retries.RabbitMq;
+
+/// <summary>
+/// RabbitMQ's <c>max_message_size</c>. The server reveals it only when it closes a channel because of a larger message.
+/// That publish fails, and its caller checks <see cref="Fits"/> when it retries.
+/// </summary>
+sealed partial class MessageSizeLimit(TimeProvider clock)
+{
+    /// <summary>The limit is forgotten after this time, because it may have been raised.</summary>
+    static readonly TimeSpan Memory = TimeSpan.FromMinutes(10);
+
+    volatile Learned? _learned;
+
+    public long? Bytes => _learned is { } learned && clock.GetElapsedTime(learned.At) < Memory ? learned.Bytes : null;
+
+    public bool Fits(FailedRecord record) =>
+        Bytes is not { } limit || FailureMessage.Write(record, "", dead: false).Body.Length <= limit;
+
+    public void Learn(string? closeReason)
+    {
+        if (Rejection().Match(closeReason ?? "") is { Success: true } match)
+            _learned = new(long.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture), clock.GetTimestamp());
+    }
+
+    [GeneratedRegex("is larger than (?:configured )?max size ([0-9]{1,18})")]
+    private static partial Regex Rejection();
+
+    sealed record Learned(long Bytes, long At);
+}

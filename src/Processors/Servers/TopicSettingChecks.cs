@@ -1,0 +1,99 @@
+using Confluent.Kafka;
+using Pipeline.Hosting.Kafka;
+using Pipeline.Processors.Consuming;
+
+namespace Pipeline.Processors.Servers;
+
+/// <summary>Checks the settings of every topic that this process uses.</summary>
+sealed class TopicSettingChecks(TopicConfigReader configs, NeededTopics topics)
+{
+    const long MinuteMs = 60_000,
+        HourMs = 60 * MinuteMs,
+        DayMs = 24 * HourMs;
+
+    /// <summary>The largest event, job or result that Pipeline produces fits into this.</summary>
+    const int RecordBytesMax = 1_000_000;
+
+    static readonly string[] TimestampBounds =
+    [
+        "message.timestamp.before.max.ms",
+        "message.timestamp.after.max.ms",
+        "message.timestamp.difference.max.ms",
+    ];
+
+    public async Task<IReadOnlyList<SettingProblem>> RunAsync(Metadata cluster, CancellationToken cancellationToken)
+    {
+        var existing = cluster.Topics.Where(t => topics.Names.Contains(t.Topic) && t.Partitions.Count > 0);
+        var problems = await Task.WhenAll(
+            existing.Select(async topic =>
+                Check(
+                    topic.Topic,
+                    await configs.ReadAsync(topic.Topic, cancellationToken),
+                    topic.Partitions.Min(p => p.Replicas.Length),
+                    hasEvents: topics.Options.Events.Any(t => t.Name == topic.Topic)
+                )
+            )
+        );
+        return [.. problems.SelectMany(p => p)];
+    }
+
+    internal static List<SettingProblem> Check(string topic, TopicConfig config, int replicas, bool hasEvents)
+    {
+        List<SettingProblem> problems = [];
+        void Add(string name, string effect, string value, bool isNote) =>
+            problems.Add(
+                new(
+                    $"{topic} has {name}={config.Text(name)}, so {effect}",
+                    $"set the topic's {name} to {value}",
+                    isNote
+                )
+            );
+
+        if (config.Error is { } error)
+            problems.Add(
+                new(
+                    $"the settings of {topic} can't be read ({error}), so losses from compaction would go unnoticed",
+                    "allow DescribeConfigs on the topic",
+                    IsNote: true
+                )
+            );
+        // Jobs and results have their id as the key, so compaction rarely deletes one.
+        if (config.IsCompacted)
+            Add("cleanup.policy", "Kafka can delete a key's older records before they are read", "delete", !hasEvents);
+        if (config.Limit("retention.ms") is < DayMs and var retentionMs)
+            Add("retention.ms", "a short outage loses records", "several days", retentionMs >= HourMs);
+        if (config.Limit("retention.bytes") is not null)
+            Add("retention.bytes", "producers other than Ingest can push out unread records", "-1", isNote: true);
+
+        foreach (var name in (string[])["max.message.bytes", "segment.bytes"])
+            if (config.Limit(name) is < RecordBytesMax and var bytes)
+                Add(name, "larger records are rejected", "1048588 or more", bytes >= ProducerBatchSize.BytesMin);
+
+        const string MinInSync = "min.insync.replicas",
+            Unclean = "unclean.leader.election.enable",
+            TimestampType = "message.timestamp.type";
+        if (config.Limit(MinInSync) > replicas)
+            Add(
+                MinInSync,
+                $"Kafka can reject all writes to its {replicas} replicas",
+                $"{Math.Min(2, replicas)}",
+                isNote: false
+            );
+        else if (config.Limit(MinInSync) == 1 && replicas >= 3)
+            Add(MinInSync, "an accepted record may be on only one broker", "2", isNote: true);
+        if (config.Text(Unclean) == "true")
+            Add(Unclean, "a change of leader can lose accepted records", "false", replicas == 1);
+
+        if (config.Text(TimestampType) != "CreateTime")
+            return problems;
+        Add(TimestampType, "records with old timestamps expire early", "LogAppendTime", isNote: true);
+        foreach (var name in TimestampBounds.Where(name => config.Limit(name) < MinuteMs))
+            Add(
+                name,
+                "a short delay or clock difference makes Kafka reject records",
+                $"{HourMs} or more",
+                isNote: false
+            );
+        return problems;
+    }
+}

@@ -1,0 +1,59 @@
+using Pipeline.Sinks.AnalysisJobs;
+using Pipeline.Sinks.Postgres.Events;
+
+namespace Pipeline.Sinks.DeadLetters;
+
+/// <summary>
+/// Rewrites the description of a failure after PostgreSQL has rejected it, because the database's encoding lacks a
+/// character or a name is too long for an index. A record's key, value and header values are bytes, and never change.
+/// </summary>
+static class StorableText
+{
+    const int NameLengthMax = 512;
+
+    /// <summary>Every encoding that PostgreSQL supports contains ASCII.</summary>
+    public static string Escape(string text) =>
+        string.Concat(text.Select(c => c != '\0' && char.IsAscii(c) ? $"{c}" : $"\\u{(int)c:x4}"));
+
+    public static string EscapeName(string name) => string.Concat(Escape(name).Take(NameLengthMax));
+
+    public static JobError Escape(JobError error) => new(Escape(error.Code), Escape(error.Message), Escape(error.Path));
+
+    /// <summary>The tenant decides who may see a dead letter, so it changes only when nothing else is left.</summary>
+    /// <returns>The next form to try, or null if there is none.</returns>
+    public static DeadLetter? Escape(DeadLetter rejected)
+    {
+        var escaped = Copy(rejected, rejected.Tenant);
+        if (!Texts(escaped).SequenceEqual(Texts(rejected)))
+            return escaped;
+        var tenant = EscapeName(rejected.Tenant);
+        return tenant == rejected.Tenant ? null : Copy(rejected, tenant);
+    }
+
+    /// <summary>Rewrites a batch of one dead letter or one dropped event.</summary>
+    /// <returns>False if nothing is left to rewrite.</returns>
+    public static bool TryEscape(EventBatch batch)
+    {
+        if (batch.DeadLetters is [var deadLetter] && Escape(deadLetter) is { } escaped)
+            batch.DeadLetters[0] = escaped;
+        else if (batch.Dropped is [var dropped] && EscapeName(dropped.Tenant) != dropped.Tenant)
+            batch.Dropped[0] = dropped with { Tenant = EscapeName(dropped.Tenant) };
+        else
+            return false;
+        return true;
+    }
+
+    static string?[] Texts(DeadLetter d) =>
+        [d.Message ?? d.Fault.Detail, d.Fingerprint, d.Algorithm, d.AlgorithmVersion, .. d.Headers.Select(h => h.Key)];
+
+    static DeadLetter Copy(DeadLetter d, string tenant) =>
+        d with
+        {
+            Tenant = tenant,
+            Message = Escape(d.Message ?? d.Fault.Detail),
+            Fingerprint = EscapeName(d.Fingerprint),
+            Algorithm = d.Algorithm is null ? null : EscapeName(d.Algorithm),
+            AlgorithmVersion = d.AlgorithmVersion is null ? null : EscapeName(d.AlgorithmVersion),
+            Headers = [.. d.Headers.Select(h => KeyValuePair.Create(Escape(h.Key), h.Value))],
+        };
+}

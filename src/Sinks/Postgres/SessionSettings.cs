@@ -1,0 +1,63 @@
+using System.Text.RegularExpressions;
+using Npgsql;
+
+namespace Pipeline.Sinks.Postgres;
+
+/// <summary>
+/// Gives every session the settings that Pipeline's SQL relies on, whatever the defaults of the server, database and
+/// role are. They are set with statements, because PgBouncer rejects most startup options.
+/// </summary>
+static class SessionSettings
+{
+    const string Required = """
+        SET DateStyle = 'ISO, MDY'; SET TimeZone = 'UTC'; SET IntervalStyle = postgres; SET extra_float_digits = 1;
+        SET bytea_output = hex; SET standard_conforming_strings = on; SET array_nulls = on;
+        SET transform_null_equals = off; SET quote_all_identifiers = off; SET exit_on_error = off;
+        SET default_transaction_isolation = 'read committed'
+        """;
+
+    /// <summary>
+    /// Pipeline sets its own deadlines. The server's would cancel every attempt of a long migration or erasure, and end
+    /// the idle sessions that hold partitions and locks.
+    /// </summary>
+    static readonly (string Name, string Sql)[] Overridable =
+    [
+        Disable("statement_timeout"),
+        Disable("lock_timeout"),
+        Disable("idle_in_transaction_session_timeout"),
+        Replace("idle_session_timeout", "<> '0'", "0"),
+        Replace("transaction_timeout", "<> '0'", "0"),
+        // Offsets are committed to Kafka after rows, so the rows must survive a crash. "on" could wait for a standby.
+        Replace("synchronous_commit", "= 'off'", "local"),
+    ];
+
+    /// <summary>
+    /// A pooled connection is not reset when it is returned, because that would undo these settings. Work that keeps
+    /// other state in its session must use <see cref="WorkSessions"/>.
+    /// </summary>
+    public static NpgsqlDataSource CreateDataSource(NpgsqlConnectionStringBuilder settings)
+    {
+        var given = settings.Options ?? Environment.GetEnvironmentVariable("PGOPTIONS") ?? "";
+        var sql = string.Join(
+            "; ",
+            Overridable.Where(s => !Regex.IsMatch(given, $@"(\b|-c){s.Name}=")).Select(s => s.Sql).Append(Required)
+        );
+        var builder = new NpgsqlDataSourceBuilder(settings.ConnectionString);
+        builder.ConnectionStringBuilder.NoResetOnClose = true;
+        return builder
+            .UsePhysicalConnectionInitializer(
+                _ => throw new NotSupportedException("Open connections asynchronously."),
+                connection =>
+                    new NpgsqlCommand(sql, connection) { CommandTimeout = settings.Timeout }.RunAsync(
+                        CancellationToken.None
+                    )
+            )
+            .Build();
+    }
+
+    static (string, string) Disable(string name) => (name, $"SET {name} = 0");
+
+    /// <summary>Does nothing on a server that is too old to have the setting.</summary>
+    static (string, string) Replace(string name, string condition, string value) =>
+        (name, $"SELECT set_config('{name}', '{value}', false) WHERE current_setting('{name}', true) {condition}");
+}
