@@ -76,11 +76,13 @@ sealed class ResultsPartition(
     public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop)
     {
         using var trace = MessageTraces.Process(_partition!.Traced(batch.Records.Count), batch.Records.TracesOf());
-        await Verifier.VerifyAsync(batch, stop);
         var deadLetters = new List<DeadLetter>();
         var results = await reading.TogetherAsync(_partition!.ToString(), () => Read(batch.Records, deadLetters), stop);
         var stored = await WriteAsync(results, stop);
         await deadLetterStore.WriteAsync(_partition!, deadLetters, stop);
+        // Last, so that a replica whose history has these offsets also has their results. A result is right whichever
+        // generation it is from.
+        await Verifier.VerifyAsync(batch, stop);
         metrics.ResultsRead("stored", stored);
         metrics.ResultsRead("known", results.Count - stored);
         metrics.ResultsRead("invalid", deadLetters.Count);

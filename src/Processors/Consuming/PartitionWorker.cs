@@ -34,6 +34,7 @@ sealed class PartitionWorker(
     readonly BatchLimit _limit = new();
     Task _running = Task.CompletedTask;
     long? _processingMs;
+    long? _failingSince;
 
     public TopicPartition Partition => partition;
 
@@ -66,6 +67,10 @@ sealed class PartitionWorker(
     /// Failures since the partition was assigned; kept when it runs again, so that a short one is seen.
     /// </summary>
     public PartitionFailures Failures { get; private set; } = new(0, null, null);
+
+    /// <summary>Whether every attempt has failed for two minutes. The host is then unhealthy.</summary>
+    public bool KeepsFailing =>
+        _failingSince is { } since && settings.Clock.GetElapsedTime(since) > TimeSpan.FromMinutes(2);
 
     public PartitionCounts Counts => processor.Counts;
 
@@ -165,12 +170,15 @@ sealed class PartitionWorker(
         while (true)
         {
             var from = NextOffset;
-            using var due = new CancellationTokenSource(settings.CheckEvery, settings.Clock);
+            // A check restarts the linger, so it must leave time for a whole one.
+            var interval = settings.CheckEvery + settings.Linger ?? Timeout.InfiniteTimeSpan;
+            using var due = new CancellationTokenSource(interval, settings.Clock);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(due.Token, _end.Token);
             if (!await ProcessUntilAsync(either.Token, succeeded))
                 return;
             if (NextOffset == from)
                 await processor.CheckAsync(NextOffset, settings.Abort);
+            _failingSince = null;
             if (settings.Clock.GetElapsedTime(tended) < settings.TendEvery)
                 continue;
             tended = settings.Clock.GetTimestamp();
@@ -224,6 +232,7 @@ sealed class PartitionWorker(
             settings.Metrics.Processed(settings.Consumer, batch.Records.Count);
             _limit.Succeeded();
             succeeded();
+            _failingSince = null;
             source.Store(this, NextOffset);
             if (NextOffset == end)
                 processor.Verifier!.FinishGeneration();
@@ -259,6 +268,7 @@ sealed class PartitionWorker(
         // pipeline doctor chooses its advice by this code.
         LastError = e is LogMismatchException mismatch ? $"{e.Message} ({mismatch.Code})" : e.Message;
         _processingMs = null;
+        _failingSince ??= settings.Clock.GetTimestamp();
         Failures = new PartitionFailures(Failures.Count + 1, e.Message, settings.Clock.GetUtcNow());
         if (e is RecordsChangedException)
             processor.Verifier?.DistrustAnchor();
@@ -355,8 +365,8 @@ sealed record WorkerSettings(
     /// <summary>Whether an operator holds a partition.</summary>
     public Func<TopicPartition, bool> IsPaused { get; init; } = _ => false;
 
-    /// <summary>How often an idle partition is checked.</summary>
-    public TimeSpan CheckEvery { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>How often an idle partition is checked. Null for never.</summary>
+    public TimeSpan? CheckEvery { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How often a partition is tended.</summary>
     public TimeSpan TendEvery { get; init; } = TimeSpan.FromHours(1);

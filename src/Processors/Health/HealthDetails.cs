@@ -45,6 +45,7 @@ sealed class HealthDetails(
             readiness.IsReady
             && stuck.Count == 0
             && consumers.TrueForAll(c => c.Group.JoinError is null)
+            && !consumers.Exists(c => c.Workers.Any(w => w.KeepsFailing))
             && partitions.Values.All(all => all.TrueForAll(p => p.State != PartitionState.Stopped));
         var details = new
         {

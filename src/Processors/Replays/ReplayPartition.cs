@@ -101,6 +101,7 @@ sealed class ReplayPartition(
             await Task.Delay(next >= span.EndsAt ? LookWhenDone : Look, clock, stop);
             if (clock.GetElapsedTime(looked) < LookForLate)
                 continue;
+            await _events.CheckAsync(next, stop);
             await ReadLateAsync(stop);
             looked = clock.GetTimestamp();
         }

@@ -12,12 +12,7 @@ sealed class BrokerConnections
 
     /// <summary>Turns on the log messages about connections. There are none per fetch or per record.</summary>
     public static Dictionary<string, string> WithLog(ConsumerConfig config) =>
-        new(config)
-        {
-            ["debug"] = "broker",
-            ["log_level"] = "7",
-            ["log.queue"] = "false",
-        };
+        new(config) { ["debug"] = "broker", ["log.queue"] = "false" };
 
     /// <summary>librdkafka calls this on the connection's own thread.</summary>
     public void OnLog(LogMessage message)

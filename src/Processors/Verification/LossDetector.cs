@@ -20,7 +20,7 @@ sealed partial class LossDetector(
     /// Reads backwards from an offset. After a difference, it continues until a page has a match and no difference, so
     /// the work grows with the loss and not with the partition.
     /// </summary>
-    /// <returns>The last page before the offset. Null if records were lost, and the history has changed.</returns>
+    /// <returns>The last records before the offset. Null if records were lost, and the history has changed.</returns>
     public async Task<ChecksumRange?> CheckAsync(
         PartitionHistory history,
         long before,
@@ -39,19 +39,21 @@ sealed partial class LossDetector(
             var from = Math.Max(extent.Start, next - PageSize);
             var records = await scanner.ReadAsync(from, next, cancellationToken);
             var matches = await CompareAsync(history, records, cancellationToken);
-            isLost |= matches.Contains(false);
-            if (!isLost)
-                return new(from, next, [.. records.Select(r => r.Offset)], [.. records.Select(r => r.Checksum)]);
-            foreach (var (record, isMatch) in records.Zip(matches).Reverse())
-                if (isMatch is not null)
-                    survivor = isMatch.Value ? survivor ?? record : null;
+            var differs = false;
+            foreach (var (record, match) in records.Zip(matches).Reverse())
+                if (match == RecordMatch.Same)
+                    survivor ??= record;
+                else if (match == RecordMatch.Different || (match == RecordMatch.InGap && survivor is null))
+                    (isLost, differs, survivor) = (true, true, null);
                 else if (survivor is null && !(rereadFrom < record.Time))
                     rereadFrom = record.Time;
-            if (matches.Contains(true) && !matches.Contains(false))
+            if (!isLost && records.Count > 0)
+                return new(from, before, [.. records.Select(r => r.Offset)], [.. records.Select(r => r.Checksum)]);
+            if (survivor is not null && !differs)
                 break;
         }
         if (!isLost)
-            return new(before, before, [], []);
+            return new(Math.Min(extent.Start, before), before, [], []);
         await RecordAsync(
             history,
             new(survivor?.Offset + 1 ?? extent.Start, survivor?.Time, rereadFrom),
@@ -60,8 +62,7 @@ sealed partial class LossDetector(
         return null;
     }
 
-    /// <returns>For each record, whether it was read at that offset before. Null if that is unknown.</returns>
-    async Task<List<bool?>> CompareAsync(
+    async Task<List<RecordMatch>> CompareAsync(
         PartitionHistory history,
         List<ScannedRecord> records,
         CancellationToken cancellationToken
@@ -73,26 +74,28 @@ sealed partial class LossDetector(
         var recorded = await store.ReadAsync(history, from, next, cancellationToken);
         var ranges = PartitionVerifier.EnsureCurrent(history, recorded).Ranges;
         var matches = records.ConvertAll(r =>
-            ranges.FirstOrDefault(c => c.Covers(r.Offset))?.Contains(r.Offset, r.Checksum)
+            ranges.FirstOrDefault(c => c.Covers(r.Offset))?.Compare(r.Offset, r.Checksum)
         );
         if (!matches.Contains(null))
-            return matches;
+            return [.. matches.Cast<RecordMatch>()];
         var origins = (await store.ReadOriginsAsync(history, from, next, cancellationToken))
             .Where(origin => origin.TopicId == history.IdAt(origin.Offset))
             .ToLookup(origin => origin.Offset);
-        return [.. records.Select((r, i) => matches[i] ?? Matches(r, origins[r.Offset].FirstOrDefault()))];
+        return [.. records.Select((r, i) => matches[i] ?? Compare(r, origins[r.Offset].FirstOrDefault()))];
     }
 
     /// <summary>A row doesn't always keep a producer's timestamp, so a different one proves nothing.</summary>
-    static bool? Matches(ScannedRecord record, StoredOrigin? stored)
+    static RecordMatch Compare(ScannedRecord record, StoredOrigin? stored)
     {
         if (stored is null)
-            return null;
+            return RecordMatch.Unknown;
         if (stored.Header is not null)
-            return stored.Header.SequenceEqual(record.IngestHeader ?? []);
+            return stored.Header.SequenceEqual(record.IngestHeader ?? []) ? RecordMatch.Same : RecordMatch.Different;
         if (record.Time == stored.LoggedAt || record.Time == stored.ReceivedAt)
-            return true;
-        return stored.IsEvent && record.Timestamp.Type == TimestampType.LogAppendTime ? false : null;
+            return RecordMatch.Same;
+        return stored.IsEvent && record.Timestamp.Type == TimestampType.LogAppendTime
+            ? RecordMatch.Different
+            : RecordMatch.Unknown;
     }
 
     async Task RecordAsync(PartitionHistory history, Divergence divergence, CancellationToken cancellationToken)

@@ -97,7 +97,7 @@ sealed class PartitionVerifier(
     /// <summary>Makes the next start scan the partition. An anchor may be lost, or just removed by compaction.</summary>
     public void DistrustAnchor() => _distrustsAnchor = true;
 
-    /// <summary>Compares a batch with the history and records its new part. Call it before the batch has any effect.</summary>
+    /// <summary>Compares a batch with the history and records its new part. Call it before its offsets are committed.</summary>
     /// <exception cref="RecordsChangedException">Another record was read at one of these offsets.</exception>
     /// <exception cref="FencedException">The history has changed.</exception>
     public async Task VerifyAsync(RecordBatch batch, CancellationToken cancellationToken)
@@ -105,9 +105,7 @@ sealed class PartitionVerifier(
         var rest = RecordChecksum.Of(batch);
         while (rest.From != _history.Head || !await TryAppendAsync(rest, cancellationToken))
         {
-            foreach (var range in await ReadAsync(rest.From, rest.Next, cancellationToken))
-                if ((_differsAt = range.FirstDifference(rest)) is { } offset)
-                    throw new RecordsChangedException(offset);
+            await CompareAsync(rest, cancellationToken);
             if (_history.Head >= rest.Next || (_history.Head < rest.From && beyondHead == BeyondHead.Continue))
                 return;
             EnsureRecorded(rest.From);
@@ -127,6 +125,23 @@ sealed class PartitionVerifier(
         recorded?.Generation == history.Generation
             ? recorded
             : throw new FencedException($"{history} is no longer in generation {history.Generation}");
+
+    async Task CompareAsync(ChecksumRange read, CancellationToken cancellationToken)
+    {
+        var ranges = await ReadAsync(read.From, read.Next, cancellationToken);
+        long? filledGap = null;
+        foreach (var (offset, match) in ranges.SelectMany(range => range.Mismatches(read)))
+        {
+            if (match == RecordMatch.Different)
+            {
+                _differsAt = offset;
+                throw new RecordsChangedException(offset);
+            }
+            filledGap ??= offset;
+        }
+        if (filledGap is { } gap && await detector.CheckAsync(_history, _history.Head, cancellationToken) is null)
+            throw new RecordsChangedException(gap);
+    }
 
     void EnsureRecorded(long position)
     {

@@ -1,24 +1,37 @@
 namespace Pipeline.Sinks.Offsets;
 
+/// <summary>How a record compares with what was read at its offset before.</summary>
+enum RecordMatch
+{
+    Unknown,
+    Same,
+    Different,
+
+    /// <summary>
+    /// The offset had no record. That is a difference unless a later record is the same, because each replica of a
+    /// partition is compacted on its own.
+    /// </summary>
+    InGap,
+}
+
 /// <summary>The checksums of all records from one offset up to another. Other offsets in it have no record.</summary>
 /// <param name="Offsets">Ascending, one for each checksum.</param>
 sealed record ChecksumRange(long From, long Next, long[] Offsets, int[] Checksums)
 {
     public bool Covers(long offset) => offset >= From && offset < Next;
 
-    public bool Contains(long offset, int checksum) =>
-        Array.BinarySearch(Offsets, offset) is >= 0 and var index && Checksums[index] == checksum;
+    /// <summary>Compares a record at an offset in this range.</summary>
+    public RecordMatch Compare(long offset, int checksum) =>
+        Array.BinarySearch(Offsets, offset) is not (>= 0 and var index) ? RecordMatch.InGap
+        : Checksums[index] == checksum ? RecordMatch.Same
+        : RecordMatch.Different;
 
-    /// <summary>
-    /// The first record of a later read that this range contradicts. A missing record is no difference, because
-    /// compaction removes records.
-    /// </summary>
-    public long? FirstDifference(ChecksumRange later)
+    /// <summary>The records of a later read that this range covers but doesn't have.</summary>
+    public IEnumerable<(long Offset, RecordMatch Match)> Mismatches(ChecksumRange later)
     {
         for (var (i, end) = (later.IndexOf(From), later.IndexOf(Next)); i < end; i++)
-            if (!Contains(later.Offsets[i], later.Checksums[i]))
-                return later.Offsets[i];
-        return null;
+            if (Compare(later.Offsets[i], later.Checksums[i]) is not RecordMatch.Same and var match)
+                yield return (later.Offsets[i], match);
     }
 
     public ChecksumRange StartingAt(long from) =>

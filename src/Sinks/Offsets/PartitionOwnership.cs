@@ -112,13 +112,7 @@ sealed class PartitionOwnership(OwnershipRules rules)
             && source.History?.Resume(open.TopicId, open.NextOffset) is var (id, offset)
             && id != open.TopicId
         )
-        {
-            // Committed by itself, so that an operator sees the new row if its records have expired.
-            await CloseAsync(session, open, cancellationToken);
-            await InsertAsync(session, source with { TopicId = id }, offset, cancellationToken);
-            await transaction.CommitAsync(cancellationToken);
-            return null;
-        }
+            return await MoveAsync(open, id, offset);
         if (stored is null)
             await InsertAsync(session, source, extent.Start, cancellationToken);
         else if (stored.Value.NextOffset > extent.End)
@@ -129,10 +123,23 @@ sealed class PartitionOwnership(OwnershipRules rules)
                     + $"but the partition ends at {extent.End}. The broker has lost records."
             );
         else if (stored.Value.NextOffset < extent.Start)
+        {
             await AcceptLossAsync(session, source, stored.Value, extent, cancellationToken);
+            if (source.History?.IdAt(extent.Start) is { } later && later != source.TopicId)
+                return await MoveAsync(stored.Value, later, extent.Start);
+        }
         var fence = await RaiseEpochAsync(session, source, extent, revision, cancellationToken);
         await transaction.CommitAsync(cancellationToken);
         return fence;
+
+        // Committed by itself, so that an operator sees the new row if its records have expired.
+        async Task<Fence?> MoveAsync(StoredLog from, string generationId, long start)
+        {
+            await CloseAsync(session, from, cancellationToken);
+            await InsertAsync(session, source with { TopicId = generationId }, start, cancellationToken);
+            await transaction.CommitAsync(cancellationToken);
+            return null;
+        }
     }
 
     /// <summary>

@@ -145,15 +145,56 @@ public sealed class PartitionWorkerTests
         Assert.Equal((1, 3), (quiet.Acquired, quiet.Tended));
     }
 
+    [Fact]
+    public async Task A_partition_that_keeps_failing_says_so_until_it_stores_a_batch_even_with_the_longest_linger()
+    {
+        await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
+        var (clock, quiet) = (new ManualClock(DateTimeOffset.UnixEpoch), new Quiet { IsUnavailable = true });
+        var metrics = ActivatorUtilities.CreateInstance<ProcessorMetrics>(services, TimeProvider.System);
+        var options = new ProcessorsOptions { BatchLinger = TimeSpan.FromSeconds(10) };
+        var settings = new WorkerSettings(
+            "quiet",
+            options,
+            new Turns(1),
+            clock,
+            metrics,
+            NullLogger.Instance,
+            default,
+            e => Assert.Fail(e.ToString())
+        );
+        var worker = new PartitionWorker(new TopicPartition("t", 0), quiet, new NoSource(), settings);
+        Task AdvanceUntilAsync(string what, Func<bool> condition) =>
+            Until.TrueAsync(what, TimeSpan.FromSeconds(10), () =>
+            {
+                clock.Advance(TimeSpan.FromSeconds(4));
+                return condition();
+            });
+        worker.Begin();
+        await Until.TrueAsync("it has failed", TimeSpan.FromSeconds(10), () => worker.Failures.Count > 0);
+        Assert.False(worker.KeepsFailing);
+        clock.Advance(TimeSpan.FromMinutes(3));
+        Assert.True(worker.KeepsFailing);
+
+        quiet.IsUnavailable = false;
+        await AdvanceUntilAsync("it is acquired", () => worker.HasPlace);
+        worker.Queue.Restart(5);
+        worker.Queue.Add(Record(5));
+        await AdvanceUntilAsync("the record is processed", () => worker is { NextOffset: 6, KeepsFailing: false });
+        await worker.EndAsync();
+    }
+
     sealed class Quiet : IPartitionProcessor
     {
+        public bool IsUnavailable { get; set; }
+
         public int Acquired { get; private set; }
 
         public int Tended { get; private set; }
 
         public PartitionCounts Counts => PartitionCounts.None;
 
-        public Task<long> AcquireAsync(CancellationToken stop) => Task.FromResult((long)++Acquired);
+        public Task<long> AcquireAsync(CancellationToken stop) =>
+            IsUnavailable ? throw new NpgsqlException("unavailable") : Task.FromResult((long)++Acquired);
 
         public Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop) => Task.FromResult(batch.Next);
 

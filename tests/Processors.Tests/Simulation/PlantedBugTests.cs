@@ -16,7 +16,7 @@ public sealed class PlantedBugTests
     [InlineData(Bug.UncommittedIdsBelieved, Invariant.NothingMissing)]
     [InlineData(Bug.LostCommitIsSuccess, Invariant.EverythingIsStoredInTime)]
     [InlineData(Bug.LostCommitSentAgain, Invariant.StoredOnce, Invariant.Conservation)]
-    [InlineData(Bug.ReadsOnWithoutSeek, Invariant.NothingMissing, Invariant.RowIsItsRecord)]
+    [InlineData(Bug.ReadsOnWithoutSeek, Invariant.EverythingIsStoredInTime)]
     [InlineData(Bug.ReleaseUnderOldEpoch, Invariant.NoWriteUnderAnOldEpoch)]
     [InlineData(Bug.GapBelievedAtOnce, Invariant.NothingMissing)]
     [InlineData(Bug.ZombieSessionKept, Invariant.EverythingIsStoredInTime)]

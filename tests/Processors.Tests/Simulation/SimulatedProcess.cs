@@ -46,7 +46,7 @@ sealed class SimulatedProcess
             Scheduler = Actor,
             Random = world.Order.Random,
             // Otherwise idle owners would use up the steps of every run.
-            CheckEvery = world.Faults.StoreGoesBack ? TimeSpan.FromSeconds(10) : Timeout.InfiniteTimeSpan,
+            CheckEvery = world.Faults.StoreGoesBack ? TimeSpan.FromSeconds(10) : null,
         };
         IsOlder = world.Order.Chance(world.Faults.Older);
         _processor = NewProcessor();

@@ -34,7 +34,7 @@ public sealed class VerificationTests
         await using var topic = await TestTopic.CreateAsync($"connections-{Guid.NewGuid():N}", 1);
         await topic.PublishAsync([new TopicRecord([1], [1], 0)]);
         var connections = new BrokerConnections();
-        var options = new KafkaOptions { BootstrapServers = TestServers.Kafka, Client = { ["log_level"] = "3" } };
+        var options = new KafkaOptions { BootstrapServers = TestServers.Kafka, Client = { ["log.queue"] = "true" } };
         using var consumer = new ConsumerBuilder<byte[], byte[]>(
             BrokerConnections.WithLog(options.Consumer(topic.Name, TimeSpan.Zero))
         )

@@ -128,6 +128,19 @@ public sealed class LogMismatchTests
         );
     }
 
+    [Fact]
+    public async Task An_accepted_loss_that_reaches_into_the_next_generation_continues_in_that_one()
+    {
+        await using var store = await Store.MigratedAsync();
+        await (await store.OwnerAsync()).WriteAsync(Batch(0, 2, Row(0), Row(1)), Stop);
+        var log = Store.Log();
+        log = log with { History = new(log.Topic, log.TopicId, log.Partition, [new LostTail(5, 9, false)]) };
+        await AcceptAsync(store, "loss");
+        var fence = await store.Writer("two").AcquireAsync(log, new PartitionExtent(7, 10), Stop);
+        Assert.Equal(($"{log.TopicId}~1", 7), (fence.Log.TopicId, fence.NextOffset));
+        await store.AssertConservedAsync();
+    }
+
     static async Task StopsAsync(Store store, string code, ConsumerPartition log, PartitionExtent extent)
     {
         var before = await Rows(store, "SELECT o::text FROM rev_1.offsets o ORDER BY 1");
