@@ -28,35 +28,29 @@ sealed class PendingWork(
     readonly Lock _lock = new();
     Task<StatusReading>? _reading;
 
-    /// <summary>Concurrent requests share one reading, because each needs its own Kafka client.</summary>
-    public async Task<List<IncompleteReason>> FindAsync(CompletenessScope scope, CancellationToken cancellationToken)
-    {
-        Task<StatusReading> reading;
-        lock (_lock)
-            reading = _reading = _reading is { IsCompleted: false }
-                ? _reading
-                : Task.Run(() => reader.ReadAsync(CancellationToken.None), CancellationToken.None);
-        return await FindAsync(scope, await reading.WaitAsync(cancellationToken), cancellationToken);
-    }
+    public Task<List<IncompleteReason>> FindAsync(CompletenessScope scope, CancellationToken cancellationToken) =>
+        FindAsync(scope, null, cancellationToken);
 
+    /// <param name="reading">The caller's own, or null to measure the backlog.</param>
     public async Task<List<IncompleteReason>> FindAsync(
         CompletenessScope scope,
-        StatusReading reading,
+        StatusReading? reading,
         CancellationToken cancellationToken
     )
     {
+        // Before Kafka, so that the backlog includes whatever these have delivered.
+        var rows = await connectors.ListAsync(scope.Tenant, cancellationToken);
+        var isQueued = await database.Command(QueuedSql, scope.Tenant).SingleAsync<bool>(cancellationToken);
+        reading ??= await ReadSharedAsync().WaitAsync(cancellationToken);
+
         List<IncompleteReason> reasons = [];
         if (reading.Status.Consumers[0].State == "stopped")
             reasons.Add(IncompleteReason.PartitionStopped);
-        else if (reading.Status.EventsBehind is null)
+        else if (reading.IsBacklogUnknown)
             reasons.Add(IncompleteReason.BacklogUnknown with { IsBacklog = lastKnown.Unstored?.Oldest is not null });
-        if (
-            await database.Command(QueuedSql, scope.Tenant).SingleAsync<bool>(cancellationToken)
-            || await AreEventsWaitingAsync(reading, cancellationToken)
-        )
+        if (isQueued || await AreEventsWaitingAsync(reading, cancellationToken))
             reasons.Add(IncompleteReason.EventsWaiting);
 
-        var rows = await connectors.ListAsync(scope.Tenant, cancellationToken);
         // While the period is in progress, no sync can be later than its end.
         var isOver = scope.Until <= clock.GetUtcNow().UtcDateTime;
         bool IsBehind(ConnectorRow row) =>
@@ -72,12 +66,27 @@ sealed class PendingWork(
     }
 
     /// <summary>
+    /// Returns a reading that starts after this call. Concurrent requests share it, because each needs a Kafka client.
+    /// </summary>
+    async Task<StatusReading> ReadSharedAsync()
+    {
+        if (_reading is Task earlier)
+            await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task<StatusReading> reading;
+        lock (_lock)
+            reading = _reading = _reading is { IsCompleted: false }
+                ? _reading
+                : Task.Run(() => reader.ReadAsync(CancellationToken.None), CancellationToken.None);
+        return await reading;
+    }
+
+    /// <summary>
     /// A busy topic always holds a few new events. Ignoring them would miss a file that was just imported, and reporting
     /// them would make the result flicker. So this waits for them, until the status would call them behind.
     /// </summary>
     async Task<bool> AreEventsWaitingAsync(StatusReading reading, CancellationToken cancellationToken)
     {
-        if (reading is not ({ EventsBehind: > 0 } status, { Unstored: { } unstored } topic))
+        if (reading is not ({ EventsBehind: > 0 } status, { Unstored: { } unstored } topic, _))
             return false;
         if (status.Cause is not (null or "acquiring"))
             return true;

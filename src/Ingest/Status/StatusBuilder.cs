@@ -26,6 +26,9 @@ sealed class StatusBuilder(
     /// <summary>A busy pipeline always has some events in flight, so younger ones don't count as behind.</summary>
     public static readonly TimeSpan InFlightFor = TimeSpan.FromSeconds(10);
 
+    /// <summary>Records without a usable timestamp have no age, so this many of them count as in flight.</summary>
+    const int UndatedLagMax = 1000;
+
     static readonly string[] StatesWorstFirst = ["stopped", "paused", "waiting", "acquiring", Running],
         BreakersWorstFirst = ["open", "half_open", "closed"];
 
@@ -97,16 +100,23 @@ sealed class StatusBuilder(
     /// <returns>Zero only if it is certain that nothing waits.</returns>
     long? CountUnstored(string state)
     {
-        var others = OtherEventPartitions;
-        var events = topic?.Unstored?.Events + others.Sum(LagOf);
-        // The stored offset of a stopped partition may be beyond its end, which hides new events.
-        var mayBeMore =
-            state == "stopped"
-            || topic is { IsTruncated: true }
-            || others.Exists(p => LagOf(p) is null)
-            || state != Running && (database!.HasOtherTopics || others.Count > 0);
-        return events == 0 && mayBeMore ? null : events;
+        var events = topic?.Unstored?.Events + OtherEventPartitions.Sum(LagOf);
+        return events == 0 && MayBeMore(state) ? null : events;
     }
+
+    /// <summary>The stored offset of a stopped partition may be beyond its end, which hides new events.</summary>
+    bool MayBeMore(string state) =>
+        state == "stopped"
+        || topic is { IsTruncated: true }
+        || OtherEventPartitions.Exists(p => LagOf(p) is null)
+        || state != Running && (database!.HasOtherTopics || OtherEventPartitions.Count > 0);
+
+    /// <summary>Whether events may be waiting that the status neither counts nor calls behind.</summary>
+    public bool IsBacklogUnknown(PipelineStatus status) =>
+        status.EventsBehind is null
+        || MayBeMore(status.Consumers[0].State)
+        || OtherEventPartitions.Exists(p => p.OldestAt is null && LagOf(p) > UndatedLagMax)
+        || Live.Any(h => $"{h.Health["missing_topics"]}".Contains("EventTopics", StringComparison.Ordinal));
 
     DateTimeOffset? OldestUnstored() =>
         OtherEventPartitions.Select(p => p.OldestAt).Append(topic?.Unstored?.Oldest).Min();

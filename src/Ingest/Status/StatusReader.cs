@@ -26,7 +26,7 @@ sealed record TopicSnapshot(IReadOnlyDictionary<int, long> Ends, double? RatePer
 
 /// <param name="Status">Its completeness is not checked yet.</param>
 /// <param name="Topic">Null if Kafka is unavailable.</param>
-sealed record StatusReading(PipelineStatus Status, TopicSnapshot? Topic);
+sealed record StatusReading(PipelineStatus Status, TopicSnapshot? Topic, bool IsBacklogUnknown);
 
 /// <summary>
 /// Measures the backlog for each request. <see cref="TopicBacklog"/> won't do, because it is up to 10 seconds old and
@@ -57,7 +57,9 @@ sealed class StatusReader(
         var topic = TryAsync(Dependencies.Kafka, KafkaTimeout, ReadTopicAsync, cancellationToken);
         var stored = await TryAsync(Dependencies.Postgres, PostgresTimeout, ReadDatabaseAsync, cancellationToken);
         var probes = watch.Dependencies.Where(d => d.State is not null).ToDictionary(d => d.Name, d => d.State!);
-        return new(new StatusBuilder(kafka.EventsTopic, await topic, stored, probes).Build(now), await topic);
+        var builder = new StatusBuilder(kafka.EventsTopic, await topic, stored, probes);
+        var status = builder.Build(now);
+        return new(status, await topic, builder.IsBacklogUnknown(status));
     }
 
     async Task<DatabaseSnapshot> ReadDatabaseAsync(CancellationToken cancellationToken)

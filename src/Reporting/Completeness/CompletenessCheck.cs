@@ -1,3 +1,5 @@
+using Pipeline.Reporting.Queries;
+
 namespace Pipeline.Reporting.Completeness;
 
 /// <summary>Work that has not reached PostgreSQL yet. The host knows about Kafka, the processors and the connectors.</summary>
@@ -42,7 +44,14 @@ sealed class CompletenessCheck(
         reasons.AddRange(await missingWork.FindIncidentsAsync(cancellationToken));
         if (await missingWork.HasDroppedAsync(scope, cancellationToken))
             reasons.Add(IncompleteReason.EventsDropped);
-        if (await missingWork.CountDeadLettersAsync(scope, cancellationToken) is > 0 and var deadLetters)
+        // The state at a moment depends on all earlier work. An operator can close old dead letters.
+        var deadLetterScope = scope is { IsPeriodTotal: false, Query: { } recent }
+            ? scope with
+            {
+                Query = recent with { Edges = [TimeLimits.Beginning, scope.Until] },
+            }
+            : scope;
+        if (await missingWork.CountDeadLettersAsync(deadLetterScope, cancellationToken) is > 0 and var deadLetters)
         {
             // Some may belong to projects that the caller must not learn about.
             var isCountVisible = scope.Http.Caller().ProjectId is null;
