@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Pipeline.Hosting;
@@ -12,7 +13,18 @@ static partial class Passwords
 
     const string SecretName = "(password|pwd|token|secret|[:_-]key|PseudonymKey)";
 
-    public static string Hide(string text) => AfterName().Replace(InAddress().Replace(text, Hidden), Hidden);
+    /// <summary>Both patterns see the original text, because a match of one may contain the start of the other.</summary>
+    public static string Hide(string text)
+    {
+        var (shown, end) = (new StringBuilder(), 0);
+        foreach (var match in InAddress().Matches(text).Concat(AfterName().Matches(text)).OrderBy(m => m.Index))
+        {
+            if (match.Index > end)
+                shown.Append(text[end..match.Index]).Append(Hidden);
+            end = Math.Max(end, match.Index + match.Length);
+        }
+        return shown.Append(text[end..]).ToString();
+    }
 
     /// <summary>Whether the argument after this one is a secret, as after <c>--password</c>.</summary>
     public static bool IsSecretOption(string argument) => SecretOption().IsMatch(argument);

@@ -52,7 +52,9 @@ static class ReplicaReads
         if (string.IsNullOrWhiteSpace(configuration[PostgresOptions.ReplicaSetting]))
             return;
         services.AddKeyedSingleton(ReadReplica.Key, (p, _) =>
-            NpgsqlDataSource.Create(p.GetRequiredService<PostgresOptions>().BuildReplica("pipeline-statistics"))
+            SessionSettings.CreateDataSource(
+                p.GetRequiredService<PostgresOptions>().BuildReplica("pipeline-statistics")
+            )
         );
         services.AddSingleton<ReadReplica>();
         services.AddDependency(ReadReplica.Key, p => p.GetRequiredService<ReadReplica>().ProbeAsync);

@@ -77,6 +77,9 @@ static class DoctorCommand
                     ("finding", "finding"),
                     ("fix", "mend")
                 );
+                if (!parsed.GetValue(Listing.Json))
+                    foreach (var note in ServerFindings.Notes((await servers)?["servers"] as JsonArray))
+                        Console.Error.WriteLine(Shown.Line($"note: {note.Host}: {note.What}; {note.Fix}"));
                 return findings.Count > 0 ? CommandLine.Refused : CommandLine.Done;
             }
         );

@@ -7,6 +7,7 @@ using Pipeline.Contracts;
 using Pipeline.Hosting;
 using Pipeline.Ingest;
 using Pipeline.Processors;
+using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Cli.Demo;
@@ -50,7 +51,7 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
         Environment.SetEnvironmentVariable("no_proxy", $"127.0.0.1,{direct}");
 
         // A running host would retry a failed migration forever.
-        await using (var database = NpgsqlDataSource.Create(postgres))
+        await using (var database = SessionSettings.CreateDataSource(new NpgsqlConnectionStringBuilder(postgres)))
             await new Migrations(database).ApplyAsync(Stopping);
         var processors = await StartAsync(
             ProcessorsHost.Program("pipeline process") with

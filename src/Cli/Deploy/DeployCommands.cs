@@ -70,7 +70,7 @@ static class DeployCommands
     static int Render(string target, string path, string? output)
     {
         var problems = new Problems();
-        var files = (Load(path, problems), target) switch
+        var files = (Load(path, problems, target == "helm" ? "Keys" : "None"), target) switch
         {
             (null, _) => [],
             ({ } deployment, "systemd") => new SystemdDropIns(deployment, problems).Render(),
@@ -99,7 +99,7 @@ static class DeployCommands
         return CommandLine.Done;
     }
 
-    static Deployment? Load(string path, Problems problems)
+    static Deployment? Load(string path, Problems problems, string defaultAuthMode = "None")
     {
         if (!File.Exists(path))
             throw new IOException(
@@ -113,7 +113,7 @@ static class DeployCommands
         RoleChecks.Run(deployment, problems);
         CapacityChecks.Run(deployment, problems);
         SettingChecks.Run(deployment, problems);
-        AgreementChecks.Run(deployment, problems);
+        AgreementChecks.Run(deployment, defaultAuthMode, problems);
         return deployment;
     }
 

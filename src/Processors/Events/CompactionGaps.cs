@@ -30,7 +30,11 @@ sealed partial class CompactionGaps(
     /// <summary>Call this before a batch with gaps is stored, so that a crash can't lose the incident.</summary>
     public async Task RecordAsync(ConsumerPartition source, RecordBatch batch, CancellationToken cancellationToken)
     {
-        if (!(await topics.ReadCachedAsync(source.Topic, cancellationToken)).IsCompacted)
+        // An operator may have corrected the policy while these records were waiting.
+        var wasCompacted =
+            batch.Records is [var first, ..]
+            && topics.WasCompactedSince(source.Topic, first.Message.Timestamp.UnixTimestampMs);
+        if (!wasCompacted && !(await topics.ReadCachedAsync(source.Topic, cancellationToken)).IsCompacted)
             return;
         var from = batch.From + batch.Records.TakeWhile((r, i) => r.Offset.Value == batch.From + i).Count();
         var to = batch.Next - batch.Records.Reverse().TakeWhile((r, i) => r.Offset.Value == batch.Next - 1 - i).Count();

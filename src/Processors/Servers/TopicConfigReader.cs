@@ -12,6 +12,11 @@ sealed class TopicConfigReader(SharedClient<IAdminClient> admin, TimeProvider cl
         CacheTime = TimeSpan.FromSeconds(10);
 
     readonly ConcurrentDictionary<string, (TopicConfig Config, long ReadAt)> _cache = new();
+    readonly ConcurrentDictionary<string, long> _compactedAtMs = new();
+
+    /// <summary>Whether this process has seen the topic compacted since a record with this timestamp was written.</summary>
+    public bool WasCompactedSince(string topic, long timestampMs) =>
+        _compactedAtMs.TryGetValue(topic, out var seenMs) && timestampMs <= seenMs;
 
     /// <inheritdoc cref="ReadAsync"/>
     public async Task<TopicConfig> ReadCachedAsync(string topic, CancellationToken cancellationToken) =>
@@ -26,6 +31,8 @@ sealed class TopicConfigReader(SharedClient<IAdminClient> admin, TimeProvider cl
         {
             var config = await DescribeAsync(topic).WaitAsync(Timeout * 3, clock, cancellationToken);
             _cache[topic] = (config, clock.GetTimestamp());
+            if (config.IsCompacted)
+                _compactedAtMs[topic] = clock.GetUtcNow().ToUnixTimeMilliseconds();
             return config;
         }
         catch (Exception e) when (e is TimeoutException or ObjectDisposedException)

@@ -29,6 +29,8 @@ public sealed class HiddenPasswordTests
     [InlineData("demo", $"--postgress={Address}")]
     [InlineData("demo", "--port", Address)]
     [InlineData("demo", "Host=127.0.0.1;Password=a hunter2")]
+    [InlineData("demo", "Host=127.0.0.1:1;Password=a@hunter2")]
+    [InlineData("demo", "postgres://127.0.0.1:1/db?password=a@hunter2")]
     [InlineData("demo", "--password", "hunter2")]
     [InlineData("lag", "--api-key=hunter2")]
     [InlineData("doctor", "--Pipeline:Influx:Token", "hunter2")]

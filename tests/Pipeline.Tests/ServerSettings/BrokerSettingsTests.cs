@@ -73,6 +73,11 @@ public sealed class BrokerSettingsTests(StrictBroker broker) : IClassFixture<Str
                 "SELECT concat_ws(' ', kind, from_offset, to_offset) FROM control.incidents WHERE is_event_topic"
             )
         );
+        var status = await PipelineUnderTest.Http.GetStringAsync(
+            new Uri(ingest.Url, "api/v1/ops/status"),
+            TestContext.Current.CancellationToken
+        );
+        Assert.Contains("events_compacted", status, StringComparison.Ordinal);
         var problem = $"{pipeline.Topic.Name} has cleanup.policy=compact";
         await DoctorReportsAsync(ingest, processors, problem);
         await processors.LoggedAsync(problem, TimeSpan.FromSeconds(30));

@@ -234,7 +234,11 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
         )
             return 0;
         world.Met(Transition.GapOfTheClient);
-        return world.Order.Random.NextInt64(1, log.End - offset + 1);
+        var skipped = world.Order.Random.NextInt64(1, log.End - offset + 1);
+        // Retention may then remove them before they are read again.
+        if (!world.Faults.KafkaGoesBack && world.Order.Chance(0.05))
+            log.RemoveBefore(offset + skipped);
+        return skipped;
     }
 
     void Halt(Reader reader)

@@ -9,9 +9,9 @@ static class AgreementChecks
 {
     const string Code = "conflicting_settings";
 
-    public static void Run(Deployment deployment, Problems problems)
+    public static void Run(Deployment deployment, string defaultAuthMode, Problems problems)
     {
-        CheckAuthMode(deployment, "None", problems);
+        CheckAuthMode(deployment, defaultAuthMode, problems);
         CheckKeys(deployment.Services, problems);
         CheckSharedNames(deployment.Services, problems);
         CheckTopic(deployment, "EventsTopic", "EventTopics", Topics.EfficiencyEvents, Roles.EventsPostgres, problems);
@@ -23,7 +23,7 @@ static class AgreementChecks
     }
 
     /// <param name="defaultMode">The mode of a service that sets none, which depends on the target.</param>
-    public static void CheckAuthMode(Deployment deployment, string defaultMode, Problems problems) =>
+    static void CheckAuthMode(Deployment deployment, string defaultMode, Problems problems) =>
         RequireSame(
             deployment.Services,
             "Pipeline:Auth:Mode",

@@ -52,7 +52,6 @@ static class HelmValues
     static void Check(Deployment deployment, Problems problems)
     {
         RejectHostAll(deployment, "The chart", problems);
-        AgreementChecks.CheckAuthMode(deployment, defaultMode: "Keys", problems);
         foreach (var service in deployment.Services)
             if (service.Host == HostKind.Ingest && service != deployment.MainIngest)
                 problems.Unsupported(

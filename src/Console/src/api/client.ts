@@ -76,6 +76,9 @@ async function send(method: Method, route: string, input: UntypedInput, signal?:
   if (tenant) headers.set('X-Tenant', String.fromCharCode(...new TextEncoder().encode(tenant)));
   const isJson = input.body !== undefined && !(input.body instanceof Blob);
   if (isJson) headers.set('Content-Type', 'application/json');
+  // Behind some proxies, only a type that a foreign page can't send shows that a POST comes from the console.
+  else if (method === 'post' && ['', 'text/plain'].includes((input.body as Blob | undefined)?.type ?? ''))
+    headers.set('Content-Type', input.body ? 'application/octet-stream' : 'application/json');
   const body = isJson ? JSON.stringify(input.body) : (input.body as Blob | undefined);
 
   const response = await fetch(url, { method: method.toUpperCase(), headers, body, signal }).catch(() => {

@@ -57,7 +57,8 @@ public sealed class RabbitMqOptions : IValidatableObject
 
     /// <summary>
     /// How many unacknowledged deliveries, for example after crashes, turn a message into a dead letter. It is a queue
-    /// argument, so changing it needs a new queue. Default 5.
+    /// argument, so changing it needs a new queue. RabbitMQ 4.3 and later don't count negative acknowledgements or
+    /// consumer timeouts. Default 5.
     /// </summary>
     [Range(1, 1000)]
     public int DeliveryLimit { get; set; } = 5;
