@@ -55,11 +55,13 @@ public sealed class StoppedProcessorTests
     }
 
     /// <summary>
-    /// Either the fence raised, or the session had been ended by the new owner or the server's own timeout.
+    /// Either the fence raised, or the session had been ended by the new owner or the server's own timeout. A
+    /// client inside COPY writes to the closed socket before it reads the server's message.
     /// </summary>
     static bool WasRefused(string output) =>
         output.Contains("PL001", StringComparison.Ordinal)
         || output.Contains("terminating connection", StringComparison.Ordinal)
+        || output.Contains("waiting to retry: Exception while writing to stream", StringComparison.Ordinal)
         || output.Contains("the connection was lost during COMMIT", StringComparison.Ordinal);
 
     static async Task BothStopInOrderAsync(HostProcess host) =>

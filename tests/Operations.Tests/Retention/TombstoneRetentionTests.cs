@@ -12,6 +12,9 @@ public sealed class TombstoneRetentionTests
 
     static readonly DateTime May = new(2024, 5, 1, 0, 0, 0, DateTimeKind.Utc);
 
+    static Task<List<long>> VersionsAsync(Store store) =>
+        store.Database.RowsAsync("SELECT version FROM control.tombstones ORDER BY 1", r => r.GetInt64(0));
+
     [Fact]
     public async Task Tombstones_covered_by_a_later_one_are_removed_and_their_events_stay_covered()
     {
@@ -22,14 +25,13 @@ public sealed class TombstoneRetentionTests
         await requests.CreateAsync("default", "u", null, May.AddHours(1), Stop);
         await requests.CreateAsync("default", "v", null, null, Stop);
         await requests.CreateAsync("other", "u", null, null, Stop);
+        var firstFive = await VersionsAsync(store);
         Assert.Equal(1, await MergeAsync(store));
         await requests.CreateAsync("default", "u", null, null, Stop);
+        var sixth = (await VersionsAsync(store))[^1];
         Assert.Equal(2, await MergeAsync(store));
         Assert.Equal(0, await MergeAsync(store));
-        Assert.Equal(
-            [4L, 5, 6],
-            await store.Database.RowsAsync("SELECT version FROM control.tombstones ORDER BY 1", r => r.GetInt64(0))
-        );
+        Assert.Equal([firstFive[3], firstFive[4], sixth], await VersionsAsync(store));
         // A new session still drops every event that any of the six covered.
         var writer = await store.OwnerAsync();
         Assert.Equal(
@@ -54,12 +56,13 @@ public sealed class TombstoneRetentionTests
             Stop
         );
         await using var session = await store.Sessions.OpenConnectionAsync(Stop);
+        var second = (await VersionsAsync(store))[1];
         Assert.Equal(0, await TombstoneRetention.TrimAsync(session, DateTime.UtcNow.AddDays(-1), Stop));
         Assert.Equal(1, await TombstoneRetention.TrimAsync(session, DateTime.UtcNow.AddDays(1), Stop));
-        Assert.Equal(2, await store.Database.ValueAsync<long>("SELECT version FROM control.tombstones"));
+        Assert.Equal(second, await store.Database.ValueAsync<long>("SELECT version FROM control.tombstones"));
         // Versions are not reused.
         await requests.CreateAsync("default", "w", null, null, Stop);
-        Assert.Equal(3, await store.Database.ValueAsync<long>("SELECT max(version) FROM control.tombstones"));
+        Assert.Single(await VersionsAsync(store), version => version > second);
     }
 
     static async Task<long> MergeAsync(Store store)

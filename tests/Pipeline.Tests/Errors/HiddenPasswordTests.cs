@@ -9,9 +9,10 @@ public sealed class HiddenPasswordTests
 
     [Theory]
     [InlineData(Address)]
-    [InlineData("postgres://ada:hunter2/hunter2@127.0.0.1:1/db")]
-    [InlineData("postgres://ada:1?hunter2@127.0.0.1:1/db?sslmode=require")]
-    [InlineData("postgres://ada:hunter2/db")]
+    // In these, the user's name can be taken for the host.
+    [InlineData("postgres://localhost:1/hunter2@127.0.0.1:1/db")]
+    [InlineData("postgres://localhost:1?hunter2@127.0.0.1:1/db?sslmode=require")]
+    [InlineData("postgres://localhost:$hunter2/db")]
     [InlineData("postgres://127.0.0.1:1/db&password=hunter2")]
     [InlineData("postgre://ada:hunter2@127.0.0.1:1/db?sslmode=require")]
     [InlineData("ada:hunter2@127.0.0.1:1")]
@@ -46,11 +47,11 @@ public sealed class HiddenPasswordTests
         AssertHiddenAsync(args);
 
     [Theory]
-    [InlineData("'amqp://ada:a/b@c d@host/x' is wrong.", "'amqp://ada:***@host/x' is wrong.")]
+    [InlineData("'amqp://localhost:1/b@c d@localhost/x' is wrong.", "'amqp://localhost:***@localhost/x' is wrong.")]
     [InlineData("ada:secret@host", "ada:***@host")]
     [InlineData("Unknown: 'Host=db;Password=a;b'.", "Unknown: 'Host=db;Password=***'.")]
-    [InlineData("Expected amqp://user:password@host:port/vhost.", null)]
-    [InlineData("Cannot reach postgres://ada@host:5432/db. Set Pipeline:Auth:Mode=Keys.", null)]
+    [InlineData("Expected amqp://user:password@localhost:5672/vhost.", null)]
+    [InlineData("Cannot reach postgres://ada@localhost:5432/db. Set Pipeline:Auth:Mode=Keys.", null)]
     [InlineData("Unknown user: ada@example.org", null)]
     public void The_rest_of_an_error_is_kept(string error, string? shown) =>
         Assert.Equal(shown ?? error, Passwords.Hide(error));

@@ -34,7 +34,11 @@ static class InProcessCommand
                     .. words,
                     .. command.Arguments.Select(a => Example(a, file)),
                     .. command.Options.Where(o => o.Required).Select(o => $"{o.Name}={Example(o, file)}"),
-                    .. command.Options.Select(o => o.Name).Intersect(["--all", "--yes", "--without-erasures"]),
+                    .. command.Options.Select(o => o.Name).Intersect(["--yes", "--without-erasures"]),
+                    // --all takes the place of a list of ids.
+                    .. command
+                        .Options.Select(o => o.Name)
+                        .Where(name => name == "--all" && !command.Arguments.Any(a => a is Argument<long[]>)),
                 ]
             );
     }
