@@ -31,7 +31,10 @@ test('reports warn about lost records until an operator acknowledges the inciden
   await page.getByRole('button', { name: 'Acknowledge the loss in restored.events' }).click();
   await expect(page.getByRole('dialog')).toContainText('may be stored twice');
   await expectAccessible(page);
+  const acknowledgement = page.waitForRequest('**/acknowledge');
   await page.getByRole('dialog').getByRole('button', { name: 'Acknowledge' }).click();
+  // Behind some proxies, Ingest accepts a POST without a body only if it has this type.
+  expect(await (await acknowledgement).headerValue('content-type')).toBe('application/json');
   await expect(page.getByRole('dialog')).toHaveCount(0);
   await expect(page.getByRole('table', { name: 'Incidents' })).toHaveCount(0);
   await expect(warning).toHaveCount(0);
