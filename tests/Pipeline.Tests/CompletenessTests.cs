@@ -1,6 +1,8 @@
 using System.Net.Http.Json;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Npgsql;
+using Pipeline.Contracts;
 using Pipeline.Operations.Instances;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Support;
@@ -108,8 +110,7 @@ public sealed class CompletenessTests : IAsyncLifetime
     {
         await SendAsync("start", daysAgo: 10);
         await ExpectAsync("");
-        _processor.Signal(HostProcess.SigTerm);
-        await _processor.EndedAsync();
+        await StopProcessorAsync();
 
         await RunAsync(
             """
@@ -131,6 +132,10 @@ public sealed class CompletenessTests : IAsyncLifetime
         await RunAsync("UPDATE rev_1.changed_task_days SET tenant = 'acme'");
         await ExpectAsync("", Reports);
         await ExpectAsync("tasks_behind", [Status]);
+        // Only this table has review times, so it reports an imported day at once.
+        await RunAsync("UPDATE rev_1.changed_task_days SET tenant = 'default', noted_at = now() + interval '1 hour'");
+        await ExpectAsync("tasks_behind", [Reports[^1]]);
+        await ExpectAsync("", [Status, .. Reports[..^1]]);
         await RunAsync("DELETE FROM rev_1.changed_task_days");
 
         await RunAsync("UPDATE rev_1.followed SET read_until = now() - interval '1 hour'");
@@ -155,25 +160,159 @@ public sealed class CompletenessTests : IAsyncLifetime
         Assert.Empty((await ExpectAsync("events_waiting"))[Attention]["items"]!.AsArray());
     }
 
+    [Fact]
+    public async Task Only_a_backlog_of_the_tenants_old_work_pauses_the_attention_checks()
+    {
+        await SendAsync("start", daysAgo: 10);
+        await ExpectAsync("");
+        await StopProcessorAsync();
+
+        await PublishOldWorkAsync("acme", count: 4100);
+        await SendAsync("create", daysAgo: 0, prefix: "current");
+        await ExpectAttentionAsync("events_waiting", "stuck_tasks");
+
+        await SendAsync("submit", daysAgo: 9);
+        await ExpectAttentionAsync("events_waiting", kind: null);
+
+        // Now the old work is at the start of the backlog instead of its end.
+        await PublishOldWorkAsync("acme", count: 2100);
+        await RunAsync("UPDATE rev_1.offsets SET next_offset = next_offset + 4100");
+        await RunAsync("UPDATE rev_1.followed_logs SET next_offset = next_offset + 4100");
+        await ExpectAttentionAsync("events_waiting", kind: null);
+
+        // The same for events that are stored, but not in the task states yet.
+        await RunAsync("UPDATE rev_1.offsets SET next_offset = next_offset + 2110");
+        await RunAsync("UPDATE rev_1.followed_logs SET next_offset = 5");
+        await RunAsync("UPDATE rev_1.followed SET read_until = now() - interval '5 minutes'");
+        await RunAsync(
+            """
+            INSERT INTO rev_1.events
+                ("offset", logged_at, occurred_at, received_at, event_id, log_id, event_type, tenant, user_id, project_id, value)
+            SELECT n, logged_at, occurred_at, received_at, gen_random_uuid(), log_id, event_type, 'acme', 'bo', 'roads', ''
+            FROM rev_1.events, generate_series(5, 6214) n WHERE "offset" = 0
+            """
+        );
+        await ExpectAttentionAsync("tasks_behind", "stuck_tasks");
+        await RunAsync("""UPDATE rev_1.events SET tenant = 'default' WHERE "offset" = 6214""");
+        await ExpectAttentionAsync("tasks_behind", kind: null);
+        await ExpectAttentionAsync("tasks_behind", kind: null, "?project_id=streets");
+    }
+
+    [Fact]
+    public async Task Work_that_reaches_Kafka_during_the_check_is_not_overlooked()
+    {
+        await StopProcessorAsync();
+        string[] routes = [Status, Attention];
+        await ExpectAsync("", routes);
+
+        Task<JsonNode[]> responses;
+        await using (var session = await _database.OpenConnectionAsync(Token))
+        await using (await session.BeginTransactionAsync(Token))
+        {
+            await session.Command("LOCK control.waiting_batches").RunAsync(Token);
+            responses = Task.WhenAll(routes.Select(GetAsync));
+            const string blocked = """
+                SELECT count(*) FROM pg_stat_activity
+                WHERE datname = current_database() AND wait_event_type = 'Lock' AND query LIKE 'SELECT EXISTS%'
+                """;
+            await Until.DoneAsync(
+                "both checks wait for the queue of batches",
+                () => _database.Command(blocked).SingleAsync<long>(Token),
+                count => count == routes.Length
+            );
+            await SendAsync("submit", daysAgo: 9);
+        }
+
+        Assert.All(await responses, response => Assert.False((bool)response["is_complete"]!));
+    }
+
+    [Fact]
+    public async Task An_old_dead_letter_counts_for_the_current_state_but_not_for_a_later_period()
+    {
+        var invalid = new
+        {
+            event_type = "task_status",
+            timestamp = DateTime.UtcNow.AddDays(-90),
+            user_id = "ada",
+        };
+        await _pipeline.Topic.PublishAsync([new TopicRecord(null, JsonSerializer.SerializeToUtf8Bytes(invalid))]);
+        await _pipeline.StoredToTheEndAsync();
+
+        await ExpectAsync("open_dead_letters", [Status, .. Reports[..3]]);
+        await ExpectAsync("", Reports[3..]);
+    }
+
+    [Fact]
+    public async Task A_missing_event_topic_does_not_count_as_empty()
+    {
+        TestServers.NeedsRealKafka("missing topics");
+        await StopProcessorAsync();
+        await _pipeline.StartProcessorsAsync(
+            ("Pipeline__Kafka__CreateTopics", "false"),
+            ("Pipeline__Kafka__EventTopics__1__Name", $"{_pipeline.Topic.Name}.missing")
+        );
+
+        await Until.TrueAsync(
+            "the status is incomplete although all known events are stored",
+            UsualTime,
+            () => GetAsync(Status),
+            s => (string?)s["state"] == "stored" && s["cause"] is null && CodesOf(s) == "backlog_unknown"
+        );
+    }
+
+    async Task StopProcessorAsync()
+    {
+        _processor.Signal(HostProcess.SigTerm);
+        await _processor.EndedAsync();
+    }
+
     async Task RunAsync(string sql) => await _pipeline.Database.RowsAsync(sql, _ => 0);
+
+    static object Event(string type, int daysAgo, string taskId) =>
+        new
+        {
+            event_type = "task_status",
+            timestamp = DateTime.UtcNow.AddDays(-daysAgo),
+            user_id = "ada",
+            project_id = "streets",
+            data = new { type, taskId },
+        };
 
     /// <returns>The number of tasks that changed their status.</returns>
     async Task<int> SendAsync(string type, int daysAgo, string prefix = "task")
     {
-        var events = Enumerable
-            .Range(0, 5)
-            .Select(n => new
-            {
-                event_type = "task_status",
-                timestamp = DateTime.UtcNow.AddDays(-daysAgo),
-                user_id = "ada",
-                project_id = "streets",
-                data = new { type, taskId = $"{prefix}-{n}" },
-            })
-            .ToList();
+        var events = Enumerable.Range(0, 5).Select(n => Event(type, daysAgo, $"{prefix}-{n}")).ToList();
         using var response = await PipelineUnderTest.Http.PostAsJsonAsync(UrlOf("events/batch"), new { events }, Token);
         response.EnsureSuccessStatusCode();
         return events.Count;
+    }
+
+    Task PublishOldWorkAsync(string tenant, int count)
+    {
+        var header = new IngestHeader(
+            DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
+            tenant,
+            null,
+            0,
+            null,
+            null,
+            null
+        );
+        var value = JsonSerializer.SerializeToUtf8Bytes(Event("submit", daysAgo: 9, "task"));
+        var record = new TopicRecord(null, value, Headers: new() { { Topics.IngestHeaderName, header.Encode() } });
+        return _pipeline.Topic.PublishAsync(Enumerable.Repeat(record, count));
+    }
+
+    /// <param name="kind">The only item, or null if the checks are paused.</param>
+    async Task ExpectAttentionAsync(string codes, string? kind, string query = "")
+    {
+        var list = await Until.TrueAsync(
+            $"the checks are {(kind is null ? "paused" : "running")} with the reasons '{codes}'",
+            UsualTime,
+            () => GetAsync(Attention + query),
+            r => CodesOf(r) == codes && (bool)r["checks_paused"]! == (kind is null)
+        );
+        Assert.Equal(kind, (string?)list["items"]!.AsArray().SingleOrDefault()?["kind"]);
     }
 
     /// <returns>The response of each route once it has exactly these reasons.</returns>
@@ -192,10 +331,10 @@ public sealed class CompletenessTests : IAsyncLifetime
         );
         Assert.All(responses, response => Assert.Equal(codes == "", (bool)response["is_complete"]!));
         return routes.Zip(responses).ToDictionary();
-
-        static string CodesOf(JsonNode response) =>
-            string.Join(',', response["incomplete_reasons"]!.AsArray().Select(reason => reason!["code"]));
     }
+
+    static string CodesOf(JsonNode response) =>
+        string.Join(',', response["incomplete_reasons"]!.AsArray().Select(reason => reason!["code"]));
 
     /// <summary>Returns a file's headers in the form of a JSON response.</summary>
     async Task<JsonNode> GetAsync(string route)

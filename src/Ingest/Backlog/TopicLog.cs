@@ -12,7 +12,7 @@ sealed record DescribedTopic(string Id, int Partitions);
 /// Reads the state of the events topic. It uses an admin client, because the producer's can be replaced while a request
 /// is pending. Not thread-safe.
 /// </summary>
-/// <param name="shared">For a long-lived instance: the host's admin client, which is recreated if it is stuck.</param>
+/// <param name="shared">The host's admin client, which is recreated if it is stuck.</param>
 sealed class TopicLog(KafkaOptions options, TimeProvider clock, SharedClient<IAdminClient>? shared = null) : IDisposable
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3),

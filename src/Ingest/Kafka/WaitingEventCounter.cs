@@ -50,45 +50,32 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader stored
 
     UserTrailEntry Scan(UserTrailQuery query, Dictionary<int, HeldOffsets> unread, CancellationToken cancellationToken)
     {
-        var config = new ConsumerConfig(options.Admin().ToDictionary())
-        {
-            // The client requires a group id, but this consumer neither joins the group nor commits.
-            GroupId = "pipeline.trail",
-            EnableAutoCommit = false,
-            EnablePartitionEof = true,
-            AutoOffsetReset = AutoOffsetReset.Earliest,
-            FetchWaitMaxMs = 10,
-        };
-        using var consumer = new ConsumerBuilder<byte[], Ignore>(config).SetLogHandler((_, _) => { }).Build();
-        consumer.Assign(unread.Select(p => new TopicPartitionOffset(options.EventsTopic, p.Key, p.Value.Start)));
-
         var entry = new UserTrailEntry(State, 0, "user", Detail: "in Kafka; see pipeline lag and pipeline doctor");
-        var (started, hasKeyless) = (clock.GetTimestamp(), false);
-        while (unread.Count > 0)
+        var hasKeyless = false;
+        try
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            var remaining = ScanTimeout - clock.GetElapsedTime(started);
-            if (remaining <= TimeSpan.Zero || consumer.Consume(remaining) is not { } record)
-                return entry with
+            foreach (
+                var message in EventRangeReader.Read<Ignore>(options, unread, ScanTimeout, clock, cancellationToken)
+            )
+                if (message.Key is null)
+                    hasKeyless = hasKeyless || TenantOf(message) == query.Tenant;
+                else if (IsOfUser(message, query))
                 {
-                    Detail = "the count may be too low, because reading the backlog timed out; see pipeline lag",
-                };
-            if (!unread.TryGetValue(record.Partition, out var range))
-                continue;
-            if (record.IsPartitionEOF || record.Offset >= range.End)
-                unread.Remove(record.Partition);
-            else if (record.Message.Key is null)
-                hasKeyless = hasKeyless || TenantOf(record.Message) == query.Tenant;
-            else if (IsOfUser(record.Message, query))
+                    var time = message.Timestamp.UtcDateTime;
+                    entry = entry with
+                    {
+                        Count = entry.Count + 1,
+                        From = entry.From < time ? entry.From : time,
+                        To = entry.To > time ? entry.To : time,
+                    };
+                }
+        }
+        catch (TimeoutException)
+        {
+            return entry with
             {
-                var time = record.Message.Timestamp.UtcDateTime;
-                entry = entry with
-                {
-                    Count = entry.Count + 1,
-                    From = entry.From < time ? entry.From : time,
-                    To = entry.To > time ? entry.To : time,
-                };
-            }
+                Detail = "the count may be too low, because reading the backlog timed out; see pipeline lag",
+            };
         }
         if (hasKeyless)
             return entry with { Detail = "the count may be too low, because some waiting records have no key" };
@@ -101,8 +88,5 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader stored
         && TenantOf(message) == query.Tenant;
 
     static string TenantOf(Message<byte[], Ignore> message) =>
-        message.Headers.TryGetLastBytes(Topics.IngestHeaderName, out var bytes)
-        && IngestHeader.TryParse(bytes, out var header)
-            ? header!.Tenant
-            : Topics.DefaultTenant;
+        EventRangeReader.TenantOf(message) ?? Topics.DefaultTenant;
 }

@@ -10,6 +10,7 @@ namespace Pipeline.Ingest.Status;
 /// <summary>Reports work that is still in Kafka or in a connected tool to the completeness check.</summary>
 sealed class PendingWork(
     StatusReader reader,
+    BacklogSampler sampler,
     TopicBacklog lastKnown,
     StoredOffsetReader offsets,
     NpgsqlDataSource database,
@@ -28,28 +29,31 @@ sealed class PendingWork(
     readonly Lock _lock = new();
     Task<StatusReading>? _reading;
 
-    public Task<List<IncompleteReason>> FindAsync(CompletenessScope scope, CancellationToken cancellationToken) =>
-        FindAsync(scope, null, cancellationToken);
-
-    /// <param name="reading">The caller's own, or null to measure the backlog.</param>
-    public async Task<List<IncompleteReason>> FindAsync(
-        CompletenessScope scope,
-        StatusReading? reading,
-        CancellationToken cancellationToken
-    )
+    public async Task<List<IncompleteReason>> FindAsync(CompletenessScope scope, CancellationToken cancellationToken)
     {
         // Before Kafka, so that the backlog includes whatever these have delivered.
         var rows = await connectors.ListAsync(scope.Tenant, cancellationToken);
         var isQueued = await database.Command(QueuedSql, scope.Tenant).SingleAsync<bool>(cancellationToken);
-        reading ??= await ReadSharedAsync().WaitAsync(cancellationToken);
+        var reading = await ReadSharedAsync().WaitAsync(cancellationToken);
 
         List<IncompleteReason> reasons = [];
         if (reading.Status.Consumers[0].State == "stopped")
-            reasons.Add(IncompleteReason.PartitionStopped);
+            reasons.Add(IncompleteReason.PartitionStopped with { MayHideOldWork = true });
         else if (reading.IsBacklogUnknown)
-            reasons.Add(IncompleteReason.BacklogUnknown with { IsBacklog = lastKnown.Unstored?.Oldest is not null });
+        {
+            var wasBehindBeforeOutage =
+                reading.Status.Cause is "kafka_unavailable" or "postgres_unavailable"
+                && lastKnown.Unstored?.Oldest is not null;
+            reasons.Add(IncompleteReason.BacklogUnknown with { MayHideOldWork = wasBehindBeforeOutage });
+        }
         if (isQueued || await AreEventsWaitingAsync(reading, cancellationToken))
-            reasons.Add(IncompleteReason.EventsWaiting);
+        {
+            var mayHideOldWork =
+                isQueued
+                || !scope.SamplesBacklog
+                || await sampler.MayHoldOldWorkAsync(scope.Tenant, reading, cancellationToken);
+            reasons.Add(IncompleteReason.EventsWaiting with { MayHideOldWork = mayHideOldWork });
+        }
 
         // While the period is in progress, no sync can be later than its end.
         var isOver = scope.Until <= clock.GetUtcNow().UtcDateTime;
@@ -59,14 +63,14 @@ sealed class PendingWork(
         // A connector that fails or has stalled is no backlog: the silence of its tool needs attention.
         var isPullingHistory = rows.Exists(row => row is { LastSyncAt: null, ErrorCode: null, IsBehind: false });
         if (rows.Exists(IsBehind))
-            reasons.Add(IncompleteReason.ConnectorBehind with { IsBacklog = isPullingHistory });
+            reasons.Add(IncompleteReason.ConnectorBehind with { MayHideOldWork = isPullingHistory });
         if (rows.Exists(row => row.ReadState().OwnWorkOnly))
             reasons.Add(IncompleteReason.ConnectorOwnWorkOnly);
         return reasons;
     }
 
     /// <summary>
-    /// Returns a reading that starts after this call. Concurrent requests share it, because each needs a Kafka client.
+    /// Returns a reading that starts after this call. Concurrent requests share it, to limit the load on Kafka.
     /// </summary>
     async Task<StatusReading> ReadSharedAsync()
     {
@@ -100,7 +104,7 @@ sealed class PendingWork(
         {
             var waited = clock.GetElapsedTime(started);
             var stored = await offsets.ReadAsync(topic.Id, cancellationToken);
-            if (topic.UnstoredPartitions.All(partition => stored.GetValueOrDefault(partition) >= topic.Ends[partition]))
+            if (topic.UnstoredRanges.All(p => stored.GetValueOrDefault(p.Key) >= p.Value.End))
                 return false;
             if (waited >= WaitMin && age + waited >= StatusBuilder.InFlightFor)
                 return true;

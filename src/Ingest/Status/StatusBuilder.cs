@@ -116,7 +116,7 @@ sealed class StatusBuilder(
         status.EventsBehind is null
         || MayBeMore(status.Consumers[0].State)
         || OtherEventPartitions.Exists(p => p.OldestAt is null && LagOf(p) > UndatedLagMax)
-        || Live.Any(h => $"{h.Health["missing_topics"]}".Contains("EventTopics", StringComparison.Ordinal));
+        || Live.Any(h => h.IsEventTopicMissing && h.Consumers.Contains(EventsPostgres));
 
     DateTimeOffset? OldestUnstored() =>
         OtherEventPartitions.Select(p => p.OldestAt).Append(topic?.Unstored?.Oldest).Min();

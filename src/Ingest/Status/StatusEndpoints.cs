@@ -16,7 +16,7 @@ static class StatusEndpoints
     public static void AddStatus(this IServiceCollection services)
     {
         services.AddSingleton<StatusReader>().AddSingleton<FindingsReader>().AddRegistration<IngestHeartbeat>();
-        services.AddSingleton<PendingWork>().AddSingleton<IPendingWork>(p => p.GetRequiredService<PendingWork>());
+        services.AddSingleton<BacklogSampler>().AddSingleton<IPendingWork, PendingWork>();
     }
 
     /// <summary>For <c>pipeline doctor</c>, which needs neither the operations API nor its scope.</summary>
@@ -49,31 +49,28 @@ static class StatusEndpoints
     static async Task<JsonHttpResult<PipelineStatus>> GetStatusAsync(
         HttpContext http,
         StatusReader reader,
-        PendingWork pendingWork,
         CompletenessCheck completeness,
         TimeProvider clock,
         CancellationToken cancellationToken
     )
     {
-        var reading = await reader.ReadAsync(cancellationToken);
-        var status = reading.Status;
+        var status = (await reader.ReadAsync(cancellationToken)).Status;
+        if (status.Cause == "postgres_unavailable")
+            return TypedResults.Json(status, ApiJson.Options);
         using var deadline = new CancellationTokenSource(CheckTimeout, clock);
         try
         {
-            if (status.Cause != "postgres_unavailable")
-                status = status with { IncompleteReasons = await CheckAsync(deadline.Token).WaitAsync(deadline.Token) };
+            // The check measures the backlog again, because it must read the connectors first.
+            var reasons = await completeness
+                .RunAsync(new CompletenessScope(http), deadline.Token)
+                .WaitAsync(deadline.Token);
+            if (reasons.Count > 0 || status.EventsBehind is not null)
+                status = status with { IncompleteReasons = reasons };
         }
         catch (Exception e) when (e is OperationCanceledException || StoreFilter.IsUnavailable(e))
         {
             // The status keeps its default reason, backlog_unknown.
         }
         return TypedResults.Json(status, ApiJson.Options);
-
-        async Task<List<IncompleteReason>> CheckAsync(CancellationToken token)
-        {
-            var scope = new CompletenessScope(http);
-            var pending = await pendingWork.FindAsync(scope, reading, token);
-            return await completeness.RunAsync(scope, pending, token);
-        }
     }
 }

@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using Npgsql;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Operations.Instances;
 using Pipeline.Sinks.Offsets;
@@ -18,7 +19,7 @@ sealed record TopicSnapshot(IReadOnlyDictionary<int, long> Ends, double? RatePer
 {
     public string Id { get; init; } = "";
 
-    public IReadOnlyList<int> UnstoredPartitions { get; init; } = [];
+    public Dictionary<int, HeldOffsets> UnstoredRanges { get; init; } = [];
 
     /// <summary>Whether a partition ends before its stored offset, as after Kafka was restored.</summary>
     public bool IsTruncated { get; init; }
@@ -39,6 +40,7 @@ sealed class StatusReader(
     TopicBacklog backlog,
     DependencyWatch watch,
     KafkaOptions kafka,
+    SharedClient<IAdminClient> admin,
     TimeProvider clock
 )
 {
@@ -73,47 +75,34 @@ sealed class StatusReader(
 
     async Task<TopicSnapshot> ReadTopicAsync(CancellationToken cancellationToken)
     {
-        var topic = new TopicLog(kafka, clock);
-        try
+        // BacklogWatch and the watchdog replace the client if it fails.
+        using var topic = new TopicLog(kafka, clock, admin);
+        var described = await topic.DescribeAsync();
+        var held = await topic.HeldAsync(described.Partitions);
+        if (held.Count < described.Partitions)
+            throw new KafkaException(ErrorCode.LeaderNotAvailable);
+        // Read after the ends, so events that arrive meanwhile don't count as behind.
+        var stored = await TryAsync(
+            Dependencies.Postgres,
+            PostgresTimeout,
+            token => offsets.ReadAsync(described.Id, token),
+            cancellationToken
+        );
+        var ends = held.ToDictionary(h => h.Key, h => h.Value.End);
+        if (stored is null)
+            return new TopicSnapshot(ends, backlog.RatePerS, null);
+        bool EndsEarly(KeyValuePair<int, HeldOffsets> h) => h.Value.End < stored.GetValueOrDefault(h.Key);
+        return new TopicSnapshot(ends, backlog.RatePerS, await CountUnstoredAsync(topic, held, stored))
         {
-            var described = await topic.DescribeAsync();
-            var held = await topic.HeldAsync(described.Partitions);
-            if (held.Count < described.Partitions)
-                throw new KafkaException(ErrorCode.LeaderNotAvailable);
-            // Read after the ends, so events that arrive meanwhile don't count as behind.
-            var stored = await TryAsync(
-                Dependencies.Postgres,
-                PostgresTimeout,
-                token => offsets.ReadAsync(described.Id, token),
-                cancellationToken
-            );
-            var ends = held.ToDictionary(h => h.Key, h => h.Value.End);
-            if (stored is null)
-                return new TopicSnapshot(ends, backlog.RatePerS, null);
-            bool EndsEarly(KeyValuePair<int, HeldOffsets> h) => h.Value.End < stored.GetValueOrDefault(h.Key);
-            return new TopicSnapshot(ends, backlog.RatePerS, await CountUnstoredAsync(topic, held, stored))
-            {
-                Id = described.Id,
-                UnstoredPartitions = [.. ends.Keys.Where(p => stored.GetValueOrDefault(p, held[p].Start) < ends[p])],
-                // A busy consumer passes an end that was read earlier, but never one that is read later.
-                IsTruncated = held.Any(EndsEarly) && (await topic.HeldAsync(described.Partitions)).Any(EndsEarly),
-            };
-        }
-        catch (Exception e) when (IsKafkaFailure(e))
-        {
-            topic.Recover(e);
-            throw;
-        }
-        finally
-        {
-            // Closing a client blocks for much longer than the measurement takes.
-            _ = Task.Factory.StartNew(
-                topic.Dispose,
-                CancellationToken.None,
-                TaskCreationOptions.LongRunning,
-                TaskScheduler.Default
-            );
-        }
+            Id = described.Id,
+            UnstoredRanges = held.Select(h =>
+                    (h.Key, Range: h.Value with { Start = stored.GetValueOrDefault(h.Key, h.Value.Start) })
+                )
+                .Where(p => p.Range.Start < p.Range.End)
+                .ToDictionary(),
+            // A busy consumer passes an end that was read earlier, but never one that is read later.
+            IsTruncated = held.Any(EndsEarly) && (await topic.HeldAsync(described.Partitions)).Any(EndsEarly),
+        };
     }
 
     /// <summary>Records that Kafka deleted before they were stored count until the loss is accepted.</summary>
@@ -145,11 +134,10 @@ sealed class StatusReader(
         {
             return await read(cancellationToken).WaitAsync(timeout, clock, cancellationToken);
         }
-        catch (Exception e) when (IsKafkaFailure(e) || StoreFilter.IsUnavailable(e))
+        catch (Exception e)
+            when (e is KafkaException or TimeoutException or ObjectDisposedException || StoreFilter.IsUnavailable(e))
         {
             return null;
         }
     }
-
-    static bool IsKafkaFailure(Exception e) => e is KafkaException or TimeoutException or ObjectDisposedException;
 }

@@ -13,6 +13,7 @@ namespace Pipeline.Operations.Instances;
 /// <param name="Health">The response of <c>/health</c>.</param>
 /// <param name="Servers">The list in the response of <c>/health/servers</c>.</param>
 /// <param name="Address">Its base URL. Earlier builds register none.</param>
+/// <param name="IsEventTopicMissing">Whether Kafka lacks or denies one of its event topics.</param>
 sealed record Heartbeat(
     string Name,
     string Version,
@@ -23,7 +24,8 @@ sealed record Heartbeat(
     JsonObject Health,
     JsonArray Servers,
     string? Address = null,
-    int Weight = 1
+    int Weight = 1,
+    bool IsEventTopicMissing = false
 )
 {
     public const string IngestRole = "ingest";

@@ -9,6 +9,8 @@ sealed class KafkaProbe(TopicDescriber describer, NeededTopics topics, ProcessEn
     /// <summary>Describes the missing topics that the process can work without.</summary>
     public IReadOnlyList<string> Missing { get; private set; } = [];
 
+    public bool IsEventTopicMissing { get; private set; }
+
     public async Task ProbeAsync(CancellationToken cancellationToken)
     {
         try
@@ -16,6 +18,7 @@ sealed class KafkaProbe(TopicDescriber describer, NeededTopics topics, ProcessEn
             var missing = await MissingTopics.FindAsync(describer, topics, Dependency.AnswerWithin, cancellationToken);
             var canWork = MissingTopics.CanWorkWithout(missing, topics.Options);
             Missing = canWork ? [.. missing.Select(m => m.Message)] : [];
+            IsEventTopicMissing = missing.Any(m => m.Setting == nameof(KafkaOptions.EventTopics));
             if (!canWork)
                 throw new InvalidOperationException(string.Join("; ", missing.Select(m => m.Message)));
         }

@@ -11,6 +11,7 @@ sealed class ProcessorHeartbeat(
     InstanceStore store,
     Registration registration,
     HealthDetails health,
+    KafkaProbe kafka,
     ProgressMeter progress,
     ServerStateMonitor servers,
     ProcessorsOptions options,
@@ -36,7 +37,8 @@ sealed class ProcessorHeartbeat(
             [.. consumers.Select(c => c.Name)],
             progress.Measure(consumers),
             JsonSerializer.SerializeToNode(health.Describe().Details, HealthDetails.Json)!.AsObject(),
-            JsonSerializer.SerializeToNode(servers.States, HealthDetails.Json)!.AsArray()
+            JsonSerializer.SerializeToNode(servers.States, HealthDetails.Json)!.AsArray(),
+            IsEventTopicMissing: kafka.IsEventTopicMissing
         );
     }
 }

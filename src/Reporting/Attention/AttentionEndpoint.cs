@@ -48,7 +48,8 @@ static class AttentionEndpoint
         if (WindowTimes.Read(to == "now" ? null : to, "to", now, out var asOf, zone) is { } invalidTime)
             return invalidTime;
         var moment = asOf < now ? asOf : now;
-        var reasons = await completeness.RunAsync(CompletenessScope.AsOf(http, projectId, moment), http.RequestAborted);
+        var scope = CompletenessScope.AsOf(http, projectId, moment) with { SamplesBacklog = true };
+        var reasons = await completeness.RunAsync(scope, http.RequestAborted);
         var query = MetricsQuery.For(http.Tenant(), userId: null, projectId);
         query = await members.ResolveSpellingAsync(query, http.RequestAborted);
         var list = await finder.FindAsync(query, moment, zone, reasons, http.RequestAborted);

@@ -23,16 +23,9 @@ sealed class CompletenessCheck(
     TimeProvider clock
 )
 {
-    public async Task<List<IncompleteReason>> RunAsync(CompletenessScope scope, CancellationToken cancellationToken) =>
-        await RunAsync(scope, await pendingWork.FindAsync(scope, cancellationToken), cancellationToken);
-
-    /// <param name="pending">The result of <see cref="IPendingWork"/>, if the caller has measured the backlog itself.</param>
-    public async Task<List<IncompleteReason>> RunAsync(
-        CompletenessScope scope,
-        List<IncompleteReason> pending,
-        CancellationToken cancellationToken
-    )
+    public async Task<List<IncompleteReason>> RunAsync(CompletenessScope scope, CancellationToken cancellationToken)
     {
+        var pending = await pendingWork.FindAsync(scope, cancellationToken);
         // The pending work was checked on the primary, which may have stored more since the request began.
         await ReplicaReads.CatchUpAgainAsync(scope.Http);
 

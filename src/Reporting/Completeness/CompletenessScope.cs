@@ -15,6 +15,12 @@ sealed record CompletenessScope(HttpContext Http, MetricsQuery? Query = null)
     /// <summary>Whether a submission counts only after it is accepted.</summary>
     public bool NeedsVerdicts { get; init; }
 
+    /// <summary>Whether the response includes the time spent on tasks, which is computed after their states.</summary>
+    public bool NeedsTaskTimes { get; init; }
+
+    /// <summary>Whether to read waiting events from Kafka, to rule out that they are <see cref="OldWork"/>.</summary>
+    public bool SamplesBacklog { get; init; }
+
     public string? Tenant => Query?.Tenant;
 
     public DateTime From => Query?.Edges[0] ?? TimeLimits.Beginning;

@@ -15,13 +15,11 @@ sealed record IncompleteReason(string Code, string Detail, long? Count = null)
         ),
         EventsWaiting = Define(
             "events_waiting",
-            "Some events have arrived but aren't stored yet. Check again in a few minutes.",
-            isBacklog: true
+            "Some events have arrived but aren't stored yet. Check again in a few minutes."
         ),
         PartitionStopped = Define(
             "partition_stopped",
-            "Pipeline has stopped storing some events. An operator needs to run pipeline doctor.",
-            isBacklog: true
+            "Pipeline has stopped storing some events. An operator needs to run pipeline doctor."
         ),
         BacklogUnknown = Define(
             "backlog_unknown",
@@ -64,12 +62,11 @@ sealed record IncompleteReason(string Code, string Detail, long? Count = null)
             "Some submissions have no verdict yet. Once accepted, they count for this period."
         );
 
-    /// <summary>Whether work is known to be on its way, so that its absence says nothing about the team.</summary>
-    internal bool IsBacklog { get; init; }
+    /// <summary>Whether <see cref="OldWork"/> may be on its way, so that its absence says nothing about the team.</summary>
+    internal bool MayHideOldWork { get; init; }
 
     /// <returns>Null for a code of a later release.</returns>
     public static IncompleteReason? Find(string code) => ByCode.GetValueOrDefault(code);
 
-    static IncompleteReason Define(string code, string detail, bool isBacklog = false) =>
-        ByCode[code] = new(code, detail) { IsBacklog = isBacklog };
+    static IncompleteReason Define(string code, string detail) => ByCode[code] = new(code, detail);
 }

@@ -73,7 +73,7 @@ static class TimesheetEndpoint
             return invalidZone;
         if (parameters.SplitIntoBuckets(bucket ?? "day", ref query) is { } invalidBuckets)
             return invalidBuckets;
-        var scope = new CompletenessScope(parameters.Http, query) { IsPeriodTotal = true };
+        var scope = new CompletenessScope(parameters.Http, query) { IsPeriodTotal = true, NeedsTaskTimes = true };
         var reasons = await completeness.RunAsync(scope, cancellationToken);
         var table = await format.StreamAsync(
             "timesheet",

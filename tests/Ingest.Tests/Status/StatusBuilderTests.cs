@@ -74,6 +74,22 @@ public sealed class StatusBuilderTests
         Assert.Equal("stored", Build(Nothing, new DatabaseSnapshot([], 0, HasOtherTopics: false)).State);
     }
 
+    [Theory]
+    [InlineData(100L, false, false)]
+    [InlineData(1100L, false, false)]
+    [InlineData(1101L, false, true)]
+    [InlineData(null, false, true)]
+    [InlineData(100L, true, true)]
+    public void Events_in_flight_do_not_hide_an_unknown_backlog(long? otherEnd, bool isTruncated, bool isUnknown)
+    {
+        var processor = Processor(Partition(0), Partition(1), Partition(0) with { Topic = "other", End = otherEnd });
+        var builder = Builder(new Unstored(1, Now), new([processor], 0, HasOtherTopics: true), isTruncated);
+
+        var status = builder.Build(Now);
+
+        Assert.Equal(("storing", isUnknown), (status.State, builder.IsBacklogUnknown(status)));
+    }
+
     [Fact]
     public void A_store_shows_its_worst_breaker_and_the_lag_of_a_consumer_that_has_stopped_fetching()
     {
@@ -124,9 +140,14 @@ public sealed class StatusBuilderTests
     static PipelineStatus Build(Unstored unstored, params Instance[] instances) =>
         Build(unstored, new DatabaseSnapshot(instances, 0, HasOtherTopics: false));
 
-    static PipelineStatus Build(Unstored unstored, DatabaseSnapshot database)
+    static PipelineStatus Build(Unstored unstored, DatabaseSnapshot database) => Builder(unstored, database).Build(Now);
+
+    static StatusBuilder Builder(Unstored unstored, DatabaseSnapshot database, bool isTruncated = false)
     {
-        var topic = new TopicSnapshot(new Dictionary<int, long> { [0] = 100, [1] = 100 }, RatePerS: 7, unstored);
-        return new StatusBuilder("events", topic, database, new Dictionary<string, DependencyState>()).Build(Now);
+        var topic = new TopicSnapshot(new Dictionary<int, long> { [0] = 100, [1] = 100 }, RatePerS: 7, unstored)
+        {
+            IsTruncated = isTruncated,
+        };
+        return new StatusBuilder("events", topic, database, new Dictionary<string, DependencyState>());
     }
 }

@@ -1,0 +1,81 @@
+using Confluent.Kafka;
+using Pipeline.Contracts.Events;
+using Pipeline.Ingest.Backlog;
+using Pipeline.Reporting.Completeness;
+using Pipeline.Sinks.Envelopes;
+
+namespace Pipeline.Ingest.Status;
+
+/// <summary>
+/// Searches both ends of each partition's backlog for <see cref="OldWork"/>. The size and age of a backlog don't
+/// reveal it: last month's reviews can be a few events that arrived a second ago.
+/// </summary>
+sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposable
+{
+    static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>Each search needs a thread and a Kafka consumer.</summary>
+    readonly SemaphoreSlim _permits = new(2);
+
+    /// <returns>True also if the backlog can't be read.</returns>
+    public async Task<bool> MayHoldOldWorkAsync(
+        string? tenant,
+        StatusReading reading,
+        CancellationToken cancellationToken
+    )
+    {
+        var (status, topic, _) = reading;
+        var oldBefore = status.At - OldWork.Age;
+        // Ingest reads only its own topic, and any work that has waited for so long is old.
+        if (topic is null || status.EventsBehind != topic.Unstored?.Events || status.BehindSince < oldBefore)
+            return true;
+        if (!await _permits.WaitAsync(Timeout, cancellationToken))
+            return true;
+        try
+        {
+            return await Task.Factory.StartNew(
+                () => Search(Head) || Search(Tail),
+                cancellationToken,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            );
+        }
+        catch (Exception e) when (e is KafkaException or TimeoutException)
+        {
+            return true;
+        }
+        finally
+        {
+            _permits.Release();
+        }
+
+        bool Search(Func<HeldOffsets, HeldOffsets> partOf)
+        {
+            var ranges = topic.UnstoredRanges.ToDictionary(p => p.Key, p => partOf(p.Value));
+            return EventRangeReader
+                .Read<byte[]>(kafka, ranges, Timeout, clock, cancellationToken)
+                .Any(message => MayBeOldWork(message, tenant, oldBefore));
+        }
+    }
+
+    public void Dispose() => _permits.Dispose();
+
+    static HeldOffsets Head(HeldOffsets all) => all with { End = Math.Min(all.End, all.Start + OldWork.SampleSize) };
+
+    static HeldOffsets Tail(HeldOffsets all) =>
+        all with
+        {
+            Start = Math.Max(Head(all).End, all.End - OldWork.SampleSize),
+        };
+
+    static bool MayBeOldWork(Message<byte[], byte[]> message, string? tenant, DateTimeOffset oldBefore)
+    {
+        // Only the processors know the tenant of a record without a header.
+        if (EventRangeReader.TenantOf(message) is { } sender && sender != tenant)
+            return false;
+        // The record may be what stops the processors, so it gets only the parser that Ingest runs on every request.
+        ParsedEvent parsed = default;
+        return !RecordParser.TryParsePlain(message.Value, ref parsed)
+            || parsed.TimestampUs / 1000 < oldBefore.ToUnixTimeMilliseconds();
+    }
+}
