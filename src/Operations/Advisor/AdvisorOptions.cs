@@ -43,7 +43,8 @@ sealed class AdvisorOptions : IValidatableObject
 
     /// <summary>
     /// Where processors send the findings of the advisor and of scheduled analyses, such as
-    /// <c>http://alertmanager:9093</c>. It may include a user and a password. Default none, which sends no alerts.
+    /// <c>http://alertmanager:9093</c>. It may include a user and a password. For a cluster, list every
+    /// Alertmanager, separated by commas. Default none, which sends no alerts.
     /// </summary>
     public string? AlertmanagerUrl { get; set; }
 
@@ -56,9 +57,9 @@ sealed class AdvisorOptions : IValidatableObject
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
         // The value isn't shown, because it may contain a password.
-        if (!string.IsNullOrEmpty(AlertmanagerUrl) && AlertmanagerClient.ParseUrl(AlertmanagerUrl) is null)
+        if (AlertmanagerClient.ParseUrls(AlertmanagerUrl) is null)
             yield return new ValidationResult(
-                "Expected an http or https URL without a query, such as http://alertmanager:9093. Percent-encode special characters in a password.",
+                "Expected an http or https URL without a query, such as http://alertmanager:9093, or several separated by commas. Percent-encode special characters in a password.",
                 [nameof(AlertmanagerUrl)]
             );
     }

@@ -132,6 +132,6 @@ static partial class SettingsReader
     )]
     private static partial Regex SecretName();
 
-    [GeneratedRegex(@"^\w+://[^/\s:]*:[^/\s]*@")]
+    [GeneratedRegex(@"(^|,\s*)\w+://[^/\s:]*:[^/\s]*@")]
     private static partial Regex UrlWithPassword();
 }

@@ -18,7 +18,7 @@ sealed class AlertWorker(
 {
     readonly AdviceReader _advice = new(database, options);
     readonly AnomalyAlerts _anomalies = new(database, options);
-    readonly Uri? _url = AlertmanagerClient.ParseUrl(options.AlertmanagerUrl);
+    readonly List<Uri> _urls = AlertmanagerClient.ParseUrls(options.AlertmanagerUrl) ?? [];
 
     protected override TimeSpan Interval => options.SnapshotInterval;
 
@@ -29,7 +29,7 @@ sealed class AlertWorker(
     TimeSpan Delay => 5 * Interval;
 
     protected override Task PrepareAsync(CancellationToken cancellationToken) =>
-        _url is null
+        _urls.Count == 0
             ? Task.Delay(Timeout.InfiniteTimeSpan, Clock, cancellationToken)
             : schema.WaitAsync(cancellationToken);
 
@@ -38,14 +38,31 @@ sealed class AlertWorker(
         var advice = await _advice.ReadAsync(null, cancellationToken);
         var earlier = advice.Bottleneck is null ? null : await _advice.ReadAsync(advice.At - Delay, cancellationToken);
         var anomalies = await _anomalies.ReadAsync(cancellationToken);
+        List<Alert> alerts = [.. AdviceAlerts.Of(advice, wasLimited: earlier?.Bottleneck is not null), .. anomalies];
         var now = Clock.GetUtcNow();
         // An empty list is sent too, so that a wrong URL is logged before an alert depends on it.
-        using var alertmanager = new AlertmanagerClient(_url!);
-        await alertmanager.PostAsync(
-            [.. AdviceAlerts.Of(advice, wasLimited: earlier?.Bottleneck is not null), .. anomalies],
-            now,
-            now + Delay,
-            cancellationToken
-        );
+        var errors = await Task.WhenAll(_urls.Select(url => TryPostAsync(url, alerts, now, cancellationToken)));
+        if (errors.Any(error => error is not null))
+            throw new HttpRequestException(string.Join("; ", errors.OfType<string>()));
+    }
+
+    /// <returns>The error with the Alertmanager's address, or null after a success.</returns>
+    async Task<string?> TryPostAsync(
+        Uri url,
+        List<Alert> alerts,
+        DateTimeOffset now,
+        CancellationToken cancellationToken
+    )
+    {
+        using var alertmanager = new AlertmanagerClient(url);
+        try
+        {
+            await alertmanager.PostAsync(alerts, now, now + Delay, cancellationToken);
+            return null;
+        }
+        catch (Exception e) when (e is HttpRequestException or { InnerException: TimeoutException })
+        {
+            return $"{url.Authority}: {e.Message}";
+        }
     }
 }

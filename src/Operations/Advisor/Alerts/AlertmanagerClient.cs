@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text;
+using System.Text.RegularExpressions;
 using Pipeline.Hosting;
 
 namespace Pipeline.Operations.Advisor.Alerts;
@@ -31,9 +32,18 @@ sealed class AlertmanagerClient : IDisposable
             );
     }
 
+    /// <returns>The URLs of a comma-separated list, or null if one is invalid.</returns>
+    public static List<Uri>? ParseUrls(string? text)
+    {
+        // A comma that no scheme follows is part of a password or a path.
+        var parts = string.IsNullOrEmpty(text) ? [] : Regex.Split(text, @",(?=\s*\w+://)");
+        var urls = parts.Select(ParseUrl).OfType<Uri>().ToList();
+        return urls.Count == parts.Length ? urls : null;
+    }
+
     /// <returns>The URL with a slash at its end, or null if it is invalid.</returns>
-    public static Uri? ParseUrl(string? text) =>
-        Addresses.TryRead(text?.Trim().TrimEnd('/') + "/", out var url)
+    static Uri? ParseUrl(string text) =>
+        Addresses.TryRead(text.Trim().TrimEnd('/') + "/", out var url)
         && url is { Scheme: "http" or "https", Query: "", Fragment: "", Port: > 0 }
         // An unescaped slash in a password would make its start the port, which errors show.
         && !url.AbsolutePath.Contains('@')

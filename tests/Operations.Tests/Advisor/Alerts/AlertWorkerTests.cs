@@ -65,14 +65,16 @@ public sealed class AlertWorkerTests
     }
 
     [Fact]
-    public async Task An_Alertmanager_that_is_down_is_logged_and_gets_the_alerts_when_it_is_back()
+    public async Task An_Alertmanager_that_is_down_is_logged_blocks_no_other_and_gets_the_alerts_when_it_is_back()
     {
         await using var store = await Store.MigratedAsync();
         await using var alertmanager = await OwnAlertmanager.StartAsync();
         await store.Database.AddRunAsync("streets", [9]);
+        await using var other = await OwnAlertmanager.StartAsync();
         await alertmanager.StopAsync();
-        await using var sender = await Sender.StartAsync(store, alertmanager.Url);
+        await using var sender = await Sender.StartAsync(store, $"{alertmanager.Url}, {other.Url}");
 
+        await other.UntilAsync("it fires", a => a.Count == 1);
         await sender.LoggedAsync($"127.0.0.1:{alertmanager.Port}");
         await alertmanager.ResumeAsync();
         await alertmanager.UntilAsync("it fires", a => a.Count == 1);
@@ -102,7 +104,16 @@ public sealed class AlertWorkerTests
         await sender.LoggedAsync("401");
     }
 
+    [Fact]
+    public void A_password_may_contain_a_comma() =>
+        Assert.Equal(
+            ["ada:a,b", ""],
+            AlertmanagerClient.ParseUrls("http://ada:a,b@127.0.0.1:1,http://127.0.0.1:2")!.Select(url => url.UserInfo)
+        );
+
     [Theory]
+    [InlineData("http://127.0.0.1:1,127.0.0.1:2")]
+    [InlineData("http://127.0.0.1:1,ftp://127.0.0.1")]
     [InlineData("127.0.0.1:9093")]
     [InlineData("/alertmanager")]
     [InlineData(" ")]
