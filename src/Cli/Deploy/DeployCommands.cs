@@ -70,7 +70,7 @@ static class DeployCommands
     static int Render(string target, string path, string? output)
     {
         var problems = new Problems();
-        var files = (Load(path, problems, target == "helm" ? "Keys" : "None"), target) switch
+        var files = (Load(path, problems, target), target) switch
         {
             (null, _) => [],
             ({ } deployment, "systemd") => new SystemdDropIns(deployment, problems).Render(),
@@ -99,7 +99,7 @@ static class DeployCommands
         return CommandLine.Done;
     }
 
-    static Deployment? Load(string path, Problems problems, string defaultAuthMode = "None")
+    static Deployment? Load(string path, Problems problems, string? target = null)
     {
         if (!File.Exists(path))
             throw new IOException(
@@ -113,7 +113,8 @@ static class DeployCommands
         RoleChecks.Run(deployment, problems);
         CapacityChecks.Run(deployment, problems);
         SettingChecks.Run(deployment, problems);
-        AgreementChecks.Run(deployment, defaultAuthMode, problems);
+        var isForHelm = target is null ? deployment.IsCluster : target == "helm";
+        AgreementChecks.Run(deployment, defaultAuthMode: isForHelm ? "Keys" : "None", problems);
         return deployment;
     }
 

@@ -9,6 +9,7 @@ public sealed class ConflictTests : IDisposable
     const string Audit = "Pipeline:Audit:KeyFile: /a",
         DeadLetters = "Pipeline:Privacy:DeadLetterKeys: [{ Id: one, KeyFile: /a }]",
         Replicas = "Pipeline:Kafka:ReplicationFactor: 3",
+        Cluster = "cluster: { cpu: 32, memory: 48Gi }",
         Brokers = "address: 'kafka.example:9092'";
 
     readonly Workspace _work = new();
@@ -45,13 +46,51 @@ public sealed class ConflictTests : IDisposable
     }
 
     [Fact]
-    public async Task Compose_has_one_broker_and_the_chart_has_keys_by_default()
+    public async Task Compose_has_one_broker()
     {
         var compose = await RunAsync(["render", "compose"], "", Replicas);
         Assert.Equal([3], compose.RejectedLines());
         (await RunAsync(["render", "compose"], "", Replicas, Brokers)).Succeeded();
-        var helm = await RunAsync(["render", "helm"], "", "Pipeline:Auth:Mode: None", Brokers);
-        Assert.Equal([3], helm.RejectedLines());
+    }
+
+    [Theory]
+    [InlineData("render helm", "", "Keys", "None")]
+    [InlineData("check", Cluster, "Keys", "None")]
+    [InlineData("check", "", "None", "Keys")]
+    [InlineData("render compose", Cluster, "None", "Keys")]
+    public async Task A_service_without_an_auth_mode_has_the_default_of_the_target(
+        string command,
+        string place,
+        string defaultMode,
+        string otherMode
+    )
+    {
+        Task<Result> WithIngestModeAsync(string mode) =>
+            RunAsync(command.Split(' '), $"Pipeline:Auth:Mode: {mode}", "", Brokers, place);
+
+        (await WithIngestModeAsync(defaultMode)).Succeeded();
+        var conflict = await WithIngestModeAsync(otherMode);
+        Assert.Equal(1, conflict.ExitCode);
+        Assert.Contains(":2: Pipeline:Auth:Mode", conflict.Output + conflict.Error);
+    }
+
+    [Fact]
+    public async Task Tokens_that_only_Ingest_accepts_are_a_warning()
+    {
+        const string Keys = "Pipeline:Auth:Mode: Keys",
+            Tokens = "Pipeline:Auth:JwtIssuer: 'https://127.0.0.1:1', Pipeline:Auth:JwtAudience: a",
+            Events = "Pipeline:Kafka:EventTopics: [{ Name: efficiency.events, TrustHeaders: true }]",
+            Jobs = "Pipeline:Kafka:RequestTopics: [{ Name: analysis.requests, TrustHeaders: true }]";
+        var result = await RunAsync(["check", "--json"], $"{Keys}, {Tokens}", $"{Keys}, {Events}, {Jobs}");
+        result.Succeeded();
+        Assert.Contains("2 conflicting_settings", Listed(result, "warnings"));
+    }
+
+    [Fact]
+    public async Task A_password_in_a_list_of_URLs_is_a_secret()
+    {
+        const string Urls = "Pipeline:Advisor:AlertmanagerUrl: 'http://127.0.0.1:1, http://ada:b@127.0.0.1:2'";
+        Assert.Equal(["3 secret"], Listed(await RunAsync(["check", "--json"], "", Urls), "problems"));
     }
 
     [Theory]
@@ -77,7 +116,7 @@ public sealed class ConflictTests : IDisposable
         Assert.Equal(before, Contents());
     }
 
-    async Task<Result> RunAsync(string[] args, string ingest, string processors, string kafka = "")
+    async Task<Result> RunAsync(string[] args, string ingest, string processors, string kafka = "", string more = "")
     {
         File.WriteAllText(
             _work["pipeline.yaml"],
@@ -86,6 +125,7 @@ public sealed class ConflictTests : IDisposable
               ingest: { settings: { {{ingest}} } }
               processors: { settings: { {{processors}} } }
             servers: { postgres: , kafka: { {{kafka}} }, influx: { address: "http://influx.example" } }
+            {{more}}
             """
         );
         var (exitCode, output, errors) = await PipelineCommand.RunAsync(

@@ -73,23 +73,37 @@ static class AgreementChecks
             "Pipeline:Privacy:PseudonymKey",
             Presence,
             "one of them stores real user ids",
-            problems
+            problems,
+            mayBeIntended: true
         );
     }
 
     static void CheckSharedNames(IReadOnlyList<Service> services, Problems problems)
     {
-        void Require(Func<Service, bool> uses, string name, string defaultValue, string effect) =>
+        void Require(
+            Func<Service, bool> uses,
+            string name,
+            string defaultValue,
+            string effect,
+            bool mayBeIntended = false
+        ) =>
             RequireSame(
                 services.Where(uses),
                 name,
                 given => given.FirstOrDefault()?.Value ?? defaultValue,
                 effect,
-                problems
+                problems,
+                mayBeIntended
             );
 
         foreach (var name in (string[])["Pipeline:Auth:JwtIssuer", "Pipeline:Auth:JwtAudience"])
-            Require(s => s.RunsIngest || s.RunsEngine, name, "", "they don't accept the same tokens");
+            Require(
+                s => s.RunsIngest || s.RunsEngine,
+                name,
+                "",
+                "they don't accept the same tokens",
+                mayBeIntended: true
+            );
         Require(
             s => s.Roles.Contains(Roles.Analysis) || s.Roles.Contains(Roles.ResultsPostgres),
             "Pipeline:Kafka:ResultsTopic",
@@ -110,7 +124,8 @@ static class AgreementChecks
         string name,
         Func<List<Setting>, string> valueOf,
         string effect,
-        Problems problems
+        Problems problems,
+        bool mayBeIntended = false
     )
     {
         List<Setting> Given(Service service) =>
@@ -122,8 +137,9 @@ static class AgreementChecks
             from other in services
             where valueOf(Given(service)) != valueOf(Given(other))
             select (own.Line, One: service.Name, Other: other.Name);
+        Action<int, string, string> report = mayBeIntended ? problems.Warn : problems.Add;
         foreach (var (line, one, other) in conflicts.Take(1))
-            problems.Add(
+            report(
                 line,
                 Code,
                 $"{name} differs between {one} and {other}, so {effect}. Set it once, in the top-level settings."
