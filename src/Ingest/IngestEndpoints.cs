@@ -36,6 +36,7 @@ static class IngestEndpoints
         app.Services.GetRequiredService<IngestMetrics>().Begin();
         app.Services.GetRequiredService<KafkaState>().Begin();
         Problem.Map(app);
+        app.RejectUnknownHostNames();
         app.UseCors();
         app.RedirectBrowsersToConsole();
         app.UseAccess();

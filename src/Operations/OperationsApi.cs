@@ -74,5 +74,9 @@ static class OperationsApi
 
     /// <summary>The store filter comes first, so a change that cannot be audited fails with 503.</summary>
     public static RouteGroupBuilder MapAuditedGroup(this RouteGroupBuilder api, string prefix = "ops") =>
-        api.MapGroup(prefix).AddEndpointFilter<StoreFilter>().AddEndpointFilter<AuditFilter>().Needs(Scope.Operations);
+        api.MapGroup(prefix)
+            .RequiresListedOrigin()
+            .AddEndpointFilter<StoreFilter>()
+            .AddEndpointFilter<AuditFilter>()
+            .Needs(Scope.Operations);
 }

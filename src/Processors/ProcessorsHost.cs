@@ -161,8 +161,12 @@ static class ProcessorsHost
         app.Services.GetRequiredService<JobMetrics>();
         app.Services.GetRequiredService<RetryMetrics>();
         app.Services.GetRequiredService<RetentionMetrics>();
+        app.RejectUnknownHostNames();
         app.UseAccess();
-        app.RejectCrossOriginChanges([], "Send it to Ingest instead.");
+        app.RejectCrossOriginChanges(
+            [],
+            "Send it to Ingest, or as application/json through a gateway that allows the origin."
+        );
         app.RejectRepeatedParameters();
         app.MapHealth();
         app.MapGroup("/api/v1").MapHealth();

@@ -17,7 +17,7 @@ app_copy() {
 host_settings() {
   cat <<TEXT
 ASPNETCORE_URLS=http://127.0.0.1:$(port "$1")
-AllowedHosts=localhost;*.localhost;127.0.0.1;[::1];host.docker.internal;${AllowedHosts:-}
+Pipeline__Auth__HostNames=*.internal,${Pipeline__Auth__HostNames:-}
 Pipeline__Kafka__BootstrapServers=$KAFKA
 Pipeline__Postgres__ConnectionString=$POSTGRES
 TEXT

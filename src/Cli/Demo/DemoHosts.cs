@@ -20,9 +20,6 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
 {
     const int Partitions = 12;
 
-    /// <summary>The demo has no keys, so a web page must not reach it by pointing its own name at 127.0.0.1.</summary>
-    const string LocalNames = "localhost;*.localhost;127.0.0.1;[::1];host.docker.internal";
-
     readonly InProcessBroker _broker = new(
         [
             (Topics.EfficiencyEvents, Partitions),
@@ -86,7 +83,9 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
     async Task<Uri> StartAsync(HostProgram host, int port, Dictionary<string, string?> settings)
     {
         settings["urls"] = $"http://127.0.0.1:{port}";
-        settings["AllowedHosts"] = $"{LocalNames};{Environment.GetEnvironmentVariable("AllowedHosts")}";
+        // Containers reach their machine under names such as host.docker.internal.
+        settings["Pipeline:Auth:HostNames"] =
+            $"*.internal,{Environment.GetEnvironmentVariable("Pipeline__Auth__HostNames")}";
         settings["Logging:LogLevel:Default"] = "Error";
         settings["Pipeline:Kafka:BootstrapServers"] = Kafka;
         settings["Pipeline:Postgres:ConnectionString"] = postgres;

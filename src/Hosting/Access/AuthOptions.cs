@@ -31,6 +31,12 @@ public sealed class AuthOptions : IValidatableObject
     public bool AllowAnonymous { get; set; }
 
     /// <summary>
+    /// Without keys, the names that requests for this host's port may use besides <c>localhost</c> and IP addresses,
+    /// such as <c>pipeline.example,*.internal</c>. This prevents DNS rebinding. Default none: any name is accepted.
+    /// </summary>
+    public string? HostNames { get; set; }
+
+    /// <summary>
     /// Makes it an error if <see cref="Mode"/> is <c>None</c>, so that a host on a network address can't start without
     /// authentication by mistake. Default false.
     /// </summary>

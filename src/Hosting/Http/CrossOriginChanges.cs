@@ -1,12 +1,14 @@
+using Pipeline.Hosting.Access;
+
 namespace Pipeline.Hosting.Http;
 
 /// <summary>
-/// Prevents cross-site request forgery on every route. A browser sends a simple POST for any page without a preflight
-/// request, but it names the page's origin.
+/// Prevents cross-site request forgery. A browser sends a simple POST for any page, but it names the page's origin. Any
+/// other change needs a preflight request, so it arrives only if Ingest or a gateway in front has allowed the origin.
 /// </summary>
 static class CrossOriginChanges
 {
-    static readonly string[] ProxyHeaders = ["Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Real-IP"];
+    static readonly string[] HeadersWithPreflight = [KeyAuthentication.Header, "X-Tenant", "Content-Encoding"];
 
     static readonly string[] TypesWithoutPreflight =
     [
@@ -17,10 +19,14 @@ static class CrossOriginChanges
         "application/csp-report",
     ];
 
-    sealed class AnyOrigin;
+    sealed record Rule(bool AcceptsForeign);
 
     public static RouteGroupBuilder AcceptsAnyOrigin(this RouteGroupBuilder group) =>
-        group.WithMetadata(new AnyOrigin());
+        group.WithMetadata(new Rule(AcceptsForeign: true));
+
+    /// <summary>Rejects changes from an origin that isn't listed, even if a gateway has allowed it.</summary>
+    public static RouteGroupBuilder RequiresListedOrigin(this RouteGroupBuilder group) =>
+        group.WithMetadata(new Rule(AcceptsForeign: false));
 
     /// <param name="fix">The last sentence of the error.</param>
     public static void RejectCrossOriginChanges(this WebApplication app, IEnumerable<string> allowedOrigins, string fix)
@@ -30,27 +36,21 @@ static class CrossOriginChanges
         app.Use(
             (http, next) =>
                 http.Request.Method is not ("GET" or "HEAD" or "OPTIONS")
-                && http.GetEndpoint()?.Metadata.GetMetadata<AnyOrigin>() is null
+                && !AcceptsForeign(http)
                 && origins.IsForeign(http.Request)
-                && !IsCheckedByBrowser(http.Request)
                     ? problem.WriteAsync(http)
                     : next(http)
         );
     }
 
-    /// <summary>
-    /// Browsers omit Sec-Fetch-Site over plain HTTP, so behind a proxy that rewrites Host, the console itself looks
-    /// foreign. A request that needs a preflight is safe there, because CORS would have stopped a foreign page.
-    /// </summary>
-    static bool IsCheckedByBrowser(HttpRequest request) =>
-        !request.Headers.ContainsKey("Sec-Fetch-Site") && IsProxied(request) && NeedsPreflight(request);
+    static bool AcceptsForeign(HttpContext http) =>
+        http.GetEndpoint()?.Metadata.GetMetadata<Rule>()?.AcceptsForeign ?? NeedsPreflight(http.Request);
 
-    /// <summary>By default, nginx adds no header, but most of its releases use HTTP/1.0.</summary>
-    static bool IsProxied(HttpRequest request) =>
-        HttpProtocol.IsHttp10(request.Protocol) || ProxyHeaders.Any(request.Headers.ContainsKey);
-
+    /// <summary>Basic authentication doesn't count, because a browser adds a remembered password by itself.</summary>
     static bool NeedsPreflight(HttpRequest request) =>
         !HttpMethods.IsPost(request.Method)
+        || HeadersWithPreflight.Any(request.Headers.ContainsKey)
+        || KeyAuthentication.BearerOf(request) is not null
         || request.ContentType is { Length: > 0 } type
             && !TypesWithoutPreflight.Any(simple => type.Contains(simple, StringComparison.OrdinalIgnoreCase));
 }

@@ -115,7 +115,7 @@ public sealed class DemoTests
         var names = await http.GetStringAsync("/api/v1/names");
         Assert.Contains("Ada Okafor", names, StringComparison.Ordinal);
         Assert.Contains("Street pilot", names, StringComparison.Ordinal);
-        foreach (var (host, status) in new[] { ("localhost", 200), ("other.test", 400) })
+        foreach (var (host, status) in new[] { ("localhost", 200), ("host.docker.internal", 200), ("other.test", 400) })
         {
             http.DefaultRequestHeaders.Host = $"{host}:{console.Port}";
             using var response = await http.GetAsync("/api/v1/names");

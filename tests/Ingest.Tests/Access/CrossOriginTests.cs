@@ -12,10 +12,9 @@ public sealed class CrossOriginTests
         Proxied = "X-Forwarded-For: 127.0.0.1";
 
     [Fact]
-    public async Task Every_change_except_a_batch_is_rejected_with_and_without_keys()
+    public async Task Every_change_except_a_batch_is_rejected_or_fails_its_preflight()
     {
         var (guarded, open) = (await GuardedIngest.GetAsync(), await SharedHost.GetAsync());
-        var key = $"X-API-Key: {await guarded.KeyAsync("admin")}";
         var changes = (
             from endpoint in guarded.Endpoints
             from method in endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? []
@@ -28,9 +27,27 @@ public sealed class CrossOriginTests
         Assert.Contains(("POST", "/api/v1/task/1/resubmit"), changes);
         foreach (var (method, path) in changes)
         {
-            (await SendAsync(open.Http, method, path, null, Other)).IsProblem(403, "foreign_page");
-            (await SendAsync(guarded.Http, method, path, null, Other, key)).IsProblem(403, "foreign_page");
+            if (method == "POST")
+                (await SendAsync(open.Http, method, path, null, Other)).IsProblem(403, "foreign_page");
+            using var preflight = new HttpRequestMessage(HttpMethod.Options, path)
+            {
+                Headers = { { "Origin", "http://other.example" }, { "Access-Control-Request-Method", method } },
+            };
+            using var response = await open.Http.SendAsync(preflight);
+            Assert.False(response.Headers.Contains("Access-Control-Allow-Origin"), path);
         }
+    }
+
+    [Fact]
+    public async Task A_page_behind_a_gateway_can_use_its_key_except_for_operations()
+    {
+        var ingest = await GuardedIngest.GetAsync();
+        var key = $"X-API-Key: {await ingest.KeyAsync("admin")}";
+        Task<Answer> PostAsync(string path) => SendAsync(ingest.Http, "POST", $"/api/v1/{path}", null, Other, key);
+
+        Assert.Equal(404, (await PostAsync($"task/{Guid.NewGuid()}/resubmit")).Status);
+        (await PostAsync("ops/switches")).IsProblem(403, "foreign_page");
+        (await PostAsync("connectors/a/sync")).IsProblem(403, "foreign_page");
     }
 
     [Theory]
@@ -50,12 +67,16 @@ public sealed class CrossOriginTests
     [InlineData(200, "text/plain", Other, "X-Forwarded-Host: other.example")]
     [InlineData(200, "text/plain", Other, "Sec-Fetch-Site: same-origin")]
     [InlineData(200, "text/csv", Other, Proxied)]
-    [InlineData(403, "text/csv", Other, Proxied, "Sec-Fetch-Site: cross-site")]
-    [InlineData(403, "text/csv", Other)]
+    [InlineData(200, "text/csv", Other, "Sec-Fetch-Site: cross-site")]
+    [InlineData(200, "text/plain", Other, "X-API-Key: a")]
+    [InlineData(200, "text/plain", Other, "Authorization: Bearer a")]
+    [InlineData(403, "text/plain", Other, "Authorization: Basic YTpi")]
+    [InlineData(403, "multipart/form-data", Other)]
+    [InlineData(403, "application/x-www-form-urlencoded", Other)]
     [InlineData(403, "Text/Plain", Other, Proxied)]
     [InlineData(403, "text/plain", Other, "Host: other.example:8080", "Sec-Fetch-Site: same-site")]
     [InlineData(403, "text/plain", "Origin: null")]
-    public async Task Scripts_allowed_pages_and_the_console_behind_a_proxy_can_import(
+    public async Task Scripts_allowed_pages_and_pages_behind_a_gateway_can_import(
         int status,
         string type,
         params string[] headers
