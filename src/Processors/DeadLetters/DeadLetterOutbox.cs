@@ -109,11 +109,12 @@ sealed class DeadLetterOutbox(
     OutgoingMessage Message(UnpublishedDeadLetter next)
     {
         var record = FailedRecord.Of(next.Source, next.DeadLetter);
-        var fits = publisher.SizeLimit.Fits(record);
+        var fits = publisher.Fits(record);
         var message = Retries.RabbitMq.FailureMessage.Write(
             fits ? record : record with { Key = null, Value = null, Headers = [] },
             publisher.Names.DeadLetters,
-            dead: true
+            dead: true,
+            publisher.FrameBytes
         );
         message.Properties.Headers![Announced] = 1;
         if (!fits)

@@ -39,7 +39,7 @@ sealed class RetryQueues(RabbitMqPublisher publisher, RetrySchedule schedule, Re
     {
         await publisher.PublishAsync(
             [
-                FailureMessage.Write(record, publisher.Names.Work, dead: false) with
+                FailureMessage.Write(record, publisher.Names.Work, dead: false, publisher.FrameBytes) with
                 {
                     RoutingKey = RabbitMqNames.AloneKey(record.Log.Consumer),
                 },
@@ -52,12 +52,12 @@ sealed class RetryQueues(RabbitMqPublisher publisher, RetrySchedule schedule, Re
     OutgoingMessage Message(FailedRecord record, RetryStep step)
     {
         if (step.Delay is { } delay)
-            return FailureMessage.Write(record, publisher.Names.Retry(delay), dead: false);
+            return FailureMessage.Write(record, publisher.Names.Retry(delay), dead: false, publisher.FrameBytes);
         // The last cause keeps its words and its fingerprint; that it was the last is the reason.
         var final = record with
         {
             Cause = record.Cause with { Reason = step.DeadLetter, Fingerprint = record.Fingerprint },
         };
-        return FailureMessage.Write(final, publisher.Names.DeadLetters, dead: true);
+        return FailureMessage.Write(final, publisher.Names.DeadLetters, dead: true, publisher.FrameBytes);
     }
 }

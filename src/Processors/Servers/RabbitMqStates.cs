@@ -13,8 +13,8 @@ sealed class RabbitMqStates(RabbitMqOptions options, RabbitMqPublisher? publishe
     /// <summary>The first whose quorum queues hand messages on at least once, and after a time.</summary>
     const string VersionMin = "3.10";
 
-    /// <summary>All headers of a message must fit into one frame.</summary>
-    const int FrameBytesMin = 32 * 1024;
+    /// <summary>From this size on, a frame has room for the usual error messages.</summary>
+    const int FrameBytesMin = 16 * 1024;
 
     readonly HttpClient _http = new(
         new ConnectErrors(
@@ -52,10 +52,11 @@ sealed class RabbitMqStates(RabbitMqOptions options, RabbitMqPublisher? publishe
 
     IEnumerable<SettingProblem> CheckSettings()
     {
-        if (publisher?.FrameBytesMax is > 0 and < FrameBytesMin and var frameBytes)
+        if (publisher?.FrameBytes is < FrameBytesMin and var frameBytes)
             yield return new(
-                $"frame_max is {frameBytes}, so a record with large headers can't be published",
-                "set frame_max = 131072"
+                $"frame_max is {frameBytes}, so long error messages of jobs and notifications are shortened",
+                "set frame_max = 131072",
+                IsNote: true
             );
         if (publisher?.SizeLimit.Bytes is { } bytes)
             yield return new(

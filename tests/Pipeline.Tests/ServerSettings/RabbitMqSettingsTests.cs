@@ -1,3 +1,4 @@
+using Confluent.Kafka;
 using Pipeline.Support;
 using static Pipeline.Pipeline.Tests.ServerSettings.Steps;
 
@@ -7,17 +8,31 @@ namespace Pipeline.Pipeline.Tests.ServerSettings;
 public sealed class RabbitMqSettingsTests
 {
     [Fact]
-    public async Task Records_above_max_message_size_block_neither_the_outbox_nor_a_partition()
+    public async Task Records_above_max_message_size_or_frame_max_block_neither_the_outbox_nor_a_partition()
     {
-        await using var rabbit = await OwnRabbit.StartAsync(settings: "max_message_size = 65536\nframe_max = 16384");
+        // RabbitMQ 4.1 and later accept no smaller frame.
+        await using var rabbit = await OwnRabbit.StartAsync(settings: "max_message_size = 65536\nframe_max = 8192");
         await using var queues = RabbitQueues.Create(rabbit, "analysis");
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.WithAnalysisAsync(1);
-        await pipeline.Topic.PublishAsync([new(null, new byte[100_000]), new(null, new byte[10])]);
+        Headers large = [new Header("large", new byte[12_000])];
+        await pipeline.Topic.PublishAsync([
+            new(null, new byte[100_000]),
+            new(null, new byte[10], Headers: large),
+            // This one exceeds max_message_size only when its headers move into the body.
+            new(null, new byte[60_000], Headers: large),
+        ]);
         await pipeline.Requests.PublishAsync([
             AnalysisTasks.Record("invalid", Noise(100_000)),
             AnalysisTasks.Record("long", Job("long", "median", Enumerable.Repeat(1.0, 50_000))),
-            AnalysisTasks.Record("small", AnalysisTasks.Sum("small", 1)),
+            AnalysisTasks.Record("small", AnalysisTasks.Sum("small", 1)) with
+            {
+                Headers = large,
+            },
+            AnalysisTasks.Record("unreadable", "{") with
+            {
+                Headers = large,
+            },
         ]);
 
         var processors = await pipeline.StartProcessorsAsync([
@@ -26,16 +41,18 @@ public sealed class RabbitMqSettingsTests
             ("Pipeline__Analysis__LongFrom", "00:00:00"),
         ]);
 
-        await pipeline.WaitForCountAsync(3, "control.tasks WHERE state >= 7");
+        await pipeline.WaitForCountAsync(4, "control.tasks WHERE state >= 7");
         Assert.Equal(
-            ["malformed_request", "too_large", "2"],
+            ["malformed_request", "too_large", "2", "malformed_request"],
             await pipeline.Database.RowsAsync(
                 "SELECT coalesce(error_code, result ->> 'value') FROM control.tasks ORDER BY request_id",
                 r => r.GetString(0)
             )
         );
-        await pipeline.WaitForCountAsync(4, "pipeline.dead_letters WHERE published_at IS NOT NULL");
+        await pipeline.WaitForCountAsync(6, "pipeline.dead_letters WHERE published_at IS NOT NULL");
         Assert.Equal(3, await pipeline.CountAsync("pipeline.dead_letters WHERE length(value) >= 100000"));
-        await DoctorReportsAsync(await pipeline.StartIngestAsync(), processors, "frame_max is 16384");
+        Assert.Equal(3, await pipeline.CountAsync("pipeline.dead_letters WHERE length(header_values[1]) = 12000"));
+        // The open dead letters are a finding.
+        await DoctorNotesAsync(await pipeline.StartIngestAsync(), processors, "frame_max is 8192", exitCode: 1);
     }
 }

@@ -64,6 +64,19 @@ static class Steps
             n => n == count
         );
 
+    /// <summary>Waits until <c>pipeline doctor</c> shows a note that contains this text.</summary>
+    public static Task DoctorNotesAsync(HostProcess ingest, HostProcess processors, string text, int exitCode = 0) =>
+        Until.TrueAsync(
+            $"doctor notes {text}",
+            TimeSpan.FromSeconds(15),
+            () =>
+                PipelineCommand.RunAsync(
+                    ["doctor", "--processors-url", $"{processors.Url}"],
+                    ("INGEST_URL", $"{ingest.Url}")
+                ),
+            result => result.ExitCode == exitCode && result.Error.Contains(text, StringComparison.Ordinal)
+        );
+
     /// <summary>Waits until <c>pipeline doctor</c> fails with all of these texts, and returns its findings.</summary>
     public static async Task<string> DoctorReportsAsync(
         HostProcess ingest,

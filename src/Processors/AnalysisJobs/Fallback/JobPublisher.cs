@@ -21,7 +21,7 @@ sealed class JobPublisher(RabbitMqPublisher publisher, RabbitMqTopology topology
         await publisher.PublishAsync(
             [
                 .. jobs.Select(j =>
-                    FailureMessage.Write(j.Record, topology.Names.Jobs, dead: false) with
+                    FailureMessage.Write(j.Record, topology.Names.Jobs, dead: false, publisher.FrameBytes) with
                     {
                         RoutingKey = j.Priority.Name(),
                     }

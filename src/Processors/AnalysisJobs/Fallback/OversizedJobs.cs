@@ -35,7 +35,7 @@ sealed class OversizedJobs(RabbitMqPublisher publisher, NoQueueFallback withoutQ
 
     List<T> Extract<T>(List<T> items, Func<T, JobRecord> jobOf)
     {
-        var extracted = items.FindAll(item => !publisher.SizeLimit.Fits(jobOf(item).Record));
+        var extracted = items.FindAll(item => !publisher.Fits(jobOf(item).Record));
         items.RemoveAll(extracted.Contains);
         return extracted;
     }

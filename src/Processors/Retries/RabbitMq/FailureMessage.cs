@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
+using System.Text.Unicode;
 using Pipeline.Contracts;
 using Pipeline.Contracts.Events;
 using Pipeline.Hosting;
@@ -26,13 +27,16 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 /// announced                                          a dead letter that was in PostgreSQL before
 /// </code>
 /// A record that is traced has the header <c>traceparent</c> besides (W3C Trace Context).
-/// A message's header must fit in one frame (128 KiB), a record's key and headers need not: beyond <see cref="HeadersBytesMax"/> they stand in the
-/// body before the value, each after its length in 4 bytes (big-endian, -1 for null): key, number of headers, name, value, …, value.
+/// All headers must fit into one frame. If the record's key and headers exceed an eighth of it, or 16 KiB, they are in
+/// the body before the value, each after its length in 4 bytes (big-endian, -1 for null): key, number of headers, name,
+/// value, …, value. A text that exceeds its share of the frame is shortened and ends with an ellipsis.
 /// </summary>
 static class FailureMessage
 {
-    const int HeadersBytesMax = 16 * 1024,
-        MessageCharactersMax = 2000;
+    /// <summary>RabbitMQ's default <c>frame_max</c>. Messages make no use of a larger one.</summary>
+    public const int FrameBytesDefault = 128 * 1024;
+
+    const int MessageCharactersMax = 2000;
 
     /// <summary>
     /// Bytes of the identity, and characters of any other text but the message: more than any record of ours has, and
@@ -42,12 +46,22 @@ static class FailureMessage
         TextCharactersMax = 1024;
     const string Prefix = "pipeline-";
 
-    public static OutgoingMessage Write(FailedRecord record, string exchange, bool dead)
+    /// <param name="frameBytes">
+    /// Each part has a fixed share, so a later error can't change the size of the body. In the smallest frame, 4 KiB,
+    /// the shares hold any tenant of an <c>ingest</c> header, and leave room for the record's position and for the
+    /// headers that RabbitMQ adds, such as <c>x-death</c>.
+    /// </param>
+    public static OutgoingMessage Write(
+        FailedRecord record,
+        string exchange,
+        bool dead,
+        int frameBytes = FrameBytesDefault
+    )
     {
         var framed =
             (record.Key?.Length ?? 0)
                 + record.Headers.Sum(h => 8L + Encoding.UTF8.GetByteCount(h.Key) + (h.Value?.Length ?? 0))
-            > HeadersBytesMax;
+            > frameBytes / 8;
         var headers = new Dictionary<string, object?>
         {
             [Prefix + "version"] = 1,
@@ -57,7 +71,7 @@ static class FailureMessage
             [Prefix + "topic-id"] = record.Log.TopicId,
             [Prefix + "partition"] = record.Log.Partition,
             [Prefix + "offset"] = record.Offset,
-            [Prefix + "tenant"] = Bounded(record.Tenant),
+            [Prefix + "tenant"] = Shorten(record.Tenant, frameBytes / 4),
             [Prefix + "logged-at"] = Micros(record.LoggedAt),
             [Prefix + "body"] =
                 framed ? "framed"
@@ -66,16 +80,16 @@ static class FailureMessage
             [Prefix + "stage"] = record.Cause.Stage,
             [Prefix + "kind"] = record.Cause.Kind,
             [Prefix + "reason"] = new EventFault(record.Cause.Reason).Code,
-            [Prefix + "message"] = Bounded(record.Cause.Message),
-            [Prefix + "fingerprint"] = Bounded(record.Fingerprint),
+            [Prefix + "message"] = Shorten(record.Cause.Message, frameBytes / 8, MessageCharactersMax),
+            [Prefix + "fingerprint"] = Shorten(record.Fingerprint, frameBytes / 32),
             [Prefix + "failed-first"] = Micros(record.FailedFirst),
             [Prefix + "failed-last"] = Micros(record.FailedLast),
             [Prefix + "attempt"] = record.Attempt,
         };
         if (record.Algorithm is { } algorithm)
-            headers[Prefix + "algorithm"] = algorithm;
+            headers[Prefix + "algorithm"] = Shorten(algorithm, frameBytes / 32);
         if (record.AlgorithmVersion is { } version)
-            headers[Prefix + "algorithm-version"] = version;
+            headers[Prefix + "algorithm-version"] = Shorten(version, frameBytes / 32);
         if (record.Trace is { } trace && Traces.IsSampled(trace))
             headers[Topics.TraceHeaderName] = trace;
         if (!framed && record.Key is { } key)
@@ -239,8 +253,14 @@ static class FailureMessage
         return (key, headers, Bytes());
     }
 
-    static string Bounded(string text) =>
-        text.Length <= MessageCharactersMax ? text : text[..MessageCharactersMax] + "…";
+    static string Shorten(string text, int bytesMax, int charactersMax = TextCharactersMax)
+    {
+        if (text.Length <= charactersMax && Encoding.UTF8.GetByteCount(text) <= bytesMax)
+            return text;
+        var start = text.AsSpan(0, Math.Min(text.Length, charactersMax - 1));
+        Utf8.FromUtf16(start, new byte[bytesMax - "…"u8.Length], out var length, out _, isFinalBlock: false);
+        return text[..length] + "…";
+    }
 
     static long Micros(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 

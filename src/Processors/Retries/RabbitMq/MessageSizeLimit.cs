@@ -5,7 +5,7 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <summary>
 /// RabbitMQ's <c>max_message_size</c>. The server reveals it only when it closes a channel because of a larger message.
-/// That publish fails, and its caller checks <see cref="Fits"/> when it retries.
+/// That publish fails, and its caller checks <see cref="RabbitMqPublisher.Fits"/> when it retries.
 /// </summary>
 sealed partial class MessageSizeLimit(TimeProvider clock)
 {
@@ -15,9 +15,6 @@ sealed partial class MessageSizeLimit(TimeProvider clock)
     volatile Learned? _learned;
 
     public long? Bytes => _learned is { } learned && clock.GetElapsedTime(learned.At) < Memory ? learned.Bytes : null;
-
-    public bool Fits(FailedRecord record) =>
-        Bytes is not { } limit || FailureMessage.Write(record, "", dead: false).Body.Length <= limit;
 
     public void Learn(string? closeReason)
     {

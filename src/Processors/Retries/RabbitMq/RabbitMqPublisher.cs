@@ -59,8 +59,11 @@ sealed class RabbitMqPublisher(
 
     public MessageSizeLimit SizeLimit { get; } = new(connector.Clock);
 
-    /// <summary>The negotiated <c>frame_max</c>. 0 if there is no limit or no connection.</summary>
-    public uint FrameBytesMax => _session?.Connection.FrameMax ?? 0;
+    /// <summary>
+    /// The last connection's <c>frame_max</c>, up to the default. A message that was written before the first connection
+    /// may exceed it. That publish fails, and its caller writes the message again.
+    /// </summary>
+    public int FrameBytes { get; private set; } = FailureMessage.FrameBytesDefault;
 
     public RabbitMqNames Names => topology.Names;
 
@@ -68,6 +71,11 @@ sealed class RabbitMqPublisher(
     /// Why the server takes no messages on the current connection, such as a memory alarm; null while it does.
     /// </summary>
     public string? Blocked { get; private set; }
+
+    /// <summary>False if the record's message is known to exceed <see cref="SizeLimit"/>.</summary>
+    public bool Fits(FailedRecord record) =>
+        SizeLimit.Bytes is not { } limit
+        || FailureMessage.Write(record, "", dead: false, FrameBytes).Body.Length <= limit;
 
     /// <summary>
     /// Publishes the messages in order, all under way at once. After an exception any of them may have been taken over.
@@ -215,6 +223,9 @@ sealed class RabbitMqPublisher(
     async Task<Session> OpenAsync(CancellationToken stop)
     {
         var connection = await connector.OpenAsync("publisher", stop);
+        FrameBytes = connection.FrameMax is > 0 and < FailureMessage.FrameBytesDefault
+            ? (int)connection.FrameMax
+            : FailureMessage.FrameBytesDefault;
         try
         {
             await topology.DeclareAsync(connection, stop).WaitAsync(connector.Timeout * 2, connector.Clock, stop);

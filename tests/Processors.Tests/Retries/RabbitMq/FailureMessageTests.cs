@@ -4,6 +4,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Retries;
 using Pipeline.Processors.Retries.RabbitMq;
+using Pipeline.Support;
 using RabbitMQ.Client;
 using static Pipeline.Processors.Tests.Retries.FailedRecords;
 
@@ -112,6 +113,67 @@ public sealed class FailureMessageTests
             );
         }
         Assert.Equal(plain.Value, FailureMessage.Write(plain, "", dead: false).Body.ToArray());
+    }
+
+    [Theory]
+    [InlineData(4096)]
+    [InlineData(131_072)]
+    public async Task The_largest_headers_fit_into_a_frame_together_with_those_that_RabbitMQ_adds(int frameBytes)
+    {
+        await using var rabbit = await Rabbit.StartAsync("failing");
+        await rabbit.DeclareAsync();
+        var text = string.Concat(Enumerable.Repeat("語😀", 50_000));
+        var record = Plain with
+        {
+            Log = Plain.Log with { Topic = new string('t', 249) },
+            Tenant = new string('語', 256),
+            Key = null,
+            Headers = [.. Enumerable.Repeat(new KeyValuePair<string, byte[]?>("", []), frameBytes / 64)],
+            Cause = Plain.Cause with { Message = text, Fingerprint = text },
+            Algorithm = text,
+            AlgorithmVersion = text,
+            Trace = Sampled,
+        };
+        var sent = FailureMessage.Write(
+            record,
+            rabbit.Names.Retry(rabbit.Options.RetryDelays[0]),
+            dead: false,
+            frameBytes
+        );
+
+        await rabbit.Publisher().PublishAsync([sent], Rabbit.Stop);
+        await rabbit.DoAsync(async channel =>
+        {
+            var due = await Until.TrueAsync(
+                "the retry is due",
+                TimeSpan.FromSeconds(30),
+                () => channel.BasicGetAsync(rabbit.Names.WorkQueue("failing"), autoAck: false, Rabbit.Stop),
+                m => m is not null
+            );
+            await channel.BasicRejectAsync(due!.DeliveryTag, requeue: false, Rabbit.Stop);
+            // Closing the channel any earlier could lose the rejection.
+            await Until.TrueAsync("it is a dead letter", TimeSpan.FromSeconds(30), async () =>
+                await channel.MessageCountAsync(rabbit.Names.DeadLetters, Rabbit.Stop) > 0
+            );
+        });
+        var message = await rabbit.TakeAsync(rabbit.Names.DeadLetters);
+
+        const int FrameOverhead = 20;
+        var properties = new BasicProperties(message.BasicProperties);
+        Assert.Contains("x-death", properties.Headers!);
+        Assert.InRange(((IAmqpWriteable)properties).GetRequiredBufferSize(), 0, frameBytes - FrameOverhead);
+        Assert.True(FailureMessage.TryRead(properties, message.Body.ToArray(), out var read, out _));
+        Assert.Equal((record.Tenant, record.Headers.Count), (read!.Tenant, read.Headers.Count));
+        Assert.Matches("^(語|😀)+…$", read.Cause.Message);
+    }
+
+    [Fact]
+    public void A_message_with_a_very_long_tenant_can_be_read()
+    {
+        var message = FailureMessage.Write(Plain with { Tenant = new string('t', 1500) }, "", dead: true);
+
+        Assert.True(FailureMessage.TryRead(message.Properties, message.Body.ToArray(), out var read, out _));
+        Assert.Equal(new string('t', 1023) + "…", read!.Tenant);
     }
 
     [Fact]
