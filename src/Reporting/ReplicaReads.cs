@@ -53,7 +53,8 @@ static class ReplicaReads
             return;
         services.AddKeyedSingleton(ReadReplica.Key, (p, _) =>
             SessionSettings.CreateDataSource(
-                p.GetRequiredService<PostgresOptions>().BuildReplica("pipeline-statistics")
+                p.GetRequiredService<PostgresOptions>().BuildReplica("pipeline-statistics"),
+                isStandby: true
             )
         );
         services.AddSingleton<ReadReplica>();

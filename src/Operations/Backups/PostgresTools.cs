@@ -57,7 +57,9 @@ sealed class PostgresTools(NpgsqlConnection connection, NpgsqlConnectionStringBu
                 try
                 {
                     await using var script = psql.StandardInput.BaseStream;
-                    await script.WriteAsync(Encoding.UTF8.GetBytes(before), cancellationToken);
+                    // A dump sets only some of these itself. Without array_nulls, for example, NULL becomes text.
+                    var start = $"{SessionSettings.Statements(settings)};\n{before}";
+                    await script.WriteAsync(Encoding.UTF8.GetBytes(start), cancellationToken);
                     await RunAsync(
                         "pg_restore",
                         ["--no-owner", "--no-privileges", "--file=-", file],
@@ -163,6 +165,7 @@ sealed class PostgresTools(NpgsqlConnection connection, NpgsqlConnectionStringBu
             ("PGPASSWORD", settings.Password),
             ("PGPASSFILE", settings.Passfile),
             ("PGOPTIONS", settings.Options),
+            ("PGCLIENTENCODING", "UTF8"),
             ("PGAPPNAME", application),
             ("PGSSLMODE", Mode(settings.SslMode)),
             ("PGSSLROOTCERT", settings.RootCertificate ?? RootCertificates(settings.SslMode)),

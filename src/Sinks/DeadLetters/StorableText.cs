@@ -19,8 +19,11 @@ static class StorableText
 
     public static JobError Escape(JobError error) => new(Escape(error.Code), Escape(error.Message), Escape(error.Path));
 
-    /// <summary>The tenant decides who may see a dead letter, so it changes only when nothing else is left.</summary>
-    /// <returns>The next form to try, or null if there is none.</returns>
+    /// <summary>
+    /// Escapes every text except the tenant. If that changes nothing, escapes the tenant. It comes last because it
+    /// decides who may see the dead letter.
+    /// </summary>
+    /// <returns>A copy to store instead, or null if all texts are already escaped.</returns>
     public static DeadLetter? Escape(DeadLetter rejected)
     {
         var escaped = Copy(rejected, rejected.Tenant);

@@ -9,11 +9,15 @@ namespace Pipeline.Sinks.Postgres;
 /// </summary>
 static class SessionSettings
 {
+    /// <summary>PostgreSQL rejects partitioned tables if <c>default_tablespace</c> names the database's own.</summary>
     const string Required = """
         SET DateStyle = 'ISO, MDY'; SET TimeZone = 'UTC'; SET IntervalStyle = postgres; SET extra_float_digits = 1;
         SET bytea_output = hex; SET standard_conforming_strings = on; SET array_nulls = on;
         SET transform_null_equals = off; SET quote_all_identifiers = off; SET exit_on_error = off;
-        SET default_transaction_isolation = 'read committed'
+        SET default_transaction_isolation = 'read committed';
+        SELECT set_config('default_tablespace', '', false) WHERE current_setting('default_tablespace') = (
+            SELECT spcname FROM pg_tablespace WHERE oid = (
+                SELECT dattablespace FROM pg_database WHERE datname = current_database()))
         """;
 
     /// <summary>
@@ -35,15 +39,17 @@ static class SessionSettings
     /// A pooled connection is not reset when it is returned, because that would undo these settings. Work that keeps
     /// other state in its session must use <see cref="WorkSessions"/>.
     /// </summary>
-    public static NpgsqlDataSource CreateDataSource(NpgsqlConnectionStringBuilder settings)
+    /// <param name="isStandby">
+    /// A standby rejects queries if the default isolation level is serializable. So Npgsql must not query the
+    /// database's custom types, which it does before the settings apply.
+    /// </param>
+    public static NpgsqlDataSource CreateDataSource(NpgsqlConnectionStringBuilder settings, bool isStandby = false)
     {
-        var given = settings.Options ?? Environment.GetEnvironmentVariable("PGOPTIONS") ?? "";
-        var sql = string.Join(
-            "; ",
-            Overridable.Where(s => !Regex.IsMatch(given, $@"(\b|-c){s.Name}=")).Select(s => s.Sql).Append(Required)
-        );
+        var sql = $"SET transaction_isolation = 'read committed'; {Statements(settings)}";
         var builder = new NpgsqlDataSourceBuilder(settings.ConnectionString);
         builder.ConnectionStringBuilder.NoResetOnClose = true;
+        if (isStandby)
+            builder.ConfigureTypeLoading(types => types.EnableTypeLoading(false));
         return builder
             .UsePhysicalConnectionInitializer(
                 _ => throw new NotSupportedException("Open connections asynchronously."),
@@ -53,6 +59,15 @@ static class SessionSettings
                     )
             )
             .Build();
+    }
+
+    public static string Statements(NpgsqlConnectionStringBuilder settings)
+    {
+        var given = settings.Options ?? Environment.GetEnvironmentVariable("PGOPTIONS") ?? "";
+        return string.Join(
+            "; ",
+            Overridable.Where(s => !Regex.IsMatch(given, $@"(\b|-c){s.Name}=")).Select(s => s.Sql).Append(Required)
+        );
     }
 
     static (string, string) Disable(string name) => (name, $"SET {name} = 0");

@@ -248,6 +248,22 @@ public sealed class BackupTests : IDisposable
         Assert.Equal((0, 1), (await other.CountAsync("control.snapshots"), await other.CountAsync("control.baseline")));
     }
 
+    [Fact]
+    public async Task The_settings_of_a_database_change_no_value_in_a_backup_or_a_restore()
+    {
+        await using var store = await Store.MigratedAsync();
+        await using var other = await Store.EmptyAsync();
+        await store.ExecuteAsync("CREATE TABLE control.sample AS SELECT ARRAY['Łukasz', NULL] AS names");
+        foreach (var database in (Store[])[store, other])
+        foreach (var setting in (string[])["client_encoding = LATIN1", "array_nulls = off"])
+            await database.ExecuteAsync($"ALTER DATABASE {Settings(database).Database} SET {setting}");
+        await BackUpAsync(store);
+
+        await RestoreAsync(other);
+
+        Assert.Equal(1, await other.CountAsync("control.sample WHERE names[1] = 'Łukasz' AND names[2] IS NULL"));
+    }
+
     async Task BackUpAsync(Store store)
     {
         await new Backup(store.Pool, Settings(store), _ => { }).WriteAsync(File, Stop);

@@ -16,6 +16,9 @@ public sealed class ReadReplicaTests
         await using var setup = new ReplicatedPipeline();
         await setup.StartAsync();
         await setup.Processors.AbortAsync();
+        // A standby rejects every query of a session that keeps this default.
+        await setup.Primary.ExecuteAsync("ALTER DATABASE work SET default_transaction_isolation = serializable");
+        await setup.Primary.ExecuteAsync("ALTER DATABASE work SET TimeZone = 'Asia/Jakarta'");
         var (ingest, plain) = (await setup.StartIngestAsync(setup.StandbyUri), await setup.StartIngestAsync(""));
         Assert.DoesNotContain("postgres_replica", await GetAsync(plain, "health"));
         var (user, project, task) = (

@@ -33,6 +33,9 @@ sealed class UnusualSettings : IAsyncDisposable
         "row_security = off",
         "synchronous_commit = off",
         "client_encoding = LATIN1",
+        "default_tablespace = pg_default",
+        "plan_cache_mode = force_generic_plan",
+        "timezone_abbreviations = 'Australia'",
         "work_mem = '64kB'",
         "temp_buffers = '800kB'",
     ];
