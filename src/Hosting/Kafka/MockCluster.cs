@@ -69,7 +69,9 @@ static class MockCluster
             if (record.IsPartitionEOF)
                 pending.Remove(record.TopicPartition);
             else if (record.Message.Timestamp.UnixTimestampMs >= fromMs && pending.Remove(record.TopicPartition))
-                found.Add(new TimedOffset(record.Offset.Value, record.Message.Timestamp.UtcDateTime));
+                found.Add(
+                    new TimedOffset(record.Offset.Value, RecordTime.Of(record.Message.Timestamp.UnixTimestampMs))
+                );
         }
         return found;
     }

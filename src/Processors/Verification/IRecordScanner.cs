@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Contracts;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Verification;
@@ -7,13 +8,7 @@ namespace Pipeline.Processors.Verification;
 /// <summary>What identifies a record. Its value isn't parsed, because that could crash the process.</summary>
 sealed record ScannedRecord(long Offset, int Checksum, Timestamp Timestamp, byte[]? IngestHeader)
 {
-    /// <summary>A producer's timestamp can be any number.</summary>
-    public DateTime Time =>
-        DateTimeOffset
-            .FromUnixTimeMilliseconds(
-                Math.Clamp(Timestamp.UnixTimestampMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
-            )
-            .UtcDateTime;
+    public DateTime Time => RecordTime.Of(Timestamp.UnixTimestampMs);
 
     public static ScannedRecord Of(long offset, Message<byte[], byte[]> message) =>
         new(

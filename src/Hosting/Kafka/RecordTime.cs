@@ -1,0 +1,14 @@
+namespace Pipeline.Hosting.Kafka;
+
+/// <summary>
+/// Converts a record's timestamp. On a CreateTime topic it can be any number, such as a time in microseconds, and the
+/// client's own conversion then throws.
+/// </summary>
+static class RecordTime
+{
+    /// <summary>The year 9000, so that adding a duration can't overflow.</summary>
+    const long UnixMsMax = 221_845_392_000_000;
+
+    public static DateTime Of(long unixMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(unixMs, 0, UnixMsMax)).UtcDateTime;
+}
