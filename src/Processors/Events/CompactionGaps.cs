@@ -30,11 +30,12 @@ sealed partial class CompactionGaps(
     /// <summary>Call this before a batch with gaps is stored, so that a crash can't lose the incident.</summary>
     public async Task RecordAsync(ConsumerPartition source, RecordBatch batch, CancellationToken cancellationToken)
     {
+        var config = await topics.ReadCachedAsync(source.Topic, cancellationToken);
         // An operator may have corrected the policy while these records were waiting.
         var wasCompacted =
             batch.Records is [var first, ..]
             && topics.WasCompactedSince(source.Topic, first.Message.Timestamp.UnixTimestampMs);
-        if (!wasCompacted && !(await topics.ReadCachedAsync(source.Topic, cancellationToken)).IsCompacted)
+        if (!wasCompacted && !config.IsCompacted)
             return;
         var from = batch.From + batch.Records.TakeWhile((r, i) => r.Offset.Value == batch.From + i).Count();
         var to = batch.Next - batch.Records.Reverse().TakeWhile((r, i) => r.Offset.Value == batch.Next - 1 - i).Count();
@@ -59,7 +60,7 @@ sealed partial class CompactionGaps(
     [LoggerMessage(
         160,
         LogLevel.Error,
-        "{Topic}[{Partition}] is compacted and has no record at offset {Offset}, so events may be lost. Set the topic's cleanup.policy to delete, and run pipeline doctor"
+        "{Topic}[{Partition}] is compacted and has no record at offset {Offset}, so events may be lost. Run pipeline doctor"
     )]
     static partial void LogGap(ILogger log, string topic, int partition, long offset);
 }

@@ -7,7 +7,8 @@ namespace Pipeline.Processors.Servers;
 static class PostgresSettingChecks
 {
     const string Corruption = "a power failure can corrupt the database",
-        Bloat = "tables grow and queries slow down";
+        Bloat = "tables grow and queries slow down",
+        SlowPlans = "queries and batches can be much slower";
 
     static readonly Check[] Checks =
     [
@@ -23,7 +24,44 @@ static class PostgresSettingChecks
         new("autovacuum", "on", Bloat, IsNote: true),
         new("track_counts", "on", Bloat, IsNote: true),
         new("temp_file_limit", "-1", "large exports, replays and migrations can fail", IsNote: true),
+        new("enable_seqscan", "on", SlowPlans, IsNote: true),
+        new("enable_indexscan", "on", SlowPlans, IsNote: true),
+        new("enable_nestloop", "on", SlowPlans, IsNote: true),
+        new("enable_partition_pruning", "on", SlowPlans, IsNote: true),
     ];
+
+    /// <summary>Problems that the value of one setting doesn't show, each with the SQL condition that does.</summary>
+    static (string Sql, SettingProblem Problem)[] Conditions(NpgsqlConnection connection) =>
+        [
+            (
+                "NOT has_database_privilege(current_database(), 'TEMPORARY')",
+                new(
+                    "the user may not create temporary tables, so events wait in Kafka",
+                    $"run GRANT TEMPORARY ON DATABASE \"{connection.Database}\" TO \"{connection.UserName}\""
+                )
+            ),
+            (
+                """
+                EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'SyncRep'
+                    AND (state_change < now() - interval '5 s' OR NOT EXISTS (SELECT FROM pg_stat_replication)))
+                """,
+                new(
+                    "commits are waiting for a synchronous standby, so events wait in Kafka",
+                    "check the standby in pg_stat_replication, or remove it from synchronous_standby_names"
+                )
+            ),
+            (
+                """
+                NOT pg_has_role(session_user, 'USAGE')
+                    AND NOT (pg_has_role('pg_read_all_stats', 'USAGE') AND pg_has_role('pg_signal_backend', 'USAGE'))
+                """,
+                new(
+                    "sessions switch to a role that may not end them, so a frozen processor can block its partitions",
+                    "log in as that role, or grant it pg_read_all_stats and pg_signal_backend",
+                    IsNote: true
+                )
+            ),
+        ];
 
     public static async Task<IReadOnlyList<SettingProblem>> RunAsync(
         NpgsqlConnection connection,
@@ -47,16 +85,9 @@ static class PostgresSettingChecks
                 check.IsNote
             ),
         ];
-        var hasTemporaryTables = await connection
-            .Command("SELECT has_database_privilege(current_database(), 'TEMPORARY')")
-            .SingleAsync<bool>(cancellationToken);
-        if (!hasTemporaryTables)
-            problems.Add(
-                new(
-                    "the user may not create temporary tables, so events wait in Kafka",
-                    $"run GRANT TEMPORARY ON DATABASE \"{connection.Database}\" TO \"{connection.UserName}\""
-                )
-            );
+        foreach (var (sql, problem) in Conditions(connection))
+            if (await connection.Command($"SELECT {sql}").SingleAsync<bool>(cancellationToken))
+                problems.Add(problem);
         return problems;
     }
 

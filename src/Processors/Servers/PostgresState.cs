@@ -21,7 +21,11 @@ sealed class PostgresState(NpgsqlDataSource database) : IServerStates
                 connection.PostgreSqlVersion.ToString(),
                 $"{ServerCheck.VersionMin}",
                 DataBytes: (long)(await size.ExecuteScalarAsync(stop))!,
-                Settings: await PostgresSettingChecks.RunAsync(connection, stop)
+                Settings:
+                [
+                    .. await PostgresSettingChecks.RunAsync(connection, stop),
+                    .. await AbsentOffsetCheck.RunAsync(connection, stop),
+                ]
             ),
         ];
     }

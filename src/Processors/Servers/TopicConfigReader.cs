@@ -27,13 +27,27 @@ sealed class TopicConfigReader(SharedClient<IAdminClient> admin, TimeProvider cl
     /// <exception cref="KafkaException">Kafka is unavailable.</exception>
     public async Task<TopicConfig> ReadAsync(string topic, CancellationToken cancellationToken)
     {
+        var config = await DescribeAsync(ResourceType.Topic, topic, cancellationToken);
+        // The previous policy may have applied until just now.
+        if (config.IsCompacted || (_cache.TryGetValue(topic, out var previous) && previous.Config.IsCompacted))
+            _compactedAtMs[topic] = clock.GetUtcNow().ToUnixTimeMilliseconds();
+        _cache[topic] = (config, clock.GetTimestamp());
+        return config;
+    }
+
+    /// <summary>The number of replicas with which this broker would create the topic for consumer groups.</summary>
+    /// <exception cref="KafkaException">Kafka is unavailable.</exception>
+    public async Task<long?> ReadOffsetsReplicasAsync(int broker, CancellationToken cancellationToken) =>
+        (await DescribeAsync(ResourceType.Broker, $"{broker}", cancellationToken)).Limit(
+            "offsets.topic.replication.factor"
+        );
+
+    async Task<TopicConfig> DescribeAsync(ResourceType type, string name, CancellationToken cancellationToken)
+    {
         try
         {
-            var config = await DescribeAsync(topic).WaitAsync(Timeout * 3, clock, cancellationToken);
-            _cache[topic] = (config, clock.GetTimestamp());
-            if (config.IsCompacted)
-                _compactedAtMs[topic] = clock.GetUtcNow().ToUnixTimeMilliseconds();
-            return config;
+            return await DescribeAsync(new ConfigResource { Type = type, Name = name })
+                .WaitAsync(Timeout * 3, clock, cancellationToken);
         }
         catch (Exception e) when (e is TimeoutException or ObjectDisposedException)
         {
@@ -41,13 +55,12 @@ sealed class TopicConfigReader(SharedClient<IAdminClient> admin, TimeProvider cl
         }
     }
 
-    async Task<TopicConfig> DescribeAsync(string topic)
+    async Task<TopicConfig> DescribeAsync(ConfigResource resource)
     {
         if (await admin.Use(client => client.IsEmbeddedBrokerAsync(Timeout)))
             return TopicConfig.Empty;
         try
         {
-            var resource = new ConfigResource { Type = ResourceType.Topic, Name = topic };
             var results = await admin.Use(client =>
                 client.DescribeConfigsAsync([resource], new DescribeConfigsOptions { RequestTimeout = Timeout })
             );

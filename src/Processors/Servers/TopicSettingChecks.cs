@@ -34,7 +34,24 @@ sealed class TopicSettingChecks(TopicConfigReader configs, NeededTopics topics)
                 )
             )
         );
-        return [.. problems.SelectMany(p => p)];
+        return [.. problems.SelectMany(p => p), .. await CheckOffsetsTopicAsync(cluster, cancellationToken)];
+    }
+
+    /// <summary>Kafka's default needs three brokers. With fewer, consumers wait for their group without an error.</summary>
+    async Task<SettingProblem[]> CheckOffsetsTopicAsync(Metadata cluster, CancellationToken cancellationToken)
+    {
+        if (cluster.Brokers is not [var broker, ..] || cluster.Topics.Exists(t => t.Topic == "__consumer_offsets"))
+            return [];
+        var replicas = await configs.ReadOffsetsReplicasAsync(broker.BrokerId, cancellationToken);
+        if (replicas is null || replicas <= cluster.Brokers.Count)
+            return [];
+        return
+        [
+            new(
+                $"offsets.topic.replication.factor is {replicas}, but fewer brokers are running, so Kafka can't create __consumer_offsets, which consumers need",
+                $"start the other brokers, or set it to {cluster.Brokers.Count} and restart Kafka"
+            ),
+        ];
     }
 
     internal static List<SettingProblem> Check(string topic, TopicConfig config, int replicas, bool hasEvents)
@@ -59,7 +76,12 @@ sealed class TopicSettingChecks(TopicConfigReader configs, NeededTopics topics)
             );
         // Jobs and results have their id as the key, so compaction rarely deletes one.
         if (config.IsCompacted)
-            Add("cleanup.policy", "Kafka can delete a key's older records before they are read", "delete", !hasEvents);
+            Add(
+                "cleanup.policy",
+                "Kafka can delete a key's older records before they are read",
+                "delete once the processors have caught up (docs/servers.md#compacted-topics)",
+                !hasEvents
+            );
         if (config.Limit("retention.ms") is < DayMs and var retentionMs)
             Add("retention.ms", "a short outage loses records", "several days", retentionMs >= HourMs);
         if (config.Limit("retention.bytes") is not null)

@@ -93,6 +93,19 @@ public sealed class BrokerSettingsTests(StrictBroker broker) : IClassFixture<Str
     }
 
     [Fact]
+    public async Task A_single_broker_that_cannot_create_its_offsets_topic_is_reported()
+    {
+        OwnKafka.SkipIfMissing();
+        await using var kafka = await OwnKafka.StartWithAsync("offsets.topic.replication.factor=3");
+        await using var pipeline = await PipelineUnderTest.CreateAsync(newTopic: name =>
+            TestTopic.CreateAsync(name, 1, kafka.Servers)
+        );
+        var processors = await pipeline.StartProcessorsAsync();
+
+        await processors.LoggedAsync("offsets.topic.replication.factor is 3", TimeSpan.FromSeconds(30));
+    }
+
+    [Fact]
     public async Task Ingest_adapts_to_a_size_limit_that_it_may_not_read()
     {
         await using var pipeline = await broker.CreatePipelineAsync(("max.message.bytes", "131072"));

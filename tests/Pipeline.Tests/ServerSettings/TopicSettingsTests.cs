@@ -112,6 +112,33 @@ public sealed class TopicSettingsTests
     }
 
     [Fact]
+    public async Task Gaps_in_a_topic_that_is_not_compacted_get_a_note_and_no_incident()
+    {
+        TestServers.NeedsRealKafka("transactions");
+        await using var pipeline = await PipelineUnderTest.CreateAsync(1);
+        var settings = TestTopic.ProducerSettings();
+        settings.TransactionalId = pipeline.Topic.Name;
+        using var producer = new ProducerBuilder<Null, string>(settings).Build();
+        producer.InitTransactions(TimeSpan.FromMinutes(1));
+        foreach (var end in (Action[])[producer.AbortTransaction, producer.CommitTransaction])
+        {
+            producer.BeginTransaction();
+            await producer.ProduceAsync(
+                pipeline.Topic.Name,
+                new() { Value = Event().ToJsonString() },
+                TestContext.Current.CancellationToken
+            );
+            end();
+        }
+
+        var processors = await pipeline.StartProcessorsAsync();
+        await pipeline.WaitForCountAsync(1, "pipeline.events");
+
+        await DoctorNotesAsync(await pipeline.StartIngestAsync(), processors, $"some offsets of {pipeline.Topic.Name}");
+        Assert.Equal(0, await pipeline.CountAsync("control.incidents"));
+    }
+
+    [Fact]
     public async Task A_missing_topic_is_named_with_its_setting_and_other_topics_are_still_stored()
     {
         TestServers.NeedsRealKafka("deleting topics");
