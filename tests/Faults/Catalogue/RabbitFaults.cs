@@ -52,6 +52,15 @@ abstract class RabbitFault(string name, int usualSeconds) : Fault(name, usualSec
     {
         if (!HoldsUpEvents)
             await FenceLog.CheckNotHeldUpAsync(run, findings, run.HealingAtUtc);
+        await WaitUntilSettledAsync(run);
+        var unpublished = await run.Database.ValueAsync<long>(
+            "SELECT count(*) FROM rev_1.dead_letters WHERE published_at IS NULL"
+        );
+        findings.Expect(unpublished == 0, $"{unpublished} dead letters were not published");
+    }
+
+    protected static async Task WaitUntilSettledAsync(FaultRun run)
+    {
         foreach (var (partition, end) in await run.EndsAsync())
             await Until.TrueAsync(
                 $"each record of partition {partition} has succeeded or become a dead letter of the test processor",
@@ -72,10 +81,6 @@ abstract class RabbitFault(string name, int usualSeconds) : Fault(name, usualSec
             );
         var queues = new HarmedQueues(run);
         await queues.SettledAsync(SettledWithin);
-        var unpublished = await run.Database.ValueAsync<long>(
-            "SELECT count(*) FROM rev_1.dead_letters WHERE published_at IS NULL"
-        );
-        findings.Expect(unpublished == 0, $"{unpublished} dead letters were not published");
     }
 }
 
@@ -113,28 +118,37 @@ sealed class RabbitMemoryAlarm() : RabbitFault("RabbitMQ memory alarm", 35)
     public override Task HealAsync(FaultRun run) => run.Rabbit!.ControlAsync("set_vm_memory_high_watermark", "0.4");
 }
 
-/// <summary>
-/// Somebody deletes queues while they are in use. Emptied first: what lay in them would be gone by that hand, not by a
-/// fault.
-/// </summary>
-sealed class RabbitQueueDeleted() : RabbitFault("RabbitMQ queues deleted", 30)
+/// <summary>Queues are unbound under load, and then deleted while receivers are subscribed to them.</summary>
+sealed class RabbitQueueDeleted() : RabbitFault("RabbitMQ queues deleted", 45)
 {
     public override IReadOnlyList<Sign> Signs =>
         [Sign.Grows(Sign.Processors, "pipeline_publish_returns_total"), .. Sign.WorkRestarted];
 
-    /// <summary>Before that it waits until the first queue is empty.</summary>
     public override bool SaysWhenItStruck => true;
 
     public override async Task InjectAsync(FaultRun run)
     {
         var queues = new HarmedQueues(run);
-        await queues.UnbindAsync(queues.WorkQueue, queues.Work, "failing");
-        await queues.EmptyAsync(queues.WorkQueue);
+        await queues.UnbindUntilReturnedAsync(queues.DeadLetters, "#");
+        await queues.BindAsync(queues.WorkQueue, queues.Work, "failing");
+        await queues.BindAsync(queues.DeadLetters, queues.DeadLetters, "#");
+
+        // Deleting a queue destroys its messages. Under load, a count of zero doesn't prove that there are none: it
+        // omits unacknowledged messages, and the processors restore the bindings at any time.
+        await run.FaultLoad.EndAsync(TimeSpan.FromSeconds(30));
+        await WaitUntilSettledAsync(run);
+        var restarts = await CountRestartsAsync();
         run.Struck();
         await queues.DeleteAsync(queues.WorkQueue);
-        await queues.UnbindAsync(queues.DeadLetters, queues.DeadLetters, "#");
-        await queues.EmptyAsync(queues.DeadLetters);
         await queues.DeleteAsync(queues.DeadLetters);
+        await run.RestartLoadAsync();
+        await Until.TrueAsync("the receiver restarts", FaultRun.Deadline, CountRestartsAsync, n => n > restarts);
+
+        async Task<double> CountRestartsAsync() =>
+            (await HostView.LookAsync(run.Processors)).Metric(
+                "pipeline_failures_work_restarts_total",
+                $"work=\"{queues.WorkQueue}\""
+            );
     }
 }
 
@@ -146,11 +160,13 @@ sealed class RabbitTargetMissing() : RabbitFault("RabbitMQ target queue missing"
     public override IReadOnlyList<Sign> Signs =>
         [Sign.Grows(Sign.Processors, "pipeline_publish_returns_total"), Sign.Failures("failing")];
 
+    public override bool SaysWhenItStruck => true;
+
     public override async Task InjectAsync(FaultRun run)
     {
         var queues = new HarmedQueues(run);
-        await queues.UnbindAsync(queues.FirstRetry, queues.FirstRetry, "");
-        await queues.UnbindAsync(queues.WorkQueue, queues.Work, "failing");
+        await queues.UnbindUntilReturnedAsync(queues.FirstRetry, "");
+        run.Struck();
     }
 
     public override async Task HealAsync(FaultRun run)
@@ -275,25 +291,6 @@ sealed class HarmedQueues(FaultRun run, string consumer = "failing")
         }
     }
 
-    /// <summary>
-    /// Waits until a queue that nothing leads to any more has been empty for a while. Quorum queues cannot be deleted
-    /// "if empty".
-    /// </summary>
-    public async Task EmptyAsync(string queue)
-    {
-        var quiet = 0;
-        await Until.TrueAsync(
-            $"{queue} is empty",
-            TimeSpan.FromSeconds(20),
-            async () =>
-            {
-                quiet = await CountAsync(queue) == 0 ? quiet + 1 : 0;
-                return quiet;
-            },
-            n => n > 10
-        );
-    }
-
     public Task DeleteAsync(string queue) => WithChannelAsync(channel => channel.QueueDeleteAsync(queue));
 
     public async Task<uint> CountAsync(string queue)
@@ -303,7 +300,20 @@ sealed class HarmedQueues(FaultRun run, string consumer = "failing")
         return count;
     }
 
-    public Task UnbindAsync(string queue, string exchange, string key) =>
+    /// <summary>
+    /// Unbinds this queue and the work queue. It repeats that, because any reconnect of the processors restores them.
+    /// </summary>
+    public Task UnbindUntilReturnedAsync(string queue, string key) =>
+        Until.TrueAsync("a message is returned", FaultRun.Deadline, async () =>
+        {
+            if ((await HostView.LookAsync(run.Processors)).Metric("pipeline_publish_returns_total") > 0)
+                return true;
+            await UnbindAsync(queue, queue, key);
+            await UnbindAsync(WorkQueue, Work, consumer);
+            return false;
+        });
+
+    Task UnbindAsync(string queue, string exchange, string key) =>
         WithChannelAsync(channel => channel.QueueUnbindAsync(queue, exchange, key));
 
     public Task BindAsync(string queue, string exchange, string key) =>

@@ -48,13 +48,16 @@ abstract class RestoreFault(string name, int usualSeconds) : Fault(name, usualSe
 /// </summary>
 sealed class KafkaRestored() : RestoreFault("Kafka restored from an earlier copy", 100)
 {
-    bool _isReported;
+    volatile bool _isWatching,
+        _isReported;
 
     public override IReadOnlyList<Sign> Signs =>
         [.. Sign.Down(Sign.Processors, "kafka"), .. Sign.Down(Sign.Ingest, "kafka")];
 
     public override async Task InjectAsync(FaultRun run)
     {
+        (_isWatching, _isReported) = (true, false);
+        _ = WatchHealthAsync(run);
         var broker = run.Kafka.Broker;
         await broker.StopAsync(1);
         await broker.CopyDataAsync(1);
@@ -79,15 +82,24 @@ sealed class KafkaRestored() : RestoreFault("Kafka restored from an earlier copy
     {
         await run.Kafka.Broker.StartAgainAsync(1);
         run.Healed();
-        var storing = StoreNewEventsAsync(run, "after-restore");
-        await Until.TrueAsync("the hosts work again", FaultRun.Deadline, async () =>
+        await StoreNewEventsAsync(run, "after-restore");
+    }
+
+    /// <summary>Any client can get stuck, after any of the restarts, so this polls until the run ends.</summary>
+    async Task WatchHealthAsync(FaultRun run)
+    {
+        for (; _isWatching && !_isReported; await Task.Delay(250))
         {
             var view = await HostView.LookAsync(run.Processors);
-            _isReported |=
+            _isReported =
                 view.Field("status") == "\"unhealthy\"" && view.Field("stuck_kafka_clients") is not (null or "[]");
-            return storing.IsCompleted;
-        });
-        await storing;
+        }
+    }
+
+    public override Task CleanAsync(Lane lane)
+    {
+        _isWatching = false;
+        return Task.CompletedTask;
     }
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
@@ -98,7 +110,9 @@ sealed class KafkaRestored() : RestoreFault("Kafka restored from an earlier copy
         // A client that happens to drop its metadata during the outage doesn't get stuck.
         var recreated = (await HostView.LookAsync(run.Processors)).Metric("pipeline_kafka_clients_recreated_total", "");
         Seeds.Say($"the processors recreated {recreated} Kafka clients");
-        findings.Expect(recreated == 0 || _isReported, "/health did not report the stuck clients");
+        await findings.ExpectAsync("/health reports the stuck clients", () =>
+            Task.FromResult(recreated == 0 || _isReported)
+        );
     }
 }
 
