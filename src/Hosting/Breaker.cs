@@ -115,6 +115,27 @@ public sealed class Breaker
         }
     }
 
+    /// <summary>
+    /// For a query that precedes each write. Its successes aren't counted, because they would keep the breaker closed
+    /// while every write fails.
+    /// </summary>
+    internal async Task<T> RunPreliminaryAsync<T>(
+        Func<CancellationToken, Task<T>> call,
+        CancellationToken cancellationToken
+    )
+    {
+        if (State != CircuitState.Closed)
+            return await RunAsync(call, cancellationToken);
+        try
+        {
+            return await ServerWaits.TimeAsync(Dependency, () => call(cancellationToken));
+        }
+        catch (Exception e)
+        {
+            return await RunAsync(_ => Task.FromException<T>(e), cancellationToken);
+        }
+    }
+
     /// <inheritdoc cref="RunAsync{T}"/>
     public Task RunAsync(Func<CancellationToken, Task> call, CancellationToken stop) =>
         RunAsync(

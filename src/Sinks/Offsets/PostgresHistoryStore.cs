@@ -183,7 +183,7 @@ sealed class PostgresHistoryStore(
         object?[] values,
         CancellationToken cancellationToken
     ) =>
-        postgres.RunAsync(
+        postgres.RunPreliminaryAsync(
             token => database.Command(sql, [history.TopicId, history.Partition, .. values]).ToListAsync<T>(token),
             cancellationToken
         );

@@ -40,6 +40,26 @@ public sealed class BreakerTests
     }
 
     [Fact]
+    public async Task Successful_preliminary_queries_do_not_hide_failing_writes()
+    {
+        var breaker = New();
+        for (var i = 1; i < Options.CallsMin; i++)
+        {
+            await Fail(breaker);
+            for (var query = 0; query < 3; query++)
+                await breaker.RunPreliminaryAsync(_ => Task.FromResult(7), Stop);
+        }
+        await Assert.ThrowsAsync<TimeoutException>(() =>
+            breaker.RunPreliminaryAsync<int>(_ => throw new TimeoutException(), Stop)
+        );
+        Assert.Equal(CircuitState.Open, breaker.State);
+
+        _clock.Advance(Options.OpenTime);
+        await breaker.RunPreliminaryAsync(_ => Task.FromResult(7), Stop);
+        Assert.Equal(CircuitState.Closed, breaker.State);
+    }
+
+    [Fact]
     public async Task Open_it_makes_no_call_and_says_for_how_long()
     {
         var breaker = New();
