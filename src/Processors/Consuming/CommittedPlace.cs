@@ -44,14 +44,7 @@ sealed class CommittedPlace(
         var place = new ConsumerPartition(kafka.GroupOf(consumer), partition.Topic, topicId, partition.Partition.Value);
         var saved = await kept.ReadAsync(place, stop);
         _found[partition] = (place, history.Generation);
-        var offset = history.ResumeGroup(committed ?? saved?.AfterExpiry ?? extent.Start, saved);
-        if (
-            verifier.FinishedId is { } finished
-            && history.EndOf(finished) is var end
-            && end <= history.Head
-            && PartitionHistory.KafkaIdOf(finished) == topicId
-        )
-            offset = Math.Max(offset, end);
+        var offset = history.ResumeGroup(committed ?? saved?.AfterExpiry ?? extent.Start, saved, verifier.FinishedId);
         if (followsDatabase && offset > history.Head)
             offset = Math.Min(offset, Math.Max(extent.Start, saved?.NextOffset ?? 0));
         if (offset >= extent.Start && offset <= extent.End)

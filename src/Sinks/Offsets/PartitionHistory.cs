@@ -58,12 +58,18 @@ sealed record PartitionHistory(string Topic, string TopicId, int Partition, IRea
     /// Where a consumer group continues. Its offset in Kafka has no generation and may count lost records, so in their
     /// range only the offset that was saved in PostgreSQL is trusted.
     /// </summary>
-    public long ResumeGroup(long committed, SavedOffset? saved)
+    /// <param name="finishedId">
+    /// A generation that this consumer has read to its end, which neither offset may show yet. It no longer counts if
+    /// the topic was recreated or PostgreSQL has gone back.
+    /// </param>
+    public long ResumeGroup(long committed, SavedOffset? saved, string? finishedId = null)
     {
         var offset = Math.Min(committed, EndOf(saved?.Generation ?? 0));
         foreach (var loss in Losses.Where(loss => committed <= loss.ToOffset))
             offset = Math.Min(offset, Math.Max(loss.FromOffset, saved?.NextOffset ?? 0));
-        return offset;
+        return finishedId is not null && KafkaIdOf(finishedId) == TopicId && EndOf(finishedId) <= Head
+            ? Math.Max(offset, EndOf(finishedId))
+            : offset;
     }
 
     public override string ToString() => $"{Topic}[{Partition}]";

@@ -100,46 +100,13 @@ sealed class PartitionOwnership(OwnershipRules rules)
         await using (var path = session.Command($"SET search_path = {revision}, pg_catalog{Durability}"))
             await path.ExecuteNonQueryAsync(cancellationToken);
 
-        var stored = await FindAsync(session, source, cancellationToken);
-        source = source.InGeneration(stored?.TopicId, extent.Start);
-        if (stored is { } row && row.TopicId != source.TopicId)
-        {
-            await CloseForNewLogAsync(session, source, row, extent, cancellationToken);
-            stored = null;
-        }
-        if (
-            stored is { } open
-            && source.History?.Resume(open.TopicId, open.NextOffset) is var (id, offset)
-            && id != open.TopicId
-        )
-            return await MoveAsync(open, id, offset);
-        if (stored is null)
-            await InsertAsync(session, source, extent.Start, cancellationToken);
-        else if (stored.Value.NextOffset > extent.End)
-            throw new LogMismatchException(
-                source,
-                "offset_beyond_end",
-                $"{source}: events are stored up to offset {stored.Value.NextOffset}, "
-                    + $"but the partition ends at {extent.End}. The broker has lost records."
-            );
-        else if (stored.Value.NextOffset < extent.Start)
-        {
-            await AcceptLossAsync(session, source, stored.Value, extent, cancellationToken);
-            if (source.History?.IdAt(extent.Start) is { } later && later != source.TopicId)
-                return await MoveAsync(stored.Value, later, extent.Start);
-        }
-        var fence = await RaiseEpochAsync(session, source, extent, revision, cancellationToken);
+        var current = await new OffsetContinuity(session, rules).EnsureAsync(source, extent, cancellationToken);
+        // A move is committed by itself, so that an operator sees the new row if its records have expired.
+        var fence = current is null
+            ? null
+            : await RaiseEpochAsync(session, current, extent, revision, cancellationToken);
         await transaction.CommitAsync(cancellationToken);
         return fence;
-
-        // Committed by itself, so that an operator sees the new row if its records have expired.
-        async Task<Fence?> MoveAsync(StoredLog from, string generationId, long start)
-        {
-            await CloseAsync(session, from, cancellationToken);
-            await InsertAsync(session, source with { TopicId = generationId }, start, cancellationToken);
-            await transaction.CommitAsync(cancellationToken);
-            return null;
-        }
     }
 
     /// <summary>
@@ -164,138 +131,6 @@ sealed class PartitionOwnership(OwnershipRules rules)
         return await running.ExecuteScalarAsync(cancellationToken) is true
             ? replay
             : throw new FencedException($"{replay} is no longer a running replay");
-    }
-
-    readonly record struct StoredLog(string TopicId, int LogId, long NextOffset);
-
-    static async Task<StoredLog?> FindAsync(
-        NpgsqlConnection session,
-        ConsumerPartition source,
-        CancellationToken cancellationToken
-    )
-    {
-        await using var command = session.Command(
-            "SELECT topic_id, log_id, next_offset FROM offsets "
-                + "WHERE consumer = $1 AND topic = $2 AND partition = $3 AND closed_at IS NULL FOR UPDATE",
-            source.Consumer,
-            source.Topic,
-            source.Partition
-        );
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
-        return await reader.ReadAsync(cancellationToken)
-            ? new StoredLog(reader.GetString(0), reader.GetInt32(1), reader.GetInt64(2))
-            : null;
-    }
-
-    async Task CloseForNewLogAsync(
-        NpgsqlConnection session,
-        ConsumerPartition source,
-        StoredLog stored,
-        PartitionExtent extent,
-        CancellationToken cancellationToken
-    )
-    {
-        if (
-            source.Replaces != stored.TopicId
-            || (!rules.AcceptNewLogs && !await UseAcceptanceAsync(session, source, "new_log", cancellationToken))
-        )
-            throw new LogMismatchException(
-                source,
-                "topic_changed",
-                $"{source}: the topic was recreated (its id changed from {stored.TopicId} to {source.TopicId}). "
-                    + $"The old topic is stored up to offset {stored.NextOffset}, and its later records are gone. "
-                    + $"The new partition has {extent.End - extent.Start} records. If they are mirrored copies, "
-                    + "those without an event_id may be stored twice: see docs/guides/server-restores.md."
-            )
-            {
-                StoredTopicId = stored.TopicId,
-            };
-        await CloseAsync(session, stored, cancellationToken);
-    }
-
-    static async Task CloseAsync(NpgsqlConnection session, StoredLog stored, CancellationToken cancellationToken)
-    {
-        await using var command = session.Command(
-            "UPDATE offsets SET closed_at = now(), epoch = epoch + 1, "
-                + "owner = NULL, backend_pid = NULL, backend_start = NULL WHERE log_id = $1",
-            stored.LogId
-        );
-        await command.ExecuteNonQueryAsync(cancellationToken);
-    }
-
-    async Task AcceptLossAsync(
-        NpgsqlConnection session,
-        ConsumerPartition source,
-        StoredLog stored,
-        PartitionExtent extent,
-        CancellationToken cancellationToken
-    )
-    {
-        var lost = extent.Start - stored.NextOffset;
-        if (!await UseAcceptanceAsync(session, source, "loss", cancellationToken))
-            throw new LogMismatchException(
-                source,
-                "records_expired",
-                $"{source}: {lost} offsets starting at {stored.NextOffset} were removed from the log "
-                    + $"before they were stored. The partition now starts at {extent.Start}."
-            );
-        await using var command = session.Command(
-            """
-            WITH moved AS (UPDATE offsets SET next_offset = $2 WHERE log_id = $1)
-            INSERT INTO outcomes VALUES ($3, $4, $5, $6, 'expired', $7)
-            ON CONFLICT (consumer, topic_id, partition, tenant, outcome) DO UPDATE SET n = outcomes.n + excluded.n
-            """,
-            stored.LogId,
-            extent.Start,
-            source.Consumer,
-            source.TopicId,
-            source.Partition,
-            rules.TopicTenant,
-            lost
-        );
-        await command.ExecuteNonQueryAsync(cancellationToken);
-    }
-
-    /// <summary>
-    /// An operator's acceptance applies once, to the live revision. A replay follows what the live revision did.
-    /// </summary>
-    async Task<bool> UseAcceptanceAsync(
-        NpgsqlConnection session,
-        ConsumerPartition source,
-        string kind,
-        CancellationToken cancellationToken
-    )
-    {
-        if (rules.Replay is not null)
-            return kind == "new_log";
-        await using var command = session.Command(
-            "UPDATE control.acceptances SET used_at = now() "
-                + "WHERE consumer = $1 AND topic = $2 AND partition = $3 AND kind = $4 AND used_at IS NULL",
-            source.Consumer,
-            source.Topic,
-            source.Partition,
-            kind
-        );
-        return await command.ExecuteNonQueryAsync(cancellationToken) > 0;
-    }
-
-    static async Task InsertAsync(
-        NpgsqlConnection session,
-        ConsumerPartition source,
-        long start,
-        CancellationToken cancellationToken
-    )
-    {
-        await using var command = session.Command(
-            "INSERT INTO offsets (consumer, topic_id, partition, topic, first_offset, next_offset) "
-                + "VALUES ($1, $2, $3, $4, $5, $5) ON CONFLICT DO NOTHING",
-            source.Consumer,
-            source.TopicId,
-            source.Partition,
-            source.Topic,
-            start
-        );
-        await command.ExecuteNonQueryAsync(cancellationToken);
     }
 
     async Task<Fence> RaiseEpochAsync(

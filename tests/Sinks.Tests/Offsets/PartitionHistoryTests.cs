@@ -95,4 +95,21 @@ public sealed class PartitionHistoryTests
             Assert.True(await histories.TryAppendAsync(history with { Head = range.From }, range, Token));
         return (histories, history with { Head = 8 });
     }
+
+    [Theory]
+    [InlineData(null, 30, 5)]
+    [InlineData("T", 30, 10)]
+    [InlineData("T", 8, 5)] // PostgreSQL went back to before the end of that generation.
+    [InlineData("T~1", 30, 5)] // PostgreSQL has forgotten the loss that ended it.
+    [InlineData("Recreated", 30, 5)]
+    public void A_group_does_not_go_back_into_a_generation_that_it_has_finished(
+        string? finishedId,
+        long head,
+        long expected
+    )
+    {
+        var history = new PartitionHistory("t", "T", 0, [new(10, 20, false)]) { Head = head };
+
+        Assert.Equal(expected, history.ResumeGroup(5, new(5, 0, false), finishedId));
+    }
 }

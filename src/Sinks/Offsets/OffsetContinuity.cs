@@ -1,0 +1,173 @@
+using Npgsql;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Sinks.Offsets;
+
+/// <summary>
+/// Brings a partition's row in <c>offsets</c> in line with Kafka when the partition is new, was recreated, or has lost
+/// records at either end. It runs in the transaction of <see cref="PartitionOwnership"/>.
+/// </summary>
+sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
+{
+    /// <returns>The partition in the generation to read. Null if it has just moved to another generation.</returns>
+    /// <exception cref="LogMismatchException">The partition doesn't continue the stored offsets.</exception>
+    public async Task<ConsumerPartition?> EnsureAsync(
+        ConsumerPartition source,
+        PartitionExtent extent,
+        CancellationToken cancellationToken
+    )
+    {
+        var stored = await FindAsync(source, cancellationToken);
+        source = source.InGeneration(stored?.TopicId, extent.Start);
+        if (stored is { } row && row.TopicId != source.TopicId)
+        {
+            await CloseForNewLogAsync(source, row, extent, cancellationToken);
+            stored = null;
+        }
+        if (
+            stored is { } open
+            && source.History?.Resume(open.TopicId, open.NextOffset) is var (id, offset)
+            && id != open.TopicId
+        )
+            return await MoveAsync(open, id, offset);
+        if (stored is null)
+            await InsertAsync(source, extent.Start, cancellationToken);
+        else if (stored.Value.NextOffset > extent.End)
+            throw new LogMismatchException(
+                source,
+                "offset_beyond_end",
+                $"{source}: events are stored up to offset {stored.Value.NextOffset}, "
+                    + $"but the partition ends at {extent.End}. The broker has lost records."
+            );
+        else if (stored.Value.NextOffset < extent.Start)
+        {
+            await AcceptLossAsync(source, stored.Value, extent, cancellationToken);
+            if (source.History?.IdAt(extent.Start) is { } later && later != source.TopicId)
+                return await MoveAsync(stored.Value, later, extent.Start);
+        }
+        return source;
+
+        async Task<ConsumerPartition?> MoveAsync(StoredLog from, string generationId, long start)
+        {
+            await CloseAsync(from, cancellationToken);
+            await InsertAsync(source with { TopicId = generationId }, start, cancellationToken);
+            return null;
+        }
+    }
+
+    readonly record struct StoredLog(string TopicId, int LogId, long NextOffset);
+
+    async Task<StoredLog?> FindAsync(ConsumerPartition source, CancellationToken cancellationToken)
+    {
+        await using var command = session.Command(
+            "SELECT topic_id, log_id, next_offset FROM offsets "
+                + "WHERE consumer = $1 AND topic = $2 AND partition = $3 AND closed_at IS NULL FOR UPDATE",
+            source.Consumer,
+            source.Topic,
+            source.Partition
+        );
+        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
+        return await reader.ReadAsync(cancellationToken)
+            ? new StoredLog(reader.GetString(0), reader.GetInt32(1), reader.GetInt64(2))
+            : null;
+    }
+
+    async Task CloseForNewLogAsync(
+        ConsumerPartition source,
+        StoredLog stored,
+        PartitionExtent extent,
+        CancellationToken cancellationToken
+    )
+    {
+        if (
+            source.Replaces != stored.TopicId
+            || (!rules.AcceptNewLogs && !await UseAcceptanceAsync(source, "new_log", cancellationToken))
+        )
+            throw new LogMismatchException(
+                source,
+                "topic_changed",
+                $"{source}: the topic was recreated (its id changed from {stored.TopicId} to {source.TopicId}). "
+                    + $"The old topic is stored up to offset {stored.NextOffset}, and its later records are gone. "
+                    + $"The new partition has {extent.End - extent.Start} records. If they are mirrored copies, "
+                    + "those without an event_id may be stored twice: see docs/guides/server-restores.md."
+            )
+            {
+                StoredTopicId = stored.TopicId,
+            };
+        await CloseAsync(stored, cancellationToken);
+    }
+
+    async Task CloseAsync(StoredLog stored, CancellationToken cancellationToken)
+    {
+        await using var command = session.Command(
+            "UPDATE offsets SET closed_at = now(), epoch = epoch + 1, "
+                + "owner = NULL, backend_pid = NULL, backend_start = NULL WHERE log_id = $1",
+            stored.LogId
+        );
+        await command.ExecuteNonQueryAsync(cancellationToken);
+    }
+
+    async Task AcceptLossAsync(
+        ConsumerPartition source,
+        StoredLog stored,
+        PartitionExtent extent,
+        CancellationToken cancellationToken
+    )
+    {
+        var lost = extent.Start - stored.NextOffset;
+        if (!await UseAcceptanceAsync(source, "loss", cancellationToken))
+            throw new LogMismatchException(
+                source,
+                "records_expired",
+                $"{source}: {lost} offsets starting at {stored.NextOffset} were removed from the log "
+                    + $"before they were stored. The partition now starts at {extent.Start}."
+            );
+        await using var command = session.Command(
+            """
+            WITH moved AS (UPDATE offsets SET next_offset = $2 WHERE log_id = $1)
+            INSERT INTO outcomes VALUES ($3, $4, $5, $6, 'expired', $7)
+            ON CONFLICT (consumer, topic_id, partition, tenant, outcome) DO UPDATE SET n = outcomes.n + excluded.n
+            """,
+            stored.LogId,
+            extent.Start,
+            source.Consumer,
+            source.TopicId,
+            source.Partition,
+            rules.TopicTenant,
+            lost
+        );
+        await command.ExecuteNonQueryAsync(cancellationToken);
+    }
+
+    /// <summary>
+    /// An operator's acceptance applies once, to the live revision. A replay follows what the live revision did.
+    /// </summary>
+    async Task<bool> UseAcceptanceAsync(ConsumerPartition source, string kind, CancellationToken cancellationToken)
+    {
+        if (rules.Replay is not null)
+            return kind == "new_log";
+        await using var command = session.Command(
+            "UPDATE control.acceptances SET used_at = now() "
+                + "WHERE consumer = $1 AND topic = $2 AND partition = $3 AND kind = $4 AND used_at IS NULL",
+            source.Consumer,
+            source.Topic,
+            source.Partition,
+            kind
+        );
+        return await command.ExecuteNonQueryAsync(cancellationToken) > 0;
+    }
+
+    async Task InsertAsync(ConsumerPartition source, long start, CancellationToken cancellationToken)
+    {
+        await using var command = session.Command(
+            "INSERT INTO offsets (consumer, topic_id, partition, topic, first_offset, next_offset) "
+                + "VALUES ($1, $2, $3, $4, $5, $5) ON CONFLICT DO NOTHING",
+            source.Consumer,
+            source.TopicId,
+            source.Partition,
+            source.Topic,
+            start
+        );
+        await command.ExecuteNonQueryAsync(cancellationToken);
+    }
+}
