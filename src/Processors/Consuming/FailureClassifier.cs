@@ -44,7 +44,7 @@ public static class FailureClassifier
         exception switch
         {
             DependencyUnavailableException open => new Failure(FailureKind.Transient, open.Dependency),
-            LogMismatchException => new Failure(FailureKind.Stopped),
+            LogMismatchException or UnreadableBatchException => new Failure(FailureKind.Stopped),
             RecordsChangedException => new Failure(FailureKind.Fenced, Dependencies.Kafka),
             FencedException => new Failure(FailureKind.Fenced, Dependencies.Postgres),
             TopicUnavailableException or KafkaException => new Failure(FailureKind.Transient, Dependencies.Kafka),

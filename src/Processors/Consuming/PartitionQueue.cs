@@ -23,6 +23,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
     long _end;
     bool _open;
     bool _broken;
+    Exception? _failureAtEnd;
 
     /// <summary>
     /// Empties the queue and keeps it empty: what still comes belongs to a stretch that is acquired again.
@@ -49,6 +50,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
             _overlap = new OverlapCheck(anchor ?? new Anchor(position, null));
             _open = true;
             _broken = false;
+            _failureAtEnd = null;
         }
     }
 
@@ -94,6 +96,16 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
         lock (_sync)
         {
             _broken = true;
+            _changed.TrySetResult();
+        }
+    }
+
+    /// <summary>Throws this exception to the worker after it has taken all queued records.</summary>
+    public void FailWhenDrained(Exception failure)
+    {
+        lock (_sync)
+        {
+            _failureAtEnd = failure;
             _changed.TrySetResult();
         }
     }
@@ -174,6 +186,8 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
     {
         if (_open && _overlap.HasFailed)
             throw new RecordsChangedException(_overlap.Anchor.Offset);
+        if (_open && _failureAtEnd is not null && _position == _end)
+            throw _failureAtEnd;
         if (_broken)
             throw new TopicUnavailableException("the partition cannot be read from the current offset");
     }

@@ -5,18 +5,6 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>What a partition is doing, for people: shown in /health.</summary>
-public enum PartitionState
-{
-    Acquiring,
-    Running,
-    Waiting,
-
-    /// <summary>An operator's switch holds it.</summary>
-    Paused,
-    Stopped,
-}
-
 /// <summary>
 /// Takes one assigned partition through its life: acquire the log, consume from there, process batch after batch, and
 /// after any failure acquire again. It ends only when the partition is revoked, or the process stops.
@@ -266,7 +254,8 @@ sealed class PartitionWorker(
     async Task<bool> SurviveAsync(Exception e, int failures)
     {
         // pipeline doctor chooses its advice by this code.
-        LastError = e is LogMismatchException mismatch ? $"{e.Message} ({mismatch.Code})" : e.Message;
+        var code = e is UnreadableBatchException ? UnreadableBatchException.Code : (e as LogMismatchException)?.Code;
+        LastError = code is null ? e.Message : $"{e.Message} ({code})";
         _processingMs = null;
         _failingSince ??= settings.Clock.GetTimestamp();
         Failures = new PartitionFailures(Failures.Count + 1, e.Message, settings.Clock.GetUtcNow());
@@ -279,12 +268,7 @@ sealed class PartitionWorker(
         {
             case FailureKind.Stopped:
                 State = PartitionState.Stopped;
-                settings.Log.PartitionStopped(
-                    settings.Consumer,
-                    partition.ToString(),
-                    (e as LogMismatchException)?.Code ?? "",
-                    e.Message
-                );
+                settings.Log.PartitionStopped(settings.Consumer, partition.ToString(), code ?? "", e.Message);
                 await PauseAsync(Backoff.Max);
                 return true;
             case FailureKind.Fenced:
@@ -337,48 +321,4 @@ sealed class PartitionWorker(
             await processor.DisposeAsync();
         }
     }
-}
-
-/// <param name="Last">The latest one's message.</param>
-public sealed record PartitionFailures(long Count, string? Last, DateTimeOffset? LastAt);
-
-/// <summary>What all workers of one consumer share.</summary>
-/// <param name="Turns">Bounds the batches under way.</param>
-/// <param name="Abort">Cancelled when the budget of a stop is spent.</param>
-/// <param name="Fail">Stops the process: going on would repeat a bug for ever.</param>
-sealed record WorkerSettings(
-    string Consumer,
-    ProcessorsOptions Options,
-    Turns Turns,
-    TimeProvider Clock,
-    ProcessorMetrics Metrics,
-    ILogger Log,
-    CancellationToken Abort,
-    Action<Exception> Fail
-)
-{
-    /// <summary>Where workers run: the thread pool, or the simulator's own order.</summary>
-    public TaskScheduler Scheduler { get; init; } = TaskScheduler.Default;
-
-    public Random Random { get; init; } = Random.Shared;
-
-    /// <summary>Whether an operator holds a partition.</summary>
-    public Func<TopicPartition, bool> IsPaused { get; init; } = _ => false;
-
-    /// <summary>How often an idle partition is checked. Null for never.</summary>
-    public TimeSpan? CheckEvery { get; init; } = TimeSpan.FromSeconds(10);
-
-    /// <summary>How often a partition is tended.</summary>
-    public TimeSpan TendEvery { get; init; } = TimeSpan.FromHours(1);
-
-    /// <summary>Null for the option, which the auto-tuner may change while the consumer runs.</summary>
-    public TimeSpan? OwnLinger { get; init; }
-
-    /// <summary>How long a batch that is not full waits for more.</summary>
-    public TimeSpan Linger => OwnLinger ?? Options.BatchLinger;
-
-    public ServerWaits? Waits { get; init; }
-
-    public Task StartAsync(Func<Task> work) =>
-        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, Scheduler).Unwrap();
 }

@@ -208,6 +208,12 @@ sealed class RecordPoller : IRecordSource, IDisposable
             return;
         }
         _log.ConsumeError(_processor.Name, partition.ToString(), e.Error.Code.ToString(), e.Error.Reason);
+        if (worker is not null && UnreadableBatchException.IsCause(e.Error))
+        {
+            worker.Queue.FailWhenDrained(new UnreadableBatchException(e.ConsumerRecord.TopicPartitionOffset, e.Error));
+            Pause(worker);
+            return;
+        }
         // The offset is outside the log, or the partition cannot be read: acquiring it again finds out which and says
         // so.
         if (worker is not null)
