@@ -8,7 +8,7 @@ interface IJobTopics
 {
     IEnumerable<string> Names { get; }
 
-    IJobRangeReader Open(IReadOnlyList<JobReplayRange> ranges);
+    Task<IJobRangeReader> OpenAsync(IReadOnlyList<JobReplayRange> ranges, CancellationToken cancellationToken);
 
     /// <summary>Called before a record runs. Tests use it to crash the process.</summary>
     void PassFailpoint(byte[] value);

@@ -40,7 +40,8 @@ sealed class JobReplayRunner(
     {
         if (await SkipDeletedAsync(replay.Name, cancellationToken) is { } missing)
             return missing;
-        using var reader = topics.Open(await claims.GetRangesAsync(replay.Name, cancellationToken));
+        var ranges = await claims.GetRangesAsync(replay.Name, cancellationToken);
+        using var reader = await topics.OpenAsync(ranges, cancellationToken);
         var (executed, keptBytes) = (replay.Executed, replay.KeptBytes);
         _nextStart = default;
         for (var skipped = 0; executed < replay.RequestsMax; )

@@ -50,7 +50,10 @@ public sealed class LastingProducer<TKey, TValue>(
     internal SharedClient<IProducer<TKey, TValue>>.Rental Rent()
     {
         lock (_sync)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
             return Current.Owner.Rent();
+        }
     }
 
     /// <summary>Keeps the client alive during a blocking call, even if it is replaced or disposed meanwhile.</summary>
@@ -79,7 +82,6 @@ public sealed class LastingProducer<TKey, TValue>(
 
     Instance Create()
     {
-        ObjectDisposedException.ThrowIf(_isDisposed, this);
         var progress = new ProducerProgress();
         var builder = build().SetErrorHandler(OnError).SetLogHandler((_, _) => { });
         if (_watch is not null)

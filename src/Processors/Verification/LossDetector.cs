@@ -39,6 +39,13 @@ sealed partial class LossDetector(
             var from = Math.Max(extent.Start, next - PageSize);
             var records = await scanner.ReadAsync(from, next, cancellationToken);
             var matches = await CompareAsync(history, records, cancellationToken);
+            if (!isLost && before < history.Head && matches.Contains(RecordMatch.InGap))
+            {
+                // Only the records after a filled gap show whether it is a loss.
+                if (await CheckAsync(history, history.Head, cancellationToken) is null)
+                    return null;
+                matches = matches.ConvertAll(match => match == RecordMatch.InGap ? RecordMatch.Unknown : match);
+            }
             var differs = false;
             foreach (var (record, match) in records.Zip(matches).Reverse())
                 if (match == RecordMatch.Same)

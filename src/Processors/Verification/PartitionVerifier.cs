@@ -35,7 +35,8 @@ sealed class PartitionVerifier(
     PartitionHistory _history = null!;
     PartitionExtent _extent;
     long? _differsAt;
-    bool _distrustsAnchor;
+    bool _distrustsAnchor,
+        _isAnchorExpired;
 
     /// <summary>The offset at which the generation that is being read ends.</summary>
     public long End { get; private set; } = long.MaxValue;
@@ -74,24 +75,32 @@ sealed class PartitionVerifier(
     public async Task<Anchor> StartAsync(long position, CancellationToken cancellationToken)
     {
         End = _history.EndOf(_history.IdAt(position));
-        var last = _distrustsAnchor
+        var isScanned =
+            _distrustsAnchor
+            || (beyondHead == BeyondHead.MoveHead && position > Math.Max(_history.Head, _extent.Start));
+        var last = isScanned
             ? await detector.CheckAsync(_history, position, cancellationToken)
             : await store.FindLastAsync(_history, position, cancellationToken);
-        var isScanned = _distrustsAnchor;
         _distrustsAnchor = false;
         // Throws if a generation has started since the position was chosen.
         await ReadAsync(position, position, cancellationToken);
         if (position > _history.Head)
         {
-            if (beyondHead == BeyondHead.MoveHead || position <= _extent.Start)
-                await TryAppendAsync(new(position, position, [], []), cancellationToken);
             if (!isScanned)
                 last = null;
+            if (beyondHead == BeyondHead.MoveHead || position <= _extent.Start)
+                await TryAppendAsync(
+                    last?.StartingAt(_history.Head) ?? new(position, position, [], []),
+                    cancellationToken
+                );
         }
         var anchor = last?.Before(position) is { Offsets: [.., var offset], Checksums: [.., var checksum] }
             ? new Anchor(offset, checksum)
             : new Anchor(last?.From ?? position, null);
-        return anchor.Offset < _extent.Start ? new Anchor(Math.Min(_extent.Start, position), null) : anchor;
+        if (anchor.Offset < _extent.Start)
+            anchor = new Anchor(Math.Min(_extent.Start, position), null);
+        _isAnchorExpired = anchor.Checksum is null && _extent.Start > 0;
+        return anchor;
     }
 
     /// <summary>Makes the next start scan the partition. An anchor may be lost, or just removed by compaction.</summary>
@@ -102,6 +111,10 @@ sealed class PartitionVerifier(
     /// <exception cref="FencedException">The history has changed.</exception>
     public async Task VerifyAsync(RecordBatch batch, CancellationToken cancellationToken)
     {
+        // With no record to read again, a restore shows only in that expired offsets have come back.
+        if (_isAnchorExpired && (await logs.ReadExtentAsync(partition)).Start < _extent.Start)
+            throw new RecordsChangedException(batch.From);
+        _isAnchorExpired &= batch.Records.Count == 0;
         var rest = RecordChecksum.Of(batch);
         while (rest.From != _history.Head || !await TryAppendAsync(rest, cancellationToken))
         {

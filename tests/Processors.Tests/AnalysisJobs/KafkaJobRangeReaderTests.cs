@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Analysis.Replays;
+using Pipeline.Contracts.Events;
 using Pipeline.Processors.AnalysisJobs.Adapters;
 using Pipeline.Support;
 
@@ -35,6 +36,24 @@ public sealed class KafkaJobRangeReaderTests
         Assert.Equal("2", await ReadAsync(topics));
         aborted.AbortTransaction(Within);
         Assert.Null(await ReadAsync(topics));
+    }
+
+    [Fact]
+    public async Task A_job_at_a_reused_offset_does_not_get_the_id_of_the_lost_one()
+    {
+        await using var topic = await TestTopic.CreateAsync($"replayed-{Guid.NewGuid():N}", 1);
+        var job = new TopicRecord(null, """{"algorithm":"sum","input":{"values":[1]}}"""u8.ToArray());
+        await topic.PublishAsync([job, job]);
+        using var reader = new KafkaJobRangeReader(
+            new KafkaOptions { BootstrapServers = topic.Servers, RequestTopics = [new() { Name = topic.Name }] },
+            [new JobReplayRange(topic.Name, "id", 0, 0, 2)]
+        )
+        {
+            Histories = { [new(topic.Name, 0)] = new(topic.Name, "id", 0, [new(1, 5, false)]) },
+        };
+
+        Assert.Equal($"{EventIdentity.FromLog("id", 0, 0)}", (await reader.ReadAsync(Stop))!.Job!.Key.RequestId);
+        Assert.Equal($"{EventIdentity.FromLog("id~1", 0, 1)}", (await reader.ReadAsync(Stop))!.Job!.Key.RequestId);
     }
 
     static async Task<string?> ReadAsync(KafkaJobRangeReader topics) =>

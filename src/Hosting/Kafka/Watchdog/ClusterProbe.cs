@@ -40,7 +40,7 @@ sealed class ClusterProbe(SharedClient<IAdminClient> admin, AdminClientConfig co
 
     /// <summary>Uses a consumer, because an admin client can crash the process if the coordinator has just moved.</summary>
     public Task<bool> CoordinatorRespondsAsync(string group, TopicPartition partition) =>
-        OnOwnThread(() =>
+        OwnThread.RunAsync(() =>
         {
             var settings = new ConsumerConfig(config.ToDictionary()) { GroupId = group, EnableAutoCommit = false };
             using var consumer = new ConsumerBuilder<Ignore, Ignore>(settings).SetLogHandler((_, _) => { }).Build();
@@ -69,7 +69,7 @@ sealed class ClusterProbe(SharedClient<IAdminClient> admin, AdminClientConfig co
     {
         try
         {
-            var leaders = await OnOwnThread(() => ReadLeaders(client, names));
+            var leaders = await OwnThread.RunAsync(() => ReadLeaders(client, names));
             if (leaders.Count == 0)
                 return true;
             var offsets = await Task.WhenAll(
@@ -123,8 +123,4 @@ sealed class ClusterProbe(SharedClient<IAdminClient> admin, AdminClientConfig co
             .Where(r => !r.Error.IsError && r.Offset.Value >= 0)
             .ToDictionary(r => r.TopicPartition, r => r.Offset.Value);
     }
-
-    /// <summary>During an outage, a call blocks for seconds, and the thread pool has few threads.</summary>
-    static Task<T> OnOwnThread<T>(Func<T> call) =>
-        Task.Factory.StartNew(call, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 }

@@ -7,12 +7,20 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.AnalysisJobs.Adapters;
 
-sealed class KafkaJobTopics(KafkaOptions kafka, ClientWatchdog watchdog) : IJobTopics
+sealed class KafkaJobTopics(KafkaOptions kafka, ClientWatchdog watchdog, IHistoryStore histories) : IJobTopics
 {
     public IEnumerable<string> Names => kafka.Requests.Select(t => t.Name);
 
-    public IJobRangeReader Open(IReadOnlyList<JobReplayRange> ranges) =>
-        new KafkaJobRangeReader(kafka, ranges, watchdog);
+    public async Task<IJobRangeReader> OpenAsync(
+        IReadOnlyList<JobReplayRange> ranges,
+        CancellationToken cancellationToken
+    )
+    {
+        var found = new Dictionary<TopicPartition, PartitionHistory>();
+        foreach (var (topic, topicId, partition, _, _) in ranges)
+            found[new(topic, partition)] = await histories.OpenAsync(topic, topicId, partition, cancellationToken);
+        return new KafkaJobRangeReader(kafka, ranges, watchdog) { Histories = found };
+    }
 
     public void PassFailpoint(byte[] value) => ReadFailpoint.Pass(value);
 }
@@ -47,6 +55,9 @@ sealed class KafkaJobRangeReader : IJobRangeReader
         _consumer = Connect();
         _watch = watchdog?.Watch(Name, GetWaits, () => _isStuck = true);
     }
+
+    /// <summary>An id that is derived from a job's offset depends on the generation of that offset.</summary>
+    public Dictionary<TopicPartition, PartitionHistory> Histories { get; init; } = [];
 
     public IReadOnlyCollection<JobReplayRange> Positions => _positions.Values;
 
@@ -83,13 +94,7 @@ sealed class KafkaJobRangeReader : IJobRangeReader
 
     IConsumer<byte[], byte[]> Connect()
     {
-        var config = _kafka.Consumer(Name, TimeSpan.Zero);
-        config.EnableAutoCommit = false;
-        config.StatisticsIntervalMs = 0;
-        var consumer = new ConsumerBuilder<byte[], byte[]>(config)
-            .SetLogHandler((_, _) => { })
-            .SetErrorHandler((_, _) => { })
-            .Build();
+        var consumer = StandaloneConsumer.Create(_kafka, Name);
         var unfinished = _positions.Where(p => p.Value.Next < p.Value.End).ToList();
         consumer.Assign(unfinished.Select(p => new TopicPartitionOffset(p.Key, p.Value.Next)));
         foreach (var (partition, range) in unfinished)
@@ -129,7 +134,8 @@ sealed class KafkaJobRangeReader : IJobRangeReader
     LoggedJob Parse(ConsumeResult<byte[], byte[]> record, JobReplayRange position)
     {
         var timestamp = record.Message.Timestamp.UtcDateTime;
-        var partition = new ConsumerPartition(Roles.Analysis, position.Topic, position.TopicId, position.Partition);
+        var topicId = Histories.GetValueOrDefault(record.TopicPartition)?.IdAt(record.Offset) ?? position.TopicId;
+        var partition = new ConsumerPartition(Roles.Analysis, position.Topic, topicId, position.Partition);
         var parsed =
             _kafka.Requests.FirstOrDefault(t => t.Name == position.Topic) is { } topic
             && JobRecord.TryGetTenant(topic, record.Message.Headers, out var tenant)

@@ -1,0 +1,76 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Pipeline.Hosting;
+using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Verification;
+using Pipeline.Sinks.Offsets;
+using Pipeline.Sinks.Postgres;
+using Pipeline.Support;
+
+namespace Pipeline.Processors.Tests.Verification;
+
+public sealed class PartitionVerifierTests
+{
+    static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_consumer_resumes_inside_a_gap_that_another_one_recorded()
+    {
+        await using var database = await Store.MigratedAsync();
+        var verifier = await OpenAsync(database, "a....f", new Letters("abcdef"));
+
+        verifier.DistrustAnchor();
+
+        Assert.Equal(new Anchor(2, 'c'), await verifier.StartAsync(3, Token));
+        Assert.Empty((await verifier.OpenAsync("T", Token)).History.Losses);
+    }
+
+    [Fact]
+    public async Task A_restore_is_noticed_although_all_records_had_expired()
+    {
+        await using var database = await Store.MigratedAsync();
+        var kafka = new Letters("----");
+        var verifier = await OpenAsync(database, "abcd", kafka);
+        Assert.Equal(new Anchor(4, null), await verifier.StartAsync(4, Token));
+
+        kafka.Text = "abXY.";
+
+        await Assert.ThrowsAsync<RecordsChangedException>(() => verifier.VerifyAsync(new RecordBatch([], 4, 5), Token));
+        Assert.Equal(2, await FindLossAsync(verifier, 4));
+    }
+
+    [Fact]
+    public async Task A_job_consumer_records_the_checksums_before_an_offset_from_an_earlier_release()
+    {
+        await using var database = await Store.MigratedAsync();
+        var kafka = new Letters("abcd");
+        var verifier = await OpenAsync(database, "", kafka, BeyondHead.MoveHead);
+        Assert.Equal(new Anchor(3, 'd'), await verifier.StartAsync(4, Token));
+
+        kafka.Text = "abXYZ";
+
+        Assert.Equal(2, await FindLossAsync(verifier, 4));
+    }
+
+    static async Task<long> FindLossAsync(PartitionVerifier verifier, long position)
+    {
+        verifier.DistrustAnchor();
+        await verifier.OpenAsync("T", Token);
+        await Assert.ThrowsAsync<FencedException>(() => verifier.StartAsync(position, Token));
+        return Assert.Single((await verifier.OpenAsync("T", Token)).History.Losses).FromOffset;
+    }
+
+    static async Task<PartitionVerifier> OpenAsync(
+        Store database,
+        string recorded,
+        Letters kafka,
+        BeyondHead beyondHead = BeyondHead.Reacquire
+    )
+    {
+        var store = new PostgresHistoryStore(database.Pool, Breaker.NeverOpen("postgres"));
+        await store.TryAppendAsync(await store.OpenAsync("t", "T", 0, Token), Letters.RangeOf(recorded), Token);
+        var detector = new LossDetector(_ => kafka, store, kafka, new(), NullLogger<LossDetector>.Instance);
+        var verifier = new PartitionVerifier(new("t", 0), beyondHead, store, kafka, detector);
+        await verifier.OpenAsync("T", Token);
+        return verifier;
+    }
+}
