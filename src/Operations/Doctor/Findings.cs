@@ -136,7 +136,9 @@ static class Findings
                         Processors,
                         $"{consumer} cannot join its consumer group: {error}",
                         error.Contains("(InvalidSessionTimeout)", StringComparison.Ordinal)
-                            ? "set Pipeline:Kafka:SessionTimeout between the brokers' group.min.session.timeout.ms and group.max.session.timeout.ms"
+                                ? "set Pipeline:Kafka:SessionTimeout between the brokers' group.min.session.timeout.ms and group.max.session.timeout.ms"
+                            : error.Contains("(GroupCoordinatorNotAvailable)", StringComparison.Ordinal)
+                                ? "check that the topic __consumer_offsets exists and that its leaders are reachable"
                             : "check Pipeline:Kafka:GroupPrefix, the group's ACLs and the brokers' group.max.size"
                     );
             foreach (var (consumer, partitions) in health["roads"] as JsonObject ?? [])

@@ -19,6 +19,9 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
 {
     public const string Steady = "steady";
 
+    /// <summary>The client reports its statistics twice a second.</summary>
+    const int ReportsWithoutCoordinatorMax = 240;
+
     /// <summary>Before the client has said anything.</summary>
     public static GroupState Unknown { get; } = new("init", 0, 0, "");
 
@@ -26,8 +29,15 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
     [JsonIgnore]
     public IReadOnlyDictionary<TopicPartition, long> LogEnds { get; init; } = new Dictionary<TopicPartition, long>();
 
-    /// <summary>Why the broker doesn't let the consumer join, if a setting or an ACL is the cause.</summary>
-    public string? JoinError { get; init; }
+    /// <summary>Why the consumer can't join, if the broker rejects it or the group has no coordinator.</summary>
+    public string? JoinError =>
+        ReportsWithoutCoordinator > ReportsWithoutCoordinatorMax
+            ? $"no coordinator has responded for two minutes ({ErrorCode.GroupCoordinatorNotAvailable})"
+            : Rejection;
+
+    string? Rejection { get; init; }
+
+    int ReportsWithoutCoordinator { get; init; }
 
     public GroupState After(Error error) =>
         error.Code
@@ -37,13 +47,19 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
                 or ErrorCode.InconsistentGroupProtocol
             ? this with
             {
-                JoinError = $"{error.Reason} ({error.Code})",
+                Rejection = $"{error.Reason} ({error.Code})",
             }
             : this;
 
-    /// <summary>Keeps <see cref="JoinError"/> until the consumer has joined.</summary>
+    /// <summary>Keeps a rejection until the consumer has joined.</summary>
     public GroupState After(string statistics) =>
-        Read(statistics) is { } next ? next with { JoinError = next.IsJoining ? JoinError : null } : this;
+        Read(statistics) is { } next
+            ? next with
+            {
+                Rejection = next.IsJoining ? Rejection : null,
+                ReportsWithoutCoordinator = next.ReportsWithoutCoordinator > 0 ? ReportsWithoutCoordinator + 1 : 0,
+            }
+            : this;
 
     public bool IsJoining => JoinState != Steady;
 
@@ -61,6 +77,7 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
             )
             {
                 LogEnds = ReadEnds(json.RootElement),
+                ReportsWithoutCoordinator = group.GetProperty("state").ValueEquals("up") ? 0 : 1,
             };
     }
 
