@@ -35,7 +35,7 @@ sealed record LogBound(
     /// <summary>Why accepted events may be lost all the same; null for no reason.</summary>
     public string? Warning =>
         IsCompacted
-            ? "its cleanup.policy is compact, so Kafka deletes a user's older events even if they are not stored yet. Set it to delete"
+            ? "its cleanup.policy is compact, so Kafka deletes a user's older events even if they are not stored yet. Set it to delete once the processors have caught up"
         : Unsaid is { } why
             ? $"Ingest cannot read its configuration ({why}). Allow DescribeConfigs, or set Pipeline__Kafka__KeptBytesMin to the topic's retention.bytes"
         : null;

@@ -32,7 +32,9 @@ sealed class TopicLog(KafkaOptions options, TimeProvider clock, SharedClient<IAd
     {
         if (_described is not null && _describedAt is { } at && clock.GetElapsedTime(at) < DescribedFor)
             return _described;
-        var metadata = (await Blocking(() => Admin.Use(client => client.GetMetadata(Topic, Timeout)))).Topics[0];
+        var metadata = (await OwnThread.RunAsync(() => Admin.Use(client => client.GetMetadata(Topic, Timeout)))).Topics[
+            0
+        ];
         if (metadata.Error.IsError)
             throw new KafkaException(metadata.Error);
         // Confluent.Kafka cannot read the description of a partition without a replica in sync, and ends its client.
@@ -69,7 +71,7 @@ sealed class TopicLog(KafkaOptions options, TimeProvider clock, SharedClient<IAd
 
     /// <inheritdoc cref="TopicQuestions.Committed"/>
     public Task<Dictionary<int, long>> CommittedAsync(int partitions) =>
-        Blocking(() =>
+        OwnThread.RunAsync(() =>
         {
             using var group = TopicQuestions.GroupReader(options.Admin());
             return TopicQuestions.Committed(group, Topic, partitions);
@@ -98,12 +100,6 @@ sealed class TopicLog(KafkaOptions options, TimeProvider clock, SharedClient<IAd
         if (failure is ObjectDisposedException or TimeoutException)
             Admin.Replace(ClusterProbe.CreateAdmin(options.Admin()), close: _ => { });
     }
-
-    /// <summary>
-    /// On a thread of its own: while the broker is away the question lasts for seconds, and the pool has few threads.
-    /// </summary>
-    static Task<T> Blocking<T>(Func<T> question) =>
-        Task.Factory.StartNew(question, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     public void Dispose() => _admin?.Dispose();
 }

@@ -2,6 +2,7 @@ using System.Text;
 using Confluent.Kafka;
 using Pipeline.Contracts;
 using Pipeline.Contracts.Ids;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Operations.Trail;
 using Pipeline.Sinks.Offsets;
@@ -30,12 +31,7 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader stored
                 .ToDictionary(p => p.Partition, p => p.Range);
             return unread.Count == 0
                 ? new UserTrailEntry(State, 0, "user")
-                : await Task.Factory.StartNew(
-                    () => Scan(query, unread, cancellationToken),
-                    cancellationToken,
-                    TaskCreationOptions.LongRunning,
-                    TaskScheduler.Default
-                );
+                : await OwnThread.RunAsync(() => Scan(query, unread, cancellationToken));
         }
         catch (Exception e) when (e is KafkaException or TimeoutException or ObjectDisposedException)
         {
@@ -61,7 +57,7 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader stored
                     hasKeyless = hasKeyless || TenantOf(message) == query.Tenant;
                 else if (IsOfUser(message, query))
                 {
-                    var time = message.Timestamp.UtcDateTime;
+                    var time = RecordTime.Of(message.Timestamp.UnixTimestampMs);
                     entry = entry with
                     {
                         Count = entry.Count + 1,

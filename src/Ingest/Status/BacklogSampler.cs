@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Contracts.Events;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Reporting.Completeness;
 using Pipeline.Sinks.Envelopes;
@@ -33,12 +34,7 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
             return true;
         try
         {
-            return await Task.Factory.StartNew(
-                () => Search(Head) || Search(Tail),
-                cancellationToken,
-                TaskCreationOptions.LongRunning,
-                TaskScheduler.Default
-            );
+            return await OwnThread.RunAsync(() => Search(Head) || Search(Tail));
         }
         catch (Exception e) when (e is KafkaException or TimeoutException)
         {

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Confluent.Kafka;
 using Pipeline.Support;
 using static Pipeline.Pipeline.Tests.ServerSettings.Steps;
@@ -17,6 +18,13 @@ public sealed class TopicSettingsTests
             newTopic: TopicWith("max.message.bytes", "131072")
         );
         var ingest = await pipeline.StartIngestAsync();
+        await Until.TrueAsync("Ingest has read the topic's settings", TimeSpan.FromSeconds(15), async () =>
+            (await AnalysisTasks.SendAsync(HttpMethod.Get, new Uri(ingest.Url, "health"), null)).Item2.TryGetProperty(
+                "backlog",
+                out var backlog
+            )
+            && backlog.ValueKind == JsonValueKind.Object
+        );
 
         Assert.Contains("131072", await AssertSizeLimitAsync(pipeline, ingest), StringComparison.Ordinal);
     }

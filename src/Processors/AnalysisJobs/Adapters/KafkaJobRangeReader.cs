@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Analysis.Replays;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Retries;
@@ -133,7 +134,7 @@ sealed class KafkaJobRangeReader : IJobRangeReader
 
     LoggedJob Parse(ConsumeResult<byte[], byte[]> record, JobReplayRange position)
     {
-        var timestamp = record.Message.Timestamp.UtcDateTime;
+        var timestamp = RecordTime.Of(record.Message.Timestamp.UnixTimestampMs);
         var topicId = Histories.GetValueOrDefault(record.TopicPartition)?.IdAt(record.Offset) ?? position.TopicId;
         var partition = new ConsumerPartition(Roles.Analysis, position.Topic, topicId, position.Partition);
         var parsed =
