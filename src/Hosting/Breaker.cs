@@ -116,8 +116,8 @@ public sealed class Breaker
     }
 
     /// <summary>
-    /// For a query that precedes each write. Its successes aren't counted, because they would keep the breaker closed
-    /// while every write fails.
+    /// For a query that precedes each write. A closed breaker counts only its failures, because its successes would
+    /// hide that every write fails. It can still close an open one, which a consumer without writes depends on.
     /// </summary>
     internal async Task<T> RunPreliminaryAsync<T>(
         Func<CancellationToken, Task<T>> call,

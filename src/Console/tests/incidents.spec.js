@@ -33,7 +33,7 @@ test('reports warn about lost records until an operator acknowledges the inciden
   await expectAccessible(page);
   const acknowledgement = page.waitForRequest('**/acknowledge');
   await page.getByRole('dialog').getByRole('button', { name: 'Acknowledge' }).click();
-  // Behind some proxies, Ingest accepts a POST without a body only if it has this type.
+  // Every POST without a body has this type. Behind some proxies, the routes that aren't audited depend on it.
   expect(await (await acknowledgement).headerValue('content-type')).toBe('application/json');
   await expect(page.getByRole('dialog')).toHaveCount(0);
   await expect(page.getByRole('table', { name: 'Incidents' })).toHaveCount(0);

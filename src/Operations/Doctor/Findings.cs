@@ -130,8 +130,9 @@ static class Findings
                 yield return finding;
             foreach (var topic in health["missing_topics"] as JsonArray ?? [])
                 yield return new Finding(Processors, $"{topic}", MissingTopic.Fix);
+            var isKafkaDown = (bool?)health["dependencies"]?["kafka"]?["healthy"] == false;
             foreach (var (consumer, group) in health["groups"] as JsonObject ?? [])
-                if (Text(group, "join_error") is { Length: > 0 } error)
+                if (!isKafkaDown && Text(group, "join_error") is { Length: > 0 } error)
                     yield return new Finding(
                         Processors,
                         $"{consumer} cannot join its consumer group: {error}",

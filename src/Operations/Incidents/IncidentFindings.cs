@@ -32,7 +32,11 @@ static class IncidentFindings
             : "";
         var (what, firstStep, guide) =
             kind == "compaction"
-                ? ("has gaps from compaction", "set cleanup.policy=delete on the topic, ", "docs/servers.md")
+                ? (
+                    "has gaps from compaction",
+                    "set cleanup.policy=delete on the topic once the processors have caught up, ",
+                    "docs/servers.md#compacted-topics"
+                )
                 : ("lost records", "", "docs/guides/server-restores.md");
         return new Finding(
             "kafka",

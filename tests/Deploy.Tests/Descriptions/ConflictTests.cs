@@ -89,7 +89,7 @@ public sealed class ConflictTests : IDisposable
     [Fact]
     public async Task A_password_in_a_list_of_URLs_is_a_secret()
     {
-        const string Urls = "Pipeline:Advisor:AlertmanagerUrl: 'http://127.0.0.1:1, http://ada:b@127.0.0.1:2'";
+        const string Urls = "Pipeline:Advisor:AlertmanagerUrl: 'http://127.0.0.1:1/, http://ada:b@127.0.0.1:2'";
         Assert.Equal(["3 secret"], Listed(await RunAsync(["check", "--json"], "", Urls), "problems"));
     }
 

@@ -89,7 +89,7 @@ export function Incidents({ query, onChange }: IncidentsProps): VNode {
               ends all warnings about this loss.
             </p>
             {selected.incidents.some(i => i.kind === 'compaction') && (
-              <p>Set cleanup.policy=delete on the topic first, or Kafka will keep removing events.</p>
+              <p>Set cleanup.policy=delete once the processors have caught up, or Kafka will keep removing events.</p>
             )}
             {selected.incidents.some(i => i.stops_partition) && (
               <p class="strong">

@@ -108,12 +108,12 @@ public sealed class AlertWorkerTests
     public void A_password_may_contain_a_comma() =>
         Assert.Equal(
             ["ada:a,b", ""],
-            AlertmanagerClient.ParseUrls("http://ada:a,b@127.0.0.1:1,http://127.0.0.1:2")!.Select(url => url.UserInfo)
+            AlertmanagerClient.ParseUrls("http://ada:a,b@127.0.0.1:1/,http://127.0.0.1:2")!.Select(url => url.UserInfo)
         );
 
     [Theory]
-    [InlineData("http://127.0.0.1:1,127.0.0.1:2")]
-    [InlineData("http://127.0.0.1:1,ftp://127.0.0.1")]
+    [InlineData("http://127.0.0.1:1" + ",127.0.0.1:2")]
+    [InlineData("http://127.0.0.1:1/,ftp://127.0.0.1")]
     [InlineData("127.0.0.1:9093")]
     [InlineData("/alertmanager")]
     [InlineData(" ")]
