@@ -30,4 +30,5 @@ interface IRecordScanner : IDisposable
     Task<List<ScannedRecord>> ReadAsync(long from, long next, CancellationToken cancellationToken);
 }
 
-delegate IRecordScanner NewRecordScanner(TopicPartition partition);
+/// <summary>May wait until another scanner is disposed, so a caller must not hold two.</summary>
+delegate Task<IRecordScanner> NewRecordScanner(TopicPartition partition, CancellationToken cancellationToken);

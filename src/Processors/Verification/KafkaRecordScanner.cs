@@ -6,15 +6,39 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Processors.Verification;
 
 /// <summary>Uses a new client, which can't remember a leader from before a restore.</summary>
-sealed class KafkaRecordScanner(KafkaOptions kafka, TopicPartition partition) : IRecordScanner
+sealed class KafkaRecordScanner(IConsumer<byte[], byte[]> consumer, TopicPartition partition, SemaphoreSlim permits)
+    : IRecordScanner
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    // The client needs a group name, and the broker's ACLs allow this one.
-    readonly IConsumer<byte[], byte[]> _consumer = StandaloneConsumer.Create(kafka, Roles.EventsPostgres);
+    /// <summary>After a restore, every partition needs a scan, and each client has a thread for each broker.</summary>
+    const int ClientsMax = 3;
+
+    public static NewRecordScanner CreateFactory(KafkaOptions kafka)
+    {
+        var permits = new SemaphoreSlim(ClientsMax);
+        return async (partition, cancellationToken) =>
+        {
+            await permits.WaitAsync(cancellationToken);
+            try
+            {
+                // The client needs a group name, and the broker's ACLs allow this one.
+                return new KafkaRecordScanner(
+                    StandaloneConsumer.Create(kafka, Roles.EventsPostgres),
+                    partition,
+                    permits
+                );
+            }
+            catch
+            {
+                permits.Release();
+                throw;
+            }
+        };
+    }
 
     public Task<long> ReadStableEndAsync() =>
-        OwnThread.RunAsync(() => _consumer.QueryWatermarkOffsets(partition, Timeout).High.Value);
+        OwnThread.RunAsync(() => consumer.QueryWatermarkOffsets(partition, Timeout).High.Value);
 
     public Task<List<ScannedRecord>> ReadAsync(long from, long next, CancellationToken cancellationToken) =>
         OwnThread.RunAsync(() => Read(from, next, cancellationToken));
@@ -22,11 +46,11 @@ sealed class KafkaRecordScanner(KafkaOptions kafka, TopicPartition partition) : 
     List<ScannedRecord> Read(long from, long next, CancellationToken cancellationToken)
     {
         var records = new List<ScannedRecord>();
-        _consumer.Assign(new TopicPartitionOffset(partition, from));
+        consumer.Assign(new TopicPartitionOffset(partition, from));
         while (records.Count == 0 || records[^1].Offset + 1 < next)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var record = _consumer.Consume(Timeout);
+            var record = consumer.Consume(Timeout);
             if (record?.Offset.Value >= next)
                 break;
             if (record is null or { IsPartitionEOF: true })
@@ -38,5 +62,9 @@ sealed class KafkaRecordScanner(KafkaOptions kafka, TopicPartition partition) : 
         return records;
     }
 
-    public void Dispose() => _consumer.Dispose();
+    public void Dispose()
+    {
+        consumer.Dispose();
+        permits.Release();
+    }
 }

@@ -27,9 +27,18 @@ sealed partial class LossDetector(
         CancellationToken cancellationToken
     )
     {
-        var partition = new TopicPartition(history.Topic, history.Partition);
-        var extent = await logs.ReadExtentAsync(partition);
-        using var scanner = newScanner(partition);
+        using var scanner = await newScanner(new(history.Topic, history.Partition), cancellationToken);
+        return await CheckAsync(scanner, history, before, cancellationToken);
+    }
+
+    async Task<ChecksumRange?> CheckAsync(
+        IRecordScanner scanner,
+        PartitionHistory history,
+        long before,
+        CancellationToken cancellationToken
+    )
+    {
+        var extent = await logs.ReadExtentAsync(new(history.Topic, history.Partition));
         // A second client confirms the end, because a former leader may report an old one.
         var isLost = extent.End < history.ReadTo && await scanner.ReadStableEndAsync() < history.ReadTo;
         ScannedRecord? survivor = null;
@@ -42,7 +51,7 @@ sealed partial class LossDetector(
             if (!isLost && before < history.Head && matches.Contains(RecordMatch.InGap))
             {
                 // Only the records after a filled gap show whether it is a loss.
-                if (await CheckAsync(history, history.Head, cancellationToken) is null)
+                if (await CheckAsync(scanner, history, history.Head, cancellationToken) is null)
                     return null;
                 matches = matches.ConvertAll(match => match == RecordMatch.InGap ? RecordMatch.Unknown : match);
             }

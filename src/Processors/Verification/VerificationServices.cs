@@ -9,9 +9,7 @@ static class VerificationServices
         services
             .AddSingleton<IHistoryStore, PostgresHistoryStore>()
             .AddSingleton<LossDetector>()
-            .AddSingleton<NewRecordScanner>(provider =>
-                partition => new KafkaRecordScanner(provider.GetRequiredService<KafkaOptions>(), partition)
-            )
+            .AddSingleton(provider => KafkaRecordScanner.CreateFactory(provider.GetRequiredService<KafkaOptions>()))
             .AddSingleton<NewPartitionVerifier>(provider =>
                 (partition, beyondHead) =>
                     ActivatorUtilities.CreateInstance<PartitionVerifier>(provider, partition, beyondHead)

@@ -112,7 +112,8 @@ sealed class SimulatedBroker(World world) : ITopicLogs
     public Task<PartitionExtent> ReadExtentAsync(TopicPartition partition) =>
         Ask(() => new PartitionExtent(Logs[partition.Partition.Value].Start, Logs[partition.Partition.Value].End));
 
-    public IRecordScanner NewScanner(TopicPartition partition) => new Scanner(this, partition.Partition);
+    public Task<IRecordScanner> NewScanner(TopicPartition partition, CancellationToken _) =>
+        Task.FromResult<IRecordScanner>(new Scanner(this, partition.Partition));
 
     sealed class Scanner(SimulatedBroker broker, int partition) : IRecordScanner
     {

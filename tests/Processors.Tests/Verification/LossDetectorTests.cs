@@ -34,7 +34,13 @@ public sealed class LossDetectorTests
             Assert.True(await store.TryAppendAsync(await OpenAsync(), Letters.RangeOf(read), token));
 
             var kafka = new Letters(now);
-            var detector = new LossDetector(_ => kafka, store, kafka, new(), NullLogger<LossDetector>.Instance)
+            var detector = new LossDetector(
+                (_, _) => Task.FromResult<IRecordScanner>(kafka),
+                store,
+                kafka,
+                new(),
+                NullLogger<LossDetector>.Instance
+            )
             {
                 PageSize = 2,
             };

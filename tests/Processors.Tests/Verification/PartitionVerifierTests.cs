@@ -68,7 +68,13 @@ public sealed class PartitionVerifierTests
     {
         var store = new PostgresHistoryStore(database.Pool, Breaker.NeverOpen("postgres"));
         await store.TryAppendAsync(await store.OpenAsync("t", "T", 0, Token), Letters.RangeOf(recorded), Token);
-        var detector = new LossDetector(_ => kafka, store, kafka, new(), NullLogger<LossDetector>.Instance);
+        var detector = new LossDetector(
+            (_, _) => Task.FromResult<IRecordScanner>(kafka),
+            store,
+            kafka,
+            new(),
+            NullLogger<LossDetector>.Instance
+        );
         var verifier = new PartitionVerifier(new("t", 0), beyondHead, store, kafka, detector);
         await verifier.OpenAsync("T", Token);
         return verifier;
