@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Contracts;
+using Pipeline.Ingest.Kafka;
 
 namespace Pipeline.Ingest.Backlog;
 
@@ -19,16 +20,8 @@ static class EventRangeReader
         var unread = ranges.Where(p => p.Value.Start < p.Value.End).ToDictionary();
         if (unread.Count == 0)
             yield break;
-        var config = new ConsumerConfig(options.Admin().ToDictionary())
-        {
-            // The client requires a group id, but this consumer neither joins the group nor commits.
-            GroupId = "pipeline.trail",
-            EnableAutoCommit = false,
-            EnablePartitionEof = true,
-            AutoOffsetReset = AutoOffsetReset.Earliest,
-            FetchWaitMaxMs = 10,
-            FetchQueueBackoffMs = 5,
-        };
+        var config = ReaderConfig.Create(options, AutoOffsetReset.Earliest);
+        config.FetchQueueBackoffMs = 5;
         using var consumer = new ConsumerBuilder<byte[], TValue>(config).SetLogHandler((_, _) => { }).Build();
         consumer.Assign(unread.Select(p => new TopicPartitionOffset(options.EventsTopic, p.Key, p.Value.Start)));
 

@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Analysis.Jobs.Requests;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Offsets;
 
@@ -21,12 +22,7 @@ sealed class KafkaJobRecordReader(KafkaOptions options) : IJobRecordReader, IDis
             throw new TopicUnavailableException("too many requests are being read at once");
         try
         {
-            return await Task.Factory.StartNew(
-                () => Read(position),
-                cancellationToken,
-                TaskCreationOptions.LongRunning,
-                TaskScheduler.Default
-            );
+            return await OwnThread.RunAsync(() => Read(position));
         }
         catch (KafkaException e) when (e.Error.Code == ErrorCode.Local_AutoOffsetReset)
         {
@@ -44,16 +40,8 @@ sealed class KafkaJobRecordReader(KafkaOptions options) : IJobRecordReader, IDis
 
     byte[]? Read(JobPosition position)
     {
-        var config = new ConsumerConfig(options.Admin().ToDictionary())
-        {
-            // The client requires a group id, but this consumer neither joins the group nor commits.
-            GroupId = "pipeline.trail",
-            EnableAutoCommit = false,
-            EnablePartitionEof = true,
-            AutoOffsetReset = AutoOffsetReset.Error,
-            QueuedMinMessages = 1,
-            FetchWaitMaxMs = 10,
-        };
+        var config = ReaderConfig.Create(options, AutoOffsetReset.Error);
+        config.QueuedMinMessages = 1;
         using var consumer = new ConsumerBuilder<Ignore, byte[]>(config).SetLogHandler((_, _) => { }).Build();
         consumer.Assign(new TopicPartitionOffset(position.Topic, position.Partition, position.Offset));
         var record = consumer.Consume(Timeout)

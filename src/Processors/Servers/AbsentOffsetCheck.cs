@@ -1,4 +1,5 @@
 using Npgsql;
+using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.Servers;
@@ -9,12 +10,12 @@ namespace Pipeline.Processors.Servers;
 /// </summary>
 static class AbsentOffsetCheck
 {
-    /// <summary>A stored topic id may end with a generation, but an incident's doesn't.</summary>
-    const string SelectTopics = """
+    static readonly string SelectTopics = $"""
         SELECT DISTINCT o.topic FROM pipeline.offsets o JOIN pipeline.outcomes c USING (consumer, topic_id, partition)
         WHERE c.outcome = 'absent' AND c.n > 0 AND o.closed_at IS NULL AND NOT EXISTS (
             SELECT FROM control.incidents i
-            WHERE i.kind = 'compaction' AND starts_with(o.topic_id, i.topic_id) AND i.partition = o.partition)
+            WHERE i.kind = 'compaction' AND i.partition = o.partition
+                AND i.topic_id = {PartitionHistory.KafkaIdSql("o.topic_id")})
         ORDER BY 1
         """;
 

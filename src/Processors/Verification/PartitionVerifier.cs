@@ -111,7 +111,7 @@ sealed class PartitionVerifier(
     /// <exception cref="FencedException">The history has changed.</exception>
     public async Task VerifyAsync(RecordBatch batch, CancellationToken cancellationToken)
     {
-        // With no record to read again, a restore shows only in that expired offsets have come back.
+        // Without a record to compare, a lower start offset is the only sign of a restore.
         if (_isAnchorExpired && (await logs.ReadExtentAsync(partition)).Start < _extent.Start)
             throw new RecordsChangedException(batch.From);
         _isAnchorExpired &= batch.Records.Count == 0;
