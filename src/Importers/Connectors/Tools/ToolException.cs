@@ -27,7 +27,7 @@ sealed class ToolException(string code, string message) : Exception(message)
     public static ToolException? From(Exception e, ToolKind tool) =>
         e as ToolException
         ?? (
-            e is JsonException || e.Source?.StartsWith("System.Text.Json", StringComparison.Ordinal) == true
+            IsFromJson(e)
                 ? new(
                     UnexpectedResponse,
                     $"A response doesn't have the fields that {tool.Title}'s API returns. Check that the URL is the "
@@ -35,4 +35,12 @@ sealed class ToolException(string code, string message) : Exception(message)
                 )
                 : null
         );
+
+    /// <summary>
+    /// System.Text.Json sets <see cref="Exception.Source"/> for a value of the wrong kind or format, but not for a
+    /// missing property. That exception names our own assembly once the JIT has inlined <c>GetProperty</c>.
+    /// </summary>
+    static bool IsFromJson(Exception e) =>
+        e is JsonException or KeyNotFoundException
+        || e.Source?.StartsWith("System.Text.Json", StringComparison.Ordinal) == true;
 }
