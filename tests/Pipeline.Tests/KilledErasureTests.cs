@@ -65,6 +65,8 @@ public sealed class KilledErasureTests
                 )
             );
             Seeds.Say($"dead; the next is armed at {next ?? "no point"}");
+            // After six kills in a row, the event that the processors were storing could be taken for a poison record.
+            await pipeline.Database.RowsAsync("UPDATE rev_1.offsets SET tries = 0", _ => 0);
             await clients.ResendErasedAsync();
             processors = await pipeline.StartProcessorsAsync([
                 ShortWrites,
@@ -84,10 +86,9 @@ public sealed class KilledErasureTests
         await clients.SendNewAsync("afterwards");
         await pipeline.StoredToTheEndAsync();
         await pipeline.TasksFollowedAsync();
-        var dead = await pipeline.Database.ValueAsync<string>(
-            "SELECT coalesce(string_agg(DISTINCT reason, ', '), 'none') FROM pipeline.dead_letters"
+        Assert.Empty(
+            await pipeline.Database.RowsAsync("SELECT reason FROM pipeline.dead_letters", r => r.GetString(0))
         );
-        Seeds.Say($"reasons of dead letters: {dead}");
         await AssertAsync(pipeline, clients, erasure);
     }
 
