@@ -1,3 +1,4 @@
+using Pipeline.Hosting;
 using Pipeline.Processors.Retries.RabbitMq;
 using RabbitMQ.Client;
 
@@ -30,9 +31,12 @@ sealed class RetryReceiver(
     RetriedConsumer consumer,
     RetryQueues retries,
     RabbitMqReceiver receiver,
-    MessageHandling messages
+    MessageHandling messages,
+    TimeProvider clock
 ) : BackgroundService
 {
+    readonly IsolationGate _gate = new(clock);
+
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(
             receiver.RunAsync(
@@ -42,7 +46,7 @@ sealed class RetryReceiver(
             ),
             receiver.RunAsync(
                 new ReceivedQueue(receiver.Names.AloneQueue(consumer.Consumer), ExchangeType.Fanout, Prefetch: 1),
-                (message, lost) => messages.HandleAsync(message, consumer.HandleAloneAsync, lost),
+                HandleIsolatedAsync,
                 stoppingToken
             )
         );
@@ -58,7 +62,25 @@ sealed class RetryReceiver(
             && FailureMessage.TryRead(message.Properties, message.Body, out var record, out var dead)
             && !dead
         )
-            return messages.HandOverAsync(stop => retries.IsolateAsync(record!, stop), message, lost);
+            return _gate.CloseDuringAsync(() =>
+                messages.HandOverAsync(stop => retries.IsolateAsync(record!, stop), message, lost)
+            );
         return messages.HandleAsync(message, consumer.HandleAsync, lost);
+    }
+
+    Task HandleIsolatedAsync(Delivery message, CancellationToken lost)
+    {
+        // The other messages that the crashed process held may be about to arrive.
+        if (message.IsRepeated)
+            _gate.Close();
+        return messages.HandleAsync(message, RunAfterGateAsync, lost);
+
+        async Task RunAfterGateAsync(FailedRecord record, CancellationToken cancellationToken)
+        {
+            await _gate.WaitAsync(message.Stopping);
+            if (message.Stopping.IsCancellationRequested)
+                throw new NotTriedException("The receiver is stopping.", TimeSpan.Zero);
+            await consumer.HandleAloneAsync(record, cancellationToken);
+        }
     }
 }

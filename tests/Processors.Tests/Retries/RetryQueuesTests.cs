@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Time.Testing;
 using Pipeline.Contracts.Events;
 using Pipeline.Processors.Retries;
 using Pipeline.Processors.Retries.RabbitMq;
@@ -138,6 +139,59 @@ public sealed class RetryQueuesTests
         Assert.Equal(1, most);
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.AloneQueue(Consumer), 0);
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 0);
+    }
+
+    [Fact]
+    public async Task No_isolated_record_runs_until_all_redelivered_messages_have_moved()
+    {
+        await using var failures = await FailuresUnderTest.StartAsync(Consumer);
+        await failures.Retries.FailAsync([.. Enumerable.Range(0, 12).Select(i => Record(i))], Rabbit.Stop);
+        await DieWithAsync(failures.Rabbit, failures.Rabbit.Names.WorkQueue(Consumer), messages: 12);
+        var clock = new FakeTimeProvider();
+        var done = new ConcurrentBag<long>();
+        await failures.StartRetriesAsync(
+            Consumer,
+            (record, _) =>
+            {
+                done.Add(record.Offset);
+                return Task.CompletedTask;
+            },
+            clock: clock
+        );
+
+        // The receiver holds the twelfth message, which the count omits.
+        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.AloneQueue(Consumer), 11);
+        Assert.Empty(done);
+
+        await Until.TrueAsync("all were tried", TimeSpan.FromSeconds(20), () =>
+        {
+            clock.Advance(IsolationGate.QuietPeriod);
+            return done.Count >= 12;
+        });
+        Assert.Equal(Enumerable.Range(0, 12).Select(i => (long)i), done.Order());
+    }
+
+    [Fact]
+    public async Task A_shutdown_leaves_waiting_isolated_records_in_their_queue()
+    {
+        await using var failures = await FailuresUnderTest.StartAsync(Consumer);
+        var queue = failures.Rabbit.Names.AloneQueue(Consumer);
+        await failures.Retries.IsolateAsync(Record(), Rabbit.Stop);
+        await failures.Rabbit.HoldsAsync(queue, 1);
+        var runs = 0;
+        var receiver = await failures.StartRetriesAsync(
+            Consumer,
+            (_, _) => Task.FromResult(Interlocked.Increment(ref runs)),
+            clock: new FakeTimeProvider()
+        );
+        await failures.Rabbit.HoldsAsync(queue, 0);
+
+        await receiver.StopAsync(Rabbit.Stop);
+
+        Assert.Equal(0, runs);
+        var message = await failures.Rabbit.TakeAsync(queue);
+        Assert.True(FailureMessage.TryRead(message.BasicProperties, message.Body.ToArray(), out var record, out _));
+        Assert.Equal((Record().Offset, Record().Attempt), (record!.Offset, record.Attempt));
     }
 
     [Fact]

@@ -106,14 +106,16 @@ sealed class FailuresUnderTest : IAsyncDisposable
     public Task<IHostedService> StartRetriesAsync(
         string consumer,
         Func<FailedRecord, CancellationToken, Task> handle,
-        string? over = null
+        string? over = null,
+        TimeProvider? clock = null
     ) =>
         StartAsync(
             new RetryReceiver(
                 new RetriedConsumer(consumer, handle),
                 Retries,
                 Receiver(over),
-                new MessageHandling(Retries, Work, NullLogger<MessageHandling>.Instance)
+                new MessageHandling(Retries, Work, NullLogger<MessageHandling>.Instance),
+                clock ?? TimeProvider.System
             )
         );
 
