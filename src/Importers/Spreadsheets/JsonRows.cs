@@ -11,6 +11,9 @@ namespace Pipeline.Importers.Spreadsheets;
 /// <param name="Error">Why the item isn't a valid row.</param>
 readonly record struct JsonRow(string Location, IReadOnlyList<(string Column, string Text)> Cells, string? Error)
 {
+    /// <inheritdoc cref="TableRow.Number"/>
+    public int Number { get; init; }
+
     /// <summary>
     /// The name of a field that holds an array of objects. It isn't a cell, but it may be the actual table.
     /// </summary>
@@ -64,7 +67,10 @@ static class JsonRows
                 );
             isFirst = false;
             foreach (var row in ReadLine($"line {number}", line))
-                yield return row;
+                yield return row with
+                {
+                    Number = number,
+                };
         }
     }
 
@@ -119,7 +125,10 @@ static class JsonRows
         {
             body.StartNextItem();
             foreach (var row in RowsOf($"item {number}", items.Current))
-                yield return row;
+                yield return row with
+                {
+                    Number = number,
+                };
         }
     }
 

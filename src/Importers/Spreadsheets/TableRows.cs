@@ -6,10 +6,11 @@ using Pipeline.Importers.Spreadsheets.Cells;
 
 namespace Pipeline.Importers.Spreadsheets;
 
+/// <param name="Number">The number in the location. Several rows can come from one row of the file.</param>
 /// <param name="Location">As the user sees it in the file: <c>row 7</c>, <c>line 7</c> or <c>item 7</c>.</param>
 /// <param name="Cells">In column order, cleaned by <see cref="CellText.Clean"/>. Trailing cells may be missing.</param>
 /// <param name="Error">Why the item isn't a valid row.</param>
-readonly record struct TableRow(string Location, IReadOnlyList<string> Cells, string? Error = null);
+readonly record struct TableRow(int Number, string Location, IReadOnlyList<string> Cells, string? Error = null);
 
 /// <summary>The rows of a CSV or JSON file. They can be read more than once.</summary>
 /// <param name="Header">The number of the CSV header row. Null for JSON.</param>
@@ -67,7 +68,7 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (number > header)
-                yield return new TableRow($"row {number}", Array.ConvertAll(cells, CellText.Clean));
+                yield return new TableRow(number, $"row {number}", Array.ConvertAll(cells, CellText.Clean));
         }
     }
 
@@ -83,7 +84,7 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
             Array.Fill(cells, "");
             foreach (var (column, text) in row.Cells)
                 cells[indexes[column]] = CellText.Clean(text);
-            yield return new TableRow(row.Location, cells, row.Error);
+            yield return new TableRow(row.Number, row.Location, cells, row.Error);
         }
     }
 

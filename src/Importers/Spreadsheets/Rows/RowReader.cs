@@ -23,6 +23,9 @@ sealed class RowReader(TablePlan plan)
     /// <summary>Why the last row may have been misread, or null. The detail is the same for all rows.</summary>
     public ImportWarning? Warning { get; private set; }
 
+    /// <summary>What could be read from the last row, even if it has an error.</summary>
+    public StatedWork Stated { get; private set; } = StatedWork.Nothing;
+
     /// <returns>Null if there is an error.</returns>
     public WorkEntry? Read(IReadOnlyList<string> cells, out RowError? error)
     {
@@ -66,9 +69,31 @@ sealed class RowReader(TablePlan plan)
         }
         if (_error is null && pause > TimeSpan.Zero && IsDeducted(work, pause))
             work = work with { Break = pause };
+        Stated = State(work);
         error = _error;
         return error is null ? work : null;
     }
+
+    StatedWork State(WorkEntry work)
+    {
+        var length = work.Milliseconds is { } ms ? TimeSpan.FromMilliseconds(ms) : SpanOf(work);
+        var date = (work.Start ?? work.End).Date;
+        var count = plan.Fields.Cell(TableField.Count, _cells);
+        return new(
+            IdRules.IsValid(work.UserId) ? work.UserId : null,
+            IdRules.IsValid(work.ProjectId) ? work.ProjectId : null,
+            date == default ? null : date,
+            length >= work.Break ? (length - work.Break)?.TotalHours : null,
+            _error is null || count.Length == 0 ? work.Objects
+                : plan.Formats.Count(ParseCount(count)) is >= 0 and <= int.MaxValue and var objects ? (int)objects
+                : null
+        );
+    }
+
+    TimeSpan? SpanOf(WorkEntry work) =>
+        work is { Start: { } start, End.TimeOfDay: not null }
+            ? work.End.In(plan.Formats.Zone) - start.In(plan.Formats.Zone)
+            : null;
 
     /// <returns>Null if the cell is empty and there is no default.</returns>
     string? Key(TableField field)
@@ -133,9 +158,7 @@ sealed class RowReader(TablePlan plan)
     /// <summary>A duration usually excludes the break already, so only a parameter deducts the break from it.</summary>
     bool IsDeducted(WorkEntry work, TimeSpan pause)
     {
-        TimeSpan? span = work is { Start: { } start, End.TimeOfDay: not null }
-            ? work.End.In(plan.Formats.Zone) - start.In(plan.Formats.Zone)
-            : null;
+        var span = SpanOf(work);
         if (work.Milliseconds is not { } milliseconds)
             return span is not null;
         if (TimeSpan.FromMilliseconds(milliseconds) + pause <= span + Rounding)

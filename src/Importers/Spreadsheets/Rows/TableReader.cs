@@ -11,7 +11,9 @@ sealed record ReadRow(TableRow Source)
 
     public RowError? Error { get; init; }
 
-    /// <summary>The kind of row, if it doesn't describe any work.</summary>
+    public StatedWork Stated { get; init; } = StatedWork.Nothing;
+
+    /// <summary>One of <see cref="IgnoredRows"/>, if the row doesn't describe any work.</summary>
     public string? Ignored { get; init; }
 
     public ImportWarning? Warning { get; init; }
@@ -69,19 +71,29 @@ sealed class TableReader(TablePlan plan, TablePlan? legacy, ImportFile file, Wor
             : row;
     }
 
+    string? WhyIgnored(IReadOnlyList<string> cells) =>
+        plan.Fields.IsWork(cells)
+            ? (HoursTypes.IsTimeOff(plan.Fields.Cell(TableField.HoursType, cells)) ? IgnoredRows.TimeOff : null)
+        : plan.Fields.IsTotal(cells) ? IgnoredRows.Totals
+        : Cells.TaskStates.IsToDo(plan.Fields.Cell(TableField.Status, cells)) ? IgnoredRows.NotStarted
+        : IgnoredRows.WithoutPersonAndTime;
+
     ReadRow ReadOwn(TableRow source)
     {
         var row = new ReadRow(source);
         if (source.Error is not null)
             return row with { Error = new RowError("unreadable_row", source.Error) };
-        if (!plan.Fields.IsWork(source.Cells))
-            return row with
-            {
-                Ignored = plan.Fields.IsTotal(source.Cells) ? "totals" : "rows without a person and a time",
-            };
-        if (HoursTypes.IsTimeOff(plan.Fields.Cell(TableField.HoursType, source.Cells)))
-            return row with { Ignored = "breaks and time off" };
-        if (_reader.Read(source.Cells, out var error) is not { } work)
+        var work = _reader.Read(source.Cells, out var error);
+        row = row with { Stated = _reader.Stated, Ignored = WhyIgnored(source.Cells) };
+        // The default count applies only to rows of work.
+        if (row.Ignored is not null)
+            return plan.Fields.Cell(TableField.Count, source.Cells).Length > 0
+                ? row
+                : row with
+                {
+                    Stated = row.Stated with { Objects = null },
+                };
+        if (work is null)
             return row with { Error = error };
         if (timeline.Place(work, out var time) is { } misplaced)
             return row with { Error = misplaced };

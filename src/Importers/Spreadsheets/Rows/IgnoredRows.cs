@@ -1,0 +1,10 @@
+namespace Pipeline.Importers.Spreadsheets.Rows;
+
+/// <summary>Why a row is ignored. These are the keys of <c>ignored</c> in the report.</summary>
+static class IgnoredRows
+{
+    public const string Totals = "totals",
+        TimeOff = "breaks and time off",
+        NotStarted = "tasks that aren't started",
+        WithoutPersonAndTime = "rows without a person and a time";
+}
