@@ -1,0 +1,60 @@
+using Npgsql;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Sinks.Undo;
+
+/// <summary>One delivery of an event.</summary>
+readonly record struct EventCopy(string Tenant, Guid EventId, DateTime ReceivedAt);
+
+/// <summary>
+/// The tombstones of events that were taken back. Unlike an erasure's, they cover only the copies that were received
+/// before the undo, and leave the id free for a later import.
+/// </summary>
+static class UndoneEvents
+{
+    /// <summary>No tombstone covers a copy that was received after this time. NULL if there is no tombstone.</summary>
+    public const string ReadLatest = "SELECT max(received_until) FROM control.undos";
+
+    /// <summary>An SQL condition: a tombstone covers the copy that these SQL expressions describe.</summary>
+    public static string Covers(string tenant, string eventId, string receivedAt) =>
+        $"""
+            EXISTS (SELECT FROM control.undone_events t WHERE t.event_id = {eventId} AND t.tenant = {tenant}
+                AND {receivedAt} BETWEEN t.received_from AND t.received_until)
+            """;
+
+    /// <returns>The index of each covered copy, with the time of its undo.</returns>
+    public static Task<List<(int Index, DateTime UndoneAt)>> FindAsync(
+        NpgsqlConnection session,
+        IReadOnlyCollection<EventCopy> copies,
+        CancellationToken cancellationToken
+    ) =>
+        session
+            .Command(
+                """
+                SELECT c.number::int - 1, t.received_until FROM unnest($1::text[], $2::uuid[], $3::timestamptz[])
+                    WITH ORDINALITY AS c (tenant, event_id, received_at, number)
+                CROSS JOIN LATERAL (SELECT received_until FROM control.undone_events
+                    WHERE event_id = c.event_id AND tenant = c.tenant
+                        AND c.received_at BETWEEN received_from AND received_until ORDER BY 1 LIMIT 1) t
+                """,
+                copies.Select(c => c.Tenant).ToArray(),
+                copies.Select(c => c.EventId).ToArray(),
+                copies.Select(c => c.ReceivedAt).ToArray()
+            )
+            .ToListAsync<(int, DateTime)>(cancellationToken);
+
+    /// <summary>
+    /// The time of receipt for a new import, in whole milliseconds. It is after every undo so far, even if this host's
+    /// clock is behind the database's.
+    /// </summary>
+    public static async Task<DateTimeOffset> NextReceivedAtAsync(
+        NpgsqlDataSource database,
+        DateTimeOffset now,
+        CancellationToken cancellationToken
+    )
+    {
+        var latest = await database.Command(ReadLatest).SingleAsync<DateTime?>(cancellationToken);
+        var afterLatest = new DateTimeOffset(latest ?? DateTime.UnixEpoch).ToUnixTimeMilliseconds() + 1;
+        return DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(now.ToUnixTimeMilliseconds(), afterLatest));
+    }
+}
