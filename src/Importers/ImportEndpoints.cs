@@ -78,7 +78,7 @@ sealed class ImportRequestHandler(
         // Label Studio disconnects after a second, possibly before its webhook has been read, and never retries.
         var cancellationToken = requested?.ReceivesWebhooks ?? true ? stopTokens.Abandoning : http.RequestAborted;
 
-        var (file, unreadable) = await ReadBodyAsync(http.Request, cancellationToken);
+        var (file, unreadable) = await ReadBodyAsync(http.Request, query, cancellationToken);
         if (file is null)
             return Reject(unreadable!);
         await using var _ = file;
@@ -90,7 +90,7 @@ sealed class ImportRequestHandler(
             if (unselected is not null)
                 return Reject(unselected);
         }
-        var session = CreateSession(http, query.SourceOr(importer.Name), isDryRun);
+        var session = CreateSession(http, file, query.SourceOr(importer.Name), isDryRun);
         var other = recognized?.Importer.Name == importer.Name ? null : recognized;
         if (other is null)
             session.Format = recognized?.Format;
@@ -124,15 +124,16 @@ sealed class ImportRequestHandler(
 
         async Task<ImportSession?> DryRunAsync(IImporter candidate)
         {
-            var trial = CreateSession(http, query.SourceOr(candidate.Name), isDryRun: true);
+            var trial = CreateSession(http, file, query.SourceOr(candidate.Name), isDryRun: true);
             return await runner.RunAsync(candidate, file, trial, cancellationToken) is null ? trial : null;
         }
     }
 
-    ImportSession CreateSession(HttpContext http, string source, bool isDryRun) =>
+    ImportSession CreateSession(HttpContext http, ImportFile file, string source, bool isDryRun) =>
         new(http.Tenant(), source, isDryRun ? delivery.PreviewAsync : delivery.DeliverAsync)
         {
             IsDryRun = isDryRun,
+            Encoding = file.TextEncoding,
             ReceivedAt = clock.GetUtcNow(),
             TableHistory = tableHistory.Open(isDryRun),
             ClientDisconnected = http.RequestAborted,
@@ -140,8 +141,12 @@ sealed class ImportRequestHandler(
             Notes = notes with { IsReadOnly = isDryRun },
         };
 
-    async Task<(ImportFile?, Problem?)> ReadBodyAsync(HttpRequest request, CancellationToken cancellationToken) =>
+    async Task<(ImportFile?, Problem?)> ReadBodyAsync(
+        HttpRequest request,
+        ImportQuery query,
+        CancellationToken cancellationToken
+    ) =>
         request.ContentLength > options.SourceBytesMax ? (null, ImportFile.TooLarge(options.SourceBytesMax))
         : BodyEncodings.Decompress(request) is not { } body ? (null, BodyEncodings.UnsupportedEncoding)
-        : await ImportFile.ReadAsync(body, options.SourceBytesMax, cancellationToken);
+        : await ImportFile.ReadAsync(body, options.SourceBytesMax, cancellationToken, query.FindEncoding());
 }

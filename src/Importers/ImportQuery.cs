@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Microsoft.AspNetCore.Mvc;
 using Pipeline.Hosting.Http;
+using Pipeline.Importers.Files;
 
 namespace Pipeline.Importers;
 
@@ -20,11 +21,19 @@ sealed class ImportQuery
     [Description("If true, reports what would be accepted and rejected, and stores nothing.")]
     public string? DryRun { get; init; }
 
+    [FromQuery(Name = "encoding")]
+    [Description($"The encoding of a text file, such as {EncodingNames.Examples}. By default, it is detected.")]
+    public string? Encoding { get; init; }
+
     /// <summary>Authentication reads it. It is declared here so that it is documented and not rejected.</summary>
     [FromQuery(Name = "api_key"), Description("A producer API key, for tools that can't send headers.")]
     public string? ApiKey { get; init; }
 
-    public static bool Has(string parameter) => parameter.ToLowerInvariant() is "source" or "dry_run" or "api_key";
+    public static bool Has(string parameter) =>
+        parameter.ToLowerInvariant() is "source" or "dry_run" or "encoding" or "api_key";
+
+    /// <returns>Null if the parameter is missing or invalid.</returns>
+    public System.Text.Encoding? FindEncoding() => string.IsNullOrEmpty(Encoding) ? null : EncodingNames.Find(Encoding);
 
     /// <param name="tool">The default source name.</param>
     public string SourceOr(string tool) => string.IsNullOrEmpty(Source) ? tool : Source;
@@ -41,6 +50,8 @@ sealed class ImportQuery
                 $"must be 1 to {SourceCharactersMax} letters, digits, hyphens, dots or underscores, "
                     + $"such as {tool}-berlin."
             );
+        if (!string.IsNullOrEmpty(Encoding) && FindEncoding() is null)
+            return Problem.InvalidParameter("encoding", $"must name an encoding, such as {EncodingNames.Examples}.");
         return isDryRun || dryRun is null or "false" or "0"
             ? null
             : Problem.InvalidParameter("dry_run", "must be true or false.");

@@ -14,6 +14,8 @@ namespace Pipeline.Importers;
 /// <param name="Warnings">What may make the imported numbers wrong, such as an unused column of durations.</param>
 /// <param name="Totals">The work of each person in the file.</param>
 /// <param name="Header">The names of all columns, in order. Null if the file wasn't read as a table.</param>
+/// <param name="Encoding">The encoding in which the file was read. Null for a workbook.</param>
+/// <param name="Reconciliation">How much of the file counts, and why the rest doesn't.</param>
 sealed record ImportReport(
     string Status,
     string Message,
@@ -29,7 +31,9 @@ sealed record ImportReport(
     int LegacyRows,
     IReadOnlyList<ImportWarning> Warnings,
     IReadOnlyList<PersonTotal> Totals,
-    IReadOnlyList<string>? Header
+    IReadOnlyList<string>? Header,
+    string? Encoding,
+    Accounting.Reconciliation Reconciliation
 )
 {
     internal static ImportReport Of(ImportSession session, bool isDryRun) =>
@@ -51,9 +55,14 @@ sealed record ImportReport(
             session.Columns,
             session.Format ?? (session.Columns is null ? null : "Table"),
             session.LegacyRows,
-            session.Warnings,
+            [
+                .. session.Encoding?.Warning is { } doubt ? [doubt] : Array.Empty<ImportWarning>(),
+                .. session.Warnings.Union(session.Account.Warnings()),
+            ],
             session.Totals.ToList(session.NameOfUser, isChecked: session.AlreadyKnown is not null),
-            session.Header
+            session.Header,
+            session.Encoding?.Name,
+            session.Account.Reconcile()
         );
 
     static string Clause(int? count, string outcome) => count > 0 ? $", {count} {outcome}" : "";

@@ -1,5 +1,6 @@
 using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Ids;
+using Pipeline.Importers.Accounting;
 using Pipeline.Importers.Spreadsheets.History;
 using Pipeline.Sinks.Names;
 
@@ -97,6 +98,15 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     /// <summary>The work of each person. <c>ImportDelivery</c> marks the new events.</summary>
     public ImportTotals Totals { get; } = new($"{source}:{SourceIds.Nobody}");
 
+    /// <summary>Null if the input isn't a text file.</summary>
+    public Files.DetectedEncoding? Encoding { get; set; }
+
+    /// <summary>The reconciliation. It is complete after <see cref="FlushAsync"/>.</summary>
+    public ImportAccount Account { get; } = new($"{source}:{SourceIds.Nobody}");
+
+    /// <summary>The work that won't count and needs attention. In a very long list, the last items are sums.</summary>
+    public IReadOnlyList<UncountedWork> Uncounted => Account.Uncounted;
+
     /// <summary>The users who have new events.</summary>
     public HashSet<string> UserIds { get; } = [];
 
@@ -107,11 +117,17 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     {
         _chunk.Add(e);
         if (_chunk.Count == ChunkEventsMax)
-            await FlushAsync(cancellationToken);
+            await DeliverChunkAsync(cancellationToken);
     }
 
     /// <summary>Delivers the remaining events. The owner of the session calls this; importers don't.</summary>
     public async Task FlushAsync(CancellationToken cancellationToken)
+    {
+        await DeliverChunkAsync(cancellationToken);
+        Account.CloseRow();
+    }
+
+    async Task DeliverChunkAsync(CancellationToken cancellationToken)
     {
         if (_chunk.Count == 0)
             return;
@@ -119,8 +135,10 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
             ClientDisconnected.ThrowIfCancellationRequested();
         var chunk = _chunk;
         _chunk = [];
-        Totals.Add(chunk);
+        var measured = Totals.Add(chunk);
         await deliver(this, chunk, cancellationToken);
+        foreach (var (e, work) in chunk.Zip(measured))
+            Account.Add(e, work);
     }
 
     /// <summary>Records the display name of a user or project. Empty names are skipped.</summary>
@@ -134,7 +152,32 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     public string? NameOfUser(string id) => _names.GetValueOrDefault((NamedKind.User, id));
 
     /// <summary>Reports an invalid line, row or item. The import continues.</summary>
-    public void Reject(string location, string reason, string detail)
+    public void Reject(string location, string reason, string detail) => Reject(new FileRow(location), reason, detail);
+
+    /// <summary>Reports an invalid row, with the work that it states.</summary>
+    public void Reject(FileRow row, string reason, string detail)
+    {
+        Account.LeaveOut(row, new(reason, detail));
+        AddRejection(row.Where, reason, detail);
+    }
+
+    /// <summary>Reports an invalid event of the chunk that is being delivered.</summary>
+    public void Reject(ImportedEvent e, string reason, string detail)
+    {
+        Account.Skip(e, new(reason, detail));
+        AddRejection(e.Location ?? e.Row?.Where ?? e.SourceKey, reason, detail);
+    }
+
+    /// <summary>Records which events of the chunk that is being delivered weren't imported earlier.</summary>
+    public void MarkNew(IReadOnlyList<ImportedEvent> chunk, IReadOnlyList<ImportedEvent> remaining)
+    {
+        AlreadyKnown += chunk.Count - remaining.Count;
+        Totals.MarkNew(remaining);
+        foreach (var e in chunk.Except<ImportedEvent>(remaining, ReferenceEqualityComparer.Instance))
+            Account.Skip(e, LeftOutReason.AlreadyImported);
+    }
+
+    void AddRejection(string location, string reason, string detail)
     {
         Rejected++;
         if (_rejections.Count < RejectionsShownMax)
@@ -149,7 +192,14 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
             _warnings.Add(warning);
     }
 
-    /// <summary>Counts an item that doesn't describe any work.</summary>
+    /// <summary>Reports a row that doesn't describe any work.</summary>
+    public void Ignore(FileRow row, string kind, LeftOutReason? reason = null)
+    {
+        Account.LeaveOut(row, reason ?? LeftOutReason.NoWork);
+        Ignore(kind);
+    }
+
+    /// <summary>Counts something that doesn't describe any work and isn't a row.</summary>
     /// <param name="kind">The tool's term for it. If there are too many kinds, the rest are counted as "other".</param>
     public void Ignore(string kind)
     {

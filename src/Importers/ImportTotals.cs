@@ -46,12 +46,15 @@ sealed class ImportTotals(string systemUser)
         ReferenceEqualityComparer.Instance
     );
 
-    public void Add(IReadOnlyList<ImportedEvent> chunk)
+    /// <returns>The work of each event.</returns>
+    public List<WorkTotal> Add(IReadOnlyList<ImportedEvent> chunk)
     {
         _chunk.Clear();
+        List<WorkTotal> measured = new(chunk.Count);
         foreach (var e in chunk)
         {
             var work = Measure(e);
+            measured.Add(work);
             if (e.UserId == systemUser)
                 continue;
             var person = _people.Count < PeopleMax || _people.ContainsKey(e.UserId) ? e.UserId : Others;
@@ -59,6 +62,7 @@ sealed class ImportTotals(string systemUser)
             _people[person] = before with { All = before.All.Plus(work) };
             _chunk[e] = (person, work);
         }
+        return measured;
     }
 
     /// <summary>Records which events of the latest chunk weren't imported earlier.</summary>
@@ -101,7 +105,7 @@ sealed class ImportTotals(string systemUser)
     }
 
     /// <summary>A table reports the time of a long object a second time as heartbeats, and only those count.</summary>
-    static double Duration(ImportedEvent e) =>
+    public static double Duration(ImportedEvent e) =>
         double.TryParse(e.Data["duration"]?.ToJsonString(), CultureInfo.InvariantCulture, out var ms)
         && !(e.Type == EventType.Annotation && ms > Spreadsheets.Rows.RowEvents.HeartbeatInterval.TotalMilliseconds)
             ? ms

@@ -33,6 +33,9 @@ sealed record ImportedEvent(
     /// <summary>Marks a <c>complete</c> that won't count as a submission, so that the report leaves it out too.</summary>
     public bool IsRedundant { get; init; }
 
+    /// <summary>The row that this event comes from. Null for an event that only follows from other rows.</summary>
+    public Accounting.FileRow? Row { get; init; }
+
     public string? TaskId { get; init; }
 
     public string? SessionId { get; init; }

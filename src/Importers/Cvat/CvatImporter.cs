@@ -1,4 +1,5 @@
 using Pipeline.Hosting.Http;
+using Pipeline.Importers.Accounting;
 using Pipeline.Importers.Files;
 
 namespace Pipeline.Importers.Cvat;
@@ -78,19 +79,33 @@ sealed class CvatImporter : IImporter
         if (CvatMapping.Map(e, session, history) is not { } events)
         {
             session.Reject(
-                location,
+                new FileRow(location)
+                {
+                    UserId = e.UserId is { } user ? session.QualifyId($"{user}") : null,
+                    ProjectId = CvatIds.Project(session, e.ProjectId, e.TaskId),
+                    At = e.Timestamp,
+                },
                 "invalid_value",
                 $"The payload of this {e.Scope} event is truncated or doesn't list the ids of the changed objects."
             );
             return;
         }
-        var hasEvents = false;
+        FileRow? row = null;
         foreach (var imported in events)
         {
-            hasEvents = true;
-            await session.AddAsync(imported, cancellationToken);
+            // Only a list of changed objects becomes several events, and those have no duration.
+            row ??= new FileRow(location)
+            {
+                UserId = imported.UserId,
+                ProjectId = imported.ProjectId,
+                At = imported.At,
+                Milliseconds = ImportTotals.Duration(imported),
+                Objects = e.Scope is "create:shapes" or "create:tracks" or "create:tags" ? e.ObjectIds()!.Count() : 0,
+            };
+            var garbledKey = session.Encoding?.Garble?.Invoke(imported.SourceKey);
+            await session.AddAsync(imported with { Row = row, AlternateKey = garbledKey }, cancellationToken);
         }
-        if (!hasEvents)
-            session.Ignore(e.Scope);
+        if (row is null)
+            session.Ignore(new FileRow(location), e.Scope);
     }
 }

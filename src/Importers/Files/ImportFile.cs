@@ -25,6 +25,9 @@ sealed class ImportFile : IAsyncDisposable
     /// <inheritdoc cref="DetectedEncoding.ReinterpretAsUtf8"/>
     public Func<string, string>? ReinterpretAsUtf8 => _encoding.ReinterpretAsUtf8;
 
+    /// <summary>Null for a workbook.</summary>
+    public DetectedEncoding? TextEncoding => Workbook is null ? _encoding : null;
+
     /// <summary>Set if the file is an XLSX workbook. It then has no text of its own; read one of its sheets.</summary>
     public Workbook? Workbook { get; private init; }
 
@@ -39,10 +42,12 @@ sealed class ImportFile : IAsyncDisposable
 
     /// <summary>Buffers the whole stream, so that nothing is imported from an incomplete upload.</summary>
     /// <param name="bytesMax">The size limit after decompression.</param>
+    /// <param name="encoding">Null to detect it.</param>
     public static async Task<(ImportFile? File, Problem? Problem)> ReadAsync(
         Stream source,
         long bytesMax,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        Encoding? encoding = null
     )
     {
         var buffer = CreateBuffer(source, bytesMax);
@@ -61,8 +66,15 @@ sealed class ImportFile : IAsyncDisposable
                 return (null, Empty);
             file = Workbook.MayBe(head)
                 ? new ImportFile(buffer, default) { Workbook = Workbook.Open(buffer, bytesMax, cancellationToken) }
-                : new ImportFile(buffer, await DetectedEncoding.DetectAsync(buffer, head, cancellationToken));
+                : new ImportFile(buffer, await DetectedEncoding.DetectAsync(buffer, head, encoding, cancellationToken));
             return (file, null);
+        }
+        catch (DecoderFallbackException) when (encoding is not null)
+        {
+            var detail =
+                $"The file isn't valid {EncodingNames.Of(encoding)}. Choose another encoding, or remove the parameter "
+                + "encoding to have it detected.";
+            return (null, new Problem(400, "invalid_encoding", detail));
         }
         catch (WorkbookException e)
         {

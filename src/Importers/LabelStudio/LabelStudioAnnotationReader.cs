@@ -31,7 +31,9 @@ static class LabelStudioAnnotationReader
         var total = annotation.Milliseconds("lead_time");
         var annotator = annotation.User("completed_by", session);
         var editor = annotation.User("updated_by", session);
-        if (annotation.RejectIfInvalid($"{location}, annotation {id}", session))
+        var isSkipped = annotation.Flag("was_cancelled") == true;
+        var row = factory.Row($"{location}, annotation {id}", annotator, created, total, isSkipped);
+        if (annotation.RejectIfInvalid(row, session))
             return [];
 
         var draft = annotation.Time("draft_created_at");
@@ -70,7 +72,7 @@ static class LabelStudioAnnotationReader
             TotalMs = total,
             DraftCreated = draft,
             IsAutomatic = isAutomatic,
-            IsSkipped = annotation.Flag("was_cancelled") == true,
+            IsSkipped = isSkipped,
             IsFixedByReviewer = last == "fixed_and_accepted",
             Source =
                 isImported ? "imported"
@@ -78,7 +80,9 @@ static class LabelStudioAnnotationReader
                 : "manual",
             Regions = RegionsOf(annotation),
         };
-        return read.Events().Concat(annotation.Items("reviews").SelectMany(r => Review(r, read, location, session)));
+        return read.Events()
+            .Concat(annotation.Items("reviews").SelectMany(r => Review(r, read, location, session)))
+            .Select(e => e with { Row = row });
     }
 
     /// <summary>

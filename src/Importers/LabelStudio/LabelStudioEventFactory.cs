@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Pipeline.Contracts.Events;
+using Pipeline.Importers.Accounting;
 
 namespace Pipeline.Importers.LabelStudio;
 
@@ -18,6 +19,17 @@ sealed class LabelStudioEventFactory(ImportSession session, string project, stri
 
     public static string Format(DateTimeOffset at) =>
         TimeForms.Write((at - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
+
+    /// <summary>What an annotation states, even if it is invalid.</summary>
+    public FileRow Row(string location, string? user, DateTimeOffset created, double? totalMs, bool isSkipped) =>
+        new(location)
+        {
+            UserId = user,
+            ProjectId = project is null ? null : session.QualifyId(project),
+            At = created == default ? null : created,
+            Milliseconds = totalMs,
+            Objects = isSkipped ? 0 : 1,
+        };
 
     /// <summary>The task was created. It replaces any earlier task with the same id.</summary>
     public ImportedEvent Create(DateTimeOffset createdAt)

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Pipeline.Contracts;
 using Pipeline.Hosting.Http;
+using Pipeline.Importers.Accounting;
 using Pipeline.Importers.Files;
 
 namespace Pipeline.Importers.LabelStudio;
@@ -113,7 +114,7 @@ sealed class LabelStudioFlatExport(string? project, ImportSession session)
     {
         if (row.IsBlank("annotation_id") && row.IsBlank("created_at"))
         {
-            session.Ignore("tasks without annotations");
+            session.Ignore(new FileRow(location), "tasks without annotations");
             return [];
         }
         var id = row.Required("annotation_id", row.Id("annotation_id"));
@@ -123,7 +124,8 @@ sealed class LabelStudioFlatExport(string? project, ImportSession session)
         var total = row.IsBlank("lead_time") ? null : row.Milliseconds("lead_time");
         // The annotator of a deleted account is exported as Python's None.
         var annotator = (row.Text("annotator") == "None" ? null : row.User("annotator", session)) ?? session.SystemUser;
-        if (row.RejectIfInvalid(location, session))
+        var stated = factory.Row(location, annotator, created, total, isSkipped: false);
+        if (row.RejectIfInvalid(stated, session))
             return [];
         _hasAnnotations = true;
         _hasMicroseconds |= created.Microsecond != 0;
@@ -136,7 +138,9 @@ sealed class LabelStudioFlatExport(string? project, ImportSession session)
             Edit = isEdited ? (updated, annotator) : null,
             TotalMs = total,
             IsAutomatic = isAutomatic,
-        }.Events();
+        }
+            .Events()
+            .Select(e => e with { Row = stated });
     }
 
     /// <summary>Reports what the file can't tell. Call it after the last row.</summary>

@@ -18,8 +18,8 @@ sealed class LabelStudioImporter(string? defaultProject = null) : IConfigurableI
 {
     const string DefaultProjectId = "default_project_id";
 
-    /// <summary><see cref="ImportQuery"/> reads all but the first.</summary>
-    static readonly string[] Parameters = [DefaultProjectId, "source", "dry_run", "api_key"];
+    /// <summary>The suggestions for a misspelled parameter.</summary>
+    static readonly string[] Parameters = [DefaultProjectId, "source", "dry_run", "encoding", "api_key"];
 
     /// <summary>A task's data is arbitrary user input, and may be nested deeper than the default limit of 64.</summary>
     static readonly JsonSerializerOptions DeepNesting = new() { MaxDepth = 512 };
@@ -38,7 +38,7 @@ sealed class LabelStudioImporter(string? defaultProject = null) : IConfigurableI
         configured = this;
         foreach (var (name, values) in parameters)
         {
-            if (!Parameters.Contains(name, StringComparer.OrdinalIgnoreCase))
+            if (!ImportQuery.Has(name) && !Parameters.Contains(name, StringComparer.OrdinalIgnoreCase))
             {
                 var shown = NearNames.Shown(name);
                 return Problem.InvalidParameter(

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Contracts;
 using Pipeline.Contracts.Events;
+using Pipeline.Importers.Accounting;
 using Pipeline.Sinks.Names;
 
 namespace Pipeline.Importers.LabelStudio;
@@ -44,10 +45,14 @@ sealed class LabelStudioObject(JsonElement json)
     }
 
     /// <returns>Whether there was an error, in which case the object was rejected.</returns>
-    public bool RejectIfInvalid(string location, ImportSession session)
+    public bool RejectIfInvalid(string location, ImportSession session) =>
+        RejectIfInvalid(new FileRow(location), session);
+
+    /// <inheritdoc cref="RejectIfInvalid(string, ImportSession)"/>
+    public bool RejectIfInvalid(FileRow row, ImportSession session)
     {
         if (_error is var (reason, detail))
-            session.Reject(location, reason, detail);
+            session.Reject(row, reason, detail);
         return _error is not null;
     }
 

@@ -1,4 +1,5 @@
 using Pipeline.Contracts.Events;
+using Pipeline.Importers.Accounting;
 using Pipeline.Importers.Spreadsheets.History;
 using Pipeline.Sinks.Names;
 
@@ -11,6 +12,7 @@ sealed class RowWriter(TablePlan plan, ImportSession session)
         ChunkCharactersMax = 4 * 1024 * 1024;
 
     readonly DayPlanner _days = new(plan.Formats.Zone, session);
+    readonly GarbledRows _garbled = new(plan.Mapping, session);
     readonly LongRowCheck _longRows = new(plan);
     readonly Dictionary<ImportWarning, (string First, int Rows)> _warnings = [];
     readonly List<ReadRow> _chunk = [];
@@ -36,12 +38,13 @@ sealed class RowWriter(TablePlan plan, ImportSession session)
     async Task FlushAsync(CancellationToken cancellationToken)
     {
         // 1. Find out which rows are stored, and under which reading.
+        await _garbled.MarkAsync(_chunk, cancellationToken);
         var states = await RowStates.FindAsync(_chunk, session, cancellationToken);
         // 2. Reserve time for new rows. After a crash, sending the file again finds the same reservations.
         var rows = await _days.PlaceAsync(_chunk, states, cancellationToken);
         // 3. Add the events. Those that are stored already are skipped on delivery.
         foreach (var (row, state) in rows.Zip(states))
-        foreach (var e in state == RowState.StoredByLegacy ? KeepLegacy(row.Legacy!) : Accept(row))
+        foreach (var e in state == RowState.StoredByLegacy ? KeepLegacy(row) : Accept(row))
             await session.AddAsync(e, cancellationToken);
         _chunk.Clear();
         _characters = 0;
@@ -56,22 +59,26 @@ sealed class RowWriter(TablePlan plan, ImportSession session)
             new(
                 "earlier_reading_kept",
                 "Rows that an earlier release imported and read differently are skipped, and the earlier reading "
-                    + "stays. To replace it, undo that import and send the file with a new source name."
+                    + "stays. To replace it, take back that import and send the file again."
             )
         );
-        var events = row.Events(session)
+        var events = row.Legacy!.Events(session)
             .ToLookup(e => e.Type == EventType.TaskStatus && plan.Fields.Has(TableField.Status));
         session.AlreadyKnown += events[false].Count();
         session.Totals.Add([.. events[false]]);
-        return [.. events[true]];
+        var stated = TableAccounting.Describe(row, plan.Formats.Zone, isKept: true);
+        if (!events.Contains(true))
+            session.Account.LeaveOut(stated, LeftOutReason.AlreadyImported);
+        return [.. events[true].Select(e => e with { Row = stated })];
     }
 
     List<ImportedEvent> Accept(ReadRow row)
     {
+        var stated = TableAccounting.Describe(row, plan.Formats.Zone);
         if (row.Error is { } error)
-            session.Reject(row.Source.Location, error.Reason, error.Detail);
-        if (row.Ignored is { } kind)
-            session.Ignore(kind);
+            session.Reject(stated, error.Reason, error.Detail);
+        else if (row.Ignored is { } kind)
+            session.Ignore(stated, kind, TableAccounting.WhyIgnored(row));
         if (row.Work is not { } work)
             return [];
         _longRows.Add(row);
@@ -81,9 +88,13 @@ sealed class RowWriter(TablePlan plan, ImportSession session)
         session.SetName(NamedKind.Project, work.ProjectId, plan.Fields.Cell(TableField.ProjectName, row.Source.Cells));
         if (row.Time.End - row.Time.Begin > WorkTimeline.DurationMax)
             session.Ignore($"times of more than {WorkTimeline.DurationMax.TotalHours} h");
-        var events = row.Events(session).ToList();
+        var events = row.Events(session).Select(e => e with { Row = stated }).ToList();
         if (events.Count == 0)
-            session.Ignore("rows without objects, time and task");
+            session.Ignore(
+                stated,
+                "rows without objects, time and task",
+                stated.Milliseconds > 0 ? stated.Shortfall : null
+            );
         return events;
     }
 

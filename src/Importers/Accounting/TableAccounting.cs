@@ -1,0 +1,63 @@
+using Pipeline.Importers.Spreadsheets.Rows;
+
+namespace Pipeline.Importers.Accounting;
+
+/// <summary>Describes the rows of a table for the reconciliation.</summary>
+static class TableAccounting
+{
+    static readonly LeftOutReason RepeatedRow = new(
+        "repeated_row",
+        "An earlier row has the same id, or differs only in its status, so the work counts once. If it is separate "
+            + "work, give each row its own id."
+    );
+
+    static readonly LeftOutReason TooLong = new(
+        "too_long",
+        $"A time of more than {WorkTimeline.DurationMax.TotalHours} hours isn't paid. Check the row's dates and times."
+    );
+
+    /// <param name="isKept">Whether the row stays as an earlier release stored it.</param>
+    public static FileRow Describe(ReadRow row, TimeZoneInfo zone, bool isKept = false)
+    {
+        if (row.Work is { } work)
+            return new(row.Source.Location)
+            {
+                UserId = work.UserId,
+                ProjectId = work.ProjectId,
+                At = row.Time.Begin,
+                Milliseconds = (row.Time.End - row.Time.Begin).TotalMilliseconds,
+                Objects = work.Objects,
+                Repetition = RepeatedRow,
+                Shortfall =
+                    isKept ? LeftOutReason.AlreadyImported
+                    : row.Time.End - row.Time.Begin > WorkTimeline.DurationMax ? TooLong
+                    : LeftOutReason.Overlap,
+            };
+        // A total repeats the hours and objects of other rows.
+        var stated = row.Ignored == IgnoredRows.Totals ? StatedWork.Nothing : row.Stated;
+        return new(row.Source.Location)
+        {
+            UserId = stated.UserId,
+            ProjectId = stated.ProjectId,
+            At = stated.Date is { Year: > 1 and < 9999 } date
+                ? new WallTime(date, TimeSpan.FromHours(12), null).In(zone)
+                : null,
+            Milliseconds = stated.Hours * TimeSpan.MillisecondsPerHour,
+            Objects = stated.Objects,
+            Shortfall = LeftOutReason.AlreadyImported,
+        };
+    }
+
+    public static LeftOutReason WhyIgnored(ReadRow row) =>
+        row.Ignored switch
+        {
+            IgnoredRows.Totals => new("total_row", "These rows add up other rows.", false),
+            IgnoredRows.TimeOff => new("time_off", "Breaks and time off aren't working time.", false),
+            IgnoredRows.NotStarted => new("not_started", "These tasks aren't started.", false),
+            IgnoredRows.WithoutPersonAndTime when row.Stated is { Hours: > 0 } or { Objects: > 0 } => new(
+                "no_person_and_date",
+                "The row has hours or objects, but neither a person nor a date. If it isn't a total, fill in the cells."
+            ),
+            _ => LeftOutReason.NoWork,
+        };
+}

@@ -1,0 +1,72 @@
+using Pipeline.Importers.Spreadsheets.Cells;
+using Pipeline.Importers.Spreadsheets.Rows;
+
+namespace Pipeline.Importers.Spreadsheets.History;
+
+/// <summary>
+/// Finds rows that were imported before their file's encoding was supported. Their names were garbled, so they have
+/// other keys.
+/// </summary>
+sealed class GarbledRows(TableMapping mapping, ImportSession session)
+{
+    const string Advice = "To correct the names, take back the earlier import, and send the file again.";
+
+    /// <summary>Sets <see cref="ReadRow.Legacy"/> of each row that is stored with garbled names.</summary>
+    public async Task MarkAsync(List<ReadRow> rows, CancellationToken cancellationToken)
+    {
+        if (session.Encoding?.Garble is not { } garble)
+            return;
+        var candidates = (
+            from row in rows.Index()
+            from reading in new[] { row.Item, row.Item.Legacy }
+            where reading?.Work is not null
+            let garbled = Garble(reading, garble)
+            where garbled.Work != reading.Work
+            select (
+                row.Index,
+                Row: garbled,
+                HasOwnKey: garbled.Key != reading.Key,
+                Ids: garbled.ProbeIds(session.Source)
+            )
+        ).ToList();
+        var stored = await session.TableHistory.FindEventsAsync(
+            session,
+            [.. candidates.SelectMany(c => c.Ids)],
+            cancellationToken
+        );
+        foreach (
+            var (index, garbled, hasOwnKey, _) in candidates
+                .Where(c => c.Ids.Any(stored.Contains))
+                .DistinctBy(c => c.Index)
+        )
+        {
+            // A row with an id may have the same key either way, which doesn't show how it was read.
+            if (hasOwnKey)
+                rows[index] = rows[index] with { Legacy = garbled };
+            session.Warn(
+                "earlier_encoding_kept",
+                hasOwnKey
+                    ? $"Some rows were imported with the wrong encoding, and keep their garbled names. {Advice}"
+                    : $"Some rows were imported before. If Pipeline 0.2 or earlier did that, their names are garbled. {Advice}"
+            );
+        }
+    }
+
+    ReadRow Garble(ReadRow row, Func<string, string> garble)
+    {
+        // A parameter's value doesn't come from the file.
+        string? Text(TableField field, string? text) =>
+            text is null || text == mapping.DefaultOf(field) ? text : CellText.Clean(garble(text));
+        var work = row.Work!;
+        work = work with
+        {
+            UserId = Text(TableField.UserId, work.UserId)!,
+            ProjectId = Text(TableField.ProjectId, work.ProjectId)!,
+            Id = Text(TableField.Id, work.Id),
+            TaskId = Text(TableField.TaskId, work.TaskId),
+            AnnotationType = Text(TableField.AnnotationType, work.AnnotationType),
+            SubmissionId = Text(TableField.SubmissionId, work.SubmissionId),
+        };
+        return row with { Work = work, Key = RowKeys.Alternate(row.Key, work), AlternateKey = null };
+    }
+}
