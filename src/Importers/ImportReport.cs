@@ -14,6 +14,7 @@ namespace Pipeline.Importers;
 /// <param name="Warnings">What may make the imported numbers wrong, such as an unused column of durations.</param>
 /// <param name="Totals">The work of each person in the file.</param>
 /// <param name="Header">The names of all columns, in order. Null if the file wasn't read as a table.</param>
+/// <param name="Sample">The cells of a table's first rows, in the order of the header.</param>
 /// <param name="Encoding">The encoding in which the file was read. Null for a workbook.</param>
 /// <param name="Reconciliation">How much of the file counts, and why the rest doesn't.</param>
 sealed record ImportReport(
@@ -32,6 +33,7 @@ sealed record ImportReport(
     IReadOnlyList<ImportWarning> Warnings,
     IReadOnlyList<PersonTotal> Totals,
     IReadOnlyList<string>? Header,
+    IReadOnlyList<IReadOnlyList<string>>? Sample,
     string? Encoding,
     Accounting.Reconciliation Reconciliation
 )
@@ -61,6 +63,7 @@ sealed record ImportReport(
             ],
             session.Totals.ToList(session.NameOfUser, isChecked: session.AlreadyKnown is not null),
             session.Header,
+            session.Sample,
             session.Encoding?.Name,
             session.Account.Reconcile()
         );

@@ -93,6 +93,9 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     /// <summary>The names of a table's columns, in order. Null if the file isn't read as a table.</summary>
     public IReadOnlyList<string>? Header { get; set; }
 
+    /// <summary>The cells of a table's first rows, in the order of <see cref="Header"/>.</summary>
+    public IReadOnlyList<IReadOnlyList<string>>? Sample { get; set; }
+
     public IEnumerable<NamedId> Names => _names.Select(n => new NamedId(n.Key.Kind, n.Key.Id, n.Value));
 
     /// <summary>The work of each person. <c>ImportDelivery</c> marks the new events.</summary>

@@ -33,7 +33,7 @@ sealed record ImportedEvent(
     /// <summary>Marks a <c>complete</c> that won't count as a submission, so that the report leaves it out too.</summary>
     public bool IsRedundant { get; init; }
 
-    /// <summary>The row that this event comes from. Null for an event that only follows from other rows.</summary>
+    /// <summary>The row that this event comes from. If null, an event with time or an object is its own row.</summary>
     public Accounting.FileRow? Row { get; init; }
 
     public string? TaskId { get; init; }

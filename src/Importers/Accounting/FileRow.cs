@@ -31,4 +31,15 @@ sealed class FileRow(string where)
 
     /// <summary>The reason for events that an earlier row of the file also has.</summary>
     public LeftOutReason Repetition { get; init; } = LeftOutReason.Duplicate;
+
+    /// <summary>A row with the event's location, user, project and time.</summary>
+    public static FileRow Of(ImportedEvent e, double milliseconds, int objects) =>
+        new(e.Location ?? e.SourceKey)
+        {
+            UserId = e.UserId,
+            ProjectId = e.ProjectId,
+            At = e.At,
+            Milliseconds = milliseconds,
+            Objects = objects,
+        };
 }

@@ -55,13 +55,14 @@ sealed class ImportAccount(string systemUser)
     public void Add(ImportedEvent e, WorkTotal work)
     {
         var reason = WhyNotCounted(e);
-        if (e.Row != _open?.Row)
-        {
-            CloseRow();
-            _open = e.Row is null ? null : new OpenRow(e.Row, reason);
-        }
         var statedMs = (double?)e.Data["statedMs"];
         var part = new Tally(0, statedMs ?? work.Hours * TimeSpan.MillisecondsPerHour, work.Objects);
+        var row = e.Row ?? (part.IsEmpty ? null : FileRow.Of(e, part.Milliseconds, work.Objects));
+        if (row != _open?.Row)
+        {
+            CloseRow();
+            _open = row is null ? null : new OpenRow(row, reason);
+        }
         if (reason is not null)
         {
             _open?.Lose(reason, part);

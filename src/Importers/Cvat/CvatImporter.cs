@@ -94,14 +94,14 @@ sealed class CvatImporter : IImporter
         foreach (var imported in events)
         {
             // Only a list of changed objects becomes several events, and those have no duration.
-            row ??= new FileRow(location)
-            {
-                UserId = imported.UserId,
-                ProjectId = imported.ProjectId,
-                At = imported.At,
-                Milliseconds = ImportTotals.Duration(imported),
-                Objects = e.Scope is "create:shapes" or "create:tracks" or "create:tags" ? e.ObjectIds()!.Count() : 0,
-            };
+            row ??= FileRow.Of(
+                imported with
+                {
+                    Location = location,
+                },
+                ImportTotals.Duration(imported),
+                e.Scope is "create:shapes" or "create:tracks" or "create:tags" ? e.ObjectIds()!.Count() : 0
+            );
             var garbledKey = session.Encoding?.Garble?.Invoke(imported.SourceKey);
             await session.AddAsync(imported with { Row = row, AlternateKey = garbledKey }, cancellationToken);
         }

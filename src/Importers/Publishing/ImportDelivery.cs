@@ -1,3 +1,4 @@
+using Npgsql;
 using Pipeline.Importers.Pending;
 using Pipeline.Sinks.Postgres;
 
@@ -12,6 +13,7 @@ sealed class ImportDelivery(
     StoredEventIds storedIds,
     EarlierTableImports earlierTables,
     PendingBatchStore pending,
+    NpgsqlDataSource database,
     TimeProvider clock
 )
 {
@@ -35,12 +37,21 @@ sealed class ImportDelivery(
         CancellationToken cancellationToken
     ) => session.IsWebhook ? DeliverWebhookAsync(session, chunk) : DeliverFileAsync(session, chunk, cancellationToken);
 
-    /// <summary>For dry runs: counts the new events and publishes nothing.</summary>
+    /// <summary>For dry runs: validates and counts the new events, and publishes nothing.</summary>
     public async Task PreviewAsync(
         ImportSession session,
         IReadOnlyList<ImportedEvent> chunk,
         CancellationToken cancellationToken
-    ) => session.Accepted += (await SkipStoredAsync(session, chunk, cancellationToken)).Count;
+    )
+    {
+        chunk = await SkipStoredAsync(session, chunk, cancellationToken);
+        if (chunk.Count == 0)
+            return;
+        var rejected = publisher.Validate(CreateBatch(session, chunk))
+            ?? throw new DeliveryFailedException("Ingest has no memory for the events right now.");
+        Reject(session, rejected, chunk);
+        session.Accepted += chunk.Count - rejected.Count;
+    }
 
     async Task DeliverWebhookAsync(ImportSession session, IReadOnlyList<ImportedEvent> chunk)
     {
@@ -142,8 +153,12 @@ sealed class ImportDelivery(
             var stored = await storedIds.FindAsync(session.Tenant, [.. ids.SelectMany(i => i)], cancellationToken);
             List<ImportedEvent> remaining = [.. chunk.Where((_, i) => !ids[i].Any(stored.Contains))];
             await SkipTableCopiesAsync(session, remaining, cancellationToken);
-            session.AlreadyKnown += chunk.Count - remaining.Count;
-            session.Totals.MarkNew(remaining);
+            session.Account.LongestDuration ??= TimeSpan.FromMilliseconds(
+                await database
+                    .Command("SELECT duration_max_ms FROM control.counting")
+                    .SingleAsync<int>(cancellationToken)
+            );
+            session.MarkNew(chunk, remaining);
             return remaining;
         }
         catch (Exception e) when (StoreFilter.IsUnavailable(e))
@@ -177,7 +192,7 @@ sealed class ImportDelivery(
     static void Reject(ImportSession session, IEnumerable<RejectedEvent> rejected, IReadOnlyList<ImportedEvent> chunk)
     {
         foreach (var (index, reason, detail) in rejected)
-            session.Reject(chunk[index].Location ?? chunk[index].SourceKey, reason, detail);
+            session.Reject(chunk[index], reason, detail);
     }
 
     static ImportBatch CreateBatch(ImportSession session, IReadOnlyList<ImportedEvent> chunk) =>
