@@ -50,11 +50,17 @@ public enum DataField : sbyte
 
     /// <summary>True if a created task is new even though its id is known.</summary>
     Reset,
+
+    /// <summary>The event's share of the time that a table row states. Only imported events can have one.</summary>
+    StatedMs,
+
+    /// <summary>True if the table row had only a date. It applies only together with <see cref="StatedMs"/>.</summary>
+    TimeUnknown,
 }
 
 public static class DataFields
 {
-    public const int Count = 28;
+    public const int Count = 30;
 
     static readonly string[] Names =
     [
@@ -86,6 +92,8 @@ public static class DataFields
         "durationUnknown",
         "submissionId",
         "reset",
+        "statedMs",
+        "timeUnknown",
     ];
 
     static readonly string[] Paths = [.. Names.Select(n => "data." + n)];
@@ -110,7 +118,8 @@ public static class DataFields
     /// Whether any value is accepted, and ignored if it is unusable. Earlier releases stored these fields without
     /// reading them, and an event that they accepted must stay valid.
     /// </summary>
-    public static bool IsLenient(this DataField field) => field is DataField.SubmissionId or DataField.Reset;
+    public static bool IsLenient(this DataField field) =>
+        field is DataField.SubmissionId or DataField.Reset or DataField.StatedMs or DataField.TimeUnknown;
 
     public static DataField Parse(ReadOnlySpan<byte> name)
     {

@@ -16,9 +16,35 @@ static class RowEvents
     /// </summary>
     public static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMinutes(15);
 
-    /// <param name="key">The row's key.</param>
     /// <param name="systemUser">The user for review results if the row names no reviewer.</param>
-    public static IEnumerable<ImportedEvent> Create(
+    public static IEnumerable<ImportedEvent> Create(ReadRow row, string systemUser)
+    {
+        var work = row.Work!;
+        var shares = StatesTime(row) ? new PayableShares(row) : null;
+        // Heartbeats and objects cover the same time, so only one of the two carries it.
+        var paidType = HasHeartbeats(work, row.Time.End - row.Time.Begin)
+            ? EventType.UserInteraction
+            : EventType.Annotation;
+        foreach (var e in Create(work, row.Key, row.Time, systemUser))
+        {
+            if (shares is not null)
+            {
+                e.Data[DataField.StatedMs.Name()] = e.Type == paidType ? shares.TakeUntil(e.At) : 0d;
+                if (work.HasOnlyDate)
+                    e.Data[DataField.TimeUnknown.Name()] = true;
+            }
+            yield return e;
+        }
+    }
+
+    /// <summary>A row with only a timestamp is a log entry, which is paid by active time like any other event.</summary>
+    public static bool StatesTime(ReadRow row) =>
+        row is { IsStated: true, Work: { Milliseconds: not null } or { Start: not null } or { HasOnlyDate: true } };
+
+    static bool HasHeartbeats(WorkEntry work, TimeSpan duration) =>
+        (work.Objects == 0 || duration / work.Objects > HeartbeatInterval) && duration <= WorkTimeline.DurationMax;
+
+    static IEnumerable<ImportedEvent> Create(
         WorkEntry work,
         string key,
         (DateTimeOffset Begin, DateTimeOffset End) time,
@@ -35,7 +61,7 @@ static class RowEvents
                 EventType.Annotation,
                 Object(work, share)
             );
-        if ((work.Objects == 0 || share > HeartbeatInterval) && duration <= WorkTimeline.DurationMax)
+        if (HasHeartbeats(work, duration))
             for (var (begin, i) = (time.Begin, 1); begin < time.End; begin += HeartbeatInterval, i++)
             {
                 var end = begin + HeartbeatInterval < time.End ? begin + HeartbeatInterval : time.End;

@@ -20,6 +20,12 @@ sealed record ReadRow(TableRow Source)
 
     public (DateTimeOffset Begin, DateTimeOffset End) Time { get; init; }
 
+    /// <summary>The parts of <see cref="Time"/> that are paid already. They may overlap or extend beyond it.</summary>
+    public IReadOnlyList<(DateTimeOffset Begin, DateTimeOffset End)> Unpaid { get; init; } = [];
+
+    /// <summary>False for a row that an earlier release stored, which is still paid by active time.</summary>
+    public bool IsStated { get; init; } = true;
+
     public string Key { get; init; } = "";
 
     public string? AlternateKey { get; init; }
@@ -29,7 +35,7 @@ sealed record ReadRow(TableRow Source)
 
     public IEnumerable<ImportedEvent> Events(ImportSession session) =>
         RowEvents
-            .Create(Work!, Key, Time, session.SystemUser)
+            .Create(this, session.SystemUser)
             .Select(e =>
                 e with
                 {

@@ -32,6 +32,9 @@ sealed class ActivityBuckets(int capacity = 0)
         string AnnotationType
     )
     {
+        /// <summary>What objects and tasks contribute always has the default, whatever their events have.</summary>
+        public TimeKind TimeKind { get; init; }
+
         /// <summary>
         /// User, time and type spread well; four texts hashed for each event cost more than the sums.
         /// </summary>
@@ -55,6 +58,9 @@ sealed class ActivityBuckets(int capacity = 0)
 
         /// <summary>Occupied 10-second slots. Every event that takes time occupies at least one.</summary>
         public SlotBits Slots;
+
+        /// <summary>The clock time that stated rows pay for. It doesn't depend on the outlier limit.</summary>
+        public SlotBits StatedSlots;
 
         /// <summary>Whether events came.</summary>
         public bool IsOccupied;
@@ -101,6 +107,8 @@ sealed class ActivityBuckets(int capacity = 0)
             sums.Fps.Add((long)Math.Floor((row.Fps * 1_000_000) + 0.5));
         CreditWithoutObject(sums, row, 1);
         AddDuration(sums, row, rules);
+        if (row.StatedUs > 0 && row.TakesTime)
+            AddStated(key, sums, row);
         if (!row.TakesTime)
             sums.IsOccupied = true;
         else
@@ -141,6 +149,20 @@ sealed class ActivityBuckets(int capacity = 0)
         }
     }
 
+    /// <summary>Writes only to the event's own row, so that recounting one bucket never affects another.</summary>
+    static void AddStated(in Key key, Sums sums, EventRow row)
+    {
+        sums.StatedUs += row.StatedUs;
+        sums.StatedBeforeUs += Math.Max(0, key.BucketUs - (row.OccurredAtUs - row.StatedUs));
+        // The duration is longer than the share if another row pays for a part of it.
+        var durationUs = row.DurationMs > 0 ? (long)Math.Min(row.DurationMs * 1000, BucketUs) : 0;
+        var origin = SlotBits.SlotOf(key.BucketUs) - SlotBits.SlotsBefore;
+        sums.StatedSlots.Set(
+            (int)(SlotBits.SlotOf(row.OccurredAtUs - Math.Max(row.StatedUs, durationUs)) - origin),
+            (int)(SlotBits.SlotOf(row.OccurredAtUs - 1) - origin)
+        );
+    }
+
     /// <summary>Completions and deletions that name no object count each.</summary>
     static void CreditWithoutObject(Sums sums, EventRow row, int sign)
     {
@@ -154,12 +176,18 @@ sealed class ActivityBuckets(int capacity = 0)
     }
 
     /// <summary>Takes away what an event counts for as a completion or deletion of its own.</summary>
-    public void UncreditWithoutObject(EventRow row) => CreditWithoutObject(Of(KeyOf(row)), row, -1);
+    /// <remarks>The caller has loaded the stored credits of all time kinds under the default one.</remarks>
+    public void UncreditWithoutObject(EventRow row) =>
+        CreditWithoutObject(Of(KeyOf(row) with { TimeKind = default }), row, -1);
 
     /// <summary>Removes what stands for no event.</summary>
     public void RemoveUnoccupied(Func<Key, bool> which)
     {
-        foreach (var (key, _) in _buckets.Where(b => !b.Value.IsOccupied && which(b.Key)).ToList())
+        var occupied = _buckets
+            .Where(b => b.Value.IsOccupied)
+            .Select(b => b.Key with { TimeKind = default })
+            .ToHashSet();
+        foreach (var key in Keys.Where(k => !occupied.Contains(k with { TimeKind = default }) && which(k)).ToList())
             _buckets.Remove(key);
     }
 
@@ -226,7 +254,10 @@ sealed class ActivityBuckets(int capacity = 0)
             row.Type,
             row.Tool ?? "",
             row.AnnotationType ?? ""
-        );
+        )
+        {
+            TimeKind = row.TimeKind,
+        };
 
     public Sums Of(Key key)
     {

@@ -33,7 +33,16 @@ static class ActivityStatement
 
     static readonly string Columns = string.Join(
         ", ",
-        [.. Keys, .. SumColumn.Activity.Select(c => c.Name), .. Histograms, "slots", "first_at", "last_at"]
+        [
+            .. Keys,
+            .. SumColumn.Activity.Select(c => c.Name),
+            .. Histograms,
+            "slots",
+            "first_at",
+            "last_at",
+            "time_kind",
+            "stated_slots",
+        ]
     );
 
     static readonly short ColumnCount = (short)Columns.Split(',').Length;
@@ -47,8 +56,10 @@ static class ActivityStatement
         UPDATE activity a SET
             {string.Join(", ", SumColumn.Activity.Select(AddSum))},
             {string.Join(", ", Histograms.Select(c => $"{c} = add_bins(a.{c}, b.{c})"))},
+            stated_slots = a.stated_slots | b.stated_slots,
             slots = a.slots | b.slots, first_at = least(a.first_at, b.first_at), last_at = greatest(a.last_at, b.last_at)
         FROM b WHERE {string.Join(" AND ", Keys.Select(c => $"a.{c} = b.{c}"))}
+            AND a.time_kind IS NOT DISTINCT FROM b.time_kind
         """;
 
     static string AddSum(SumColumn<ActivitySums> sum) =>
@@ -127,6 +138,7 @@ static class ActivityStatement
             buffer.Row(ColumnCount);
             Write(buffer, logId, since, key);
             Write(buffer, sums);
+            WriteStated(buffer, key.TimeKind, sums);
             await buffer.EndRowAsync(stop);
         }
         await buffer.CompleteAsync(stop);
@@ -159,5 +171,17 @@ static class ActivityStatement
         buffer.Bits(sums.Slots);
         buffer.Time(sums.FirstUs);
         buffer.Time(sums.LastUs);
+    }
+
+    static void WriteStated(CopyBuffer buffer, TimeKind kind, ActivityBuckets.Sums sums)
+    {
+        if (kind == TimeKind.Measured)
+            buffer.Null();
+        else
+            buffer.SmallInt((short)kind);
+        if (kind == TimeKind.Stated)
+            buffer.Bits(sums.StatedSlots);
+        else
+            buffer.Null();
     }
 }

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Ids;
+using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.TrafficRules;
 
@@ -48,11 +49,15 @@ static class EventReading
     /// <summary>A hundred years: more is not believed.</summary>
     const double TotalMsMax = 100.0 * 365 * 24 * 3600 * 1000;
 
+    /// <summary>15 minutes and room for rounding, so that an event's stated time lies in at most two buckets.</summary>
+    const double StatedMsMax = (15 * 60 * 1000) + 1;
+
     /// <param name="value">The event's bytes, which <paramref name="parsed"/> was read from.</param>
     public static EventRow Row(in ParsedEvent parsed, byte[] value, in EventOccasion occasion, TextOf textOf)
     {
         var text = parsed.Text(value);
         var totalUs = TotalUs(parsed, text, occasion.EventId);
+        var statedUs = StatedUs(parsed, text, occasion.EventId);
         var row = new EventRow
         {
             Offset = occasion.Offset,
@@ -80,6 +85,11 @@ static class EventReading
             IsGrown = occasion.GrownUs is not null,
             IsWithoutIdle =
                 parsed.Type == EventType.Annotation && parsed[DataField.IdleMs].Kind == JsonTokenType.Number,
+            TimeKind =
+                statedUs is null ? TimeKind.Measured
+                : parsed[DataField.TimeUnknown].Kind == JsonTokenType.True ? TimeKind.DateOnly
+                : TimeKind.Stated,
+            StatedUs = statedUs ?? 0,
             Success = parsed[DataField.Success].Kind == JsonTokenType.True,
             Action = EventActions.Of(parsed, text),
             ObjectId =
@@ -141,6 +151,13 @@ static class EventReading
         var ms = JsonNumbers.ToDouble(total.Raw(text));
         return ms is >= 0 and <= TotalMsMax ? (long)Math.Floor((ms * 1000) + 0.5) : null;
     }
+
+    static int? StatedUs(in ParsedEvent parsed, ReadOnlySpan<byte> text, Guid eventId) =>
+        parsed[DataField.StatedMs] is { Kind: JsonTokenType.Number } stated
+        && EventIdentity.IsOfSource(eventId)
+        && JsonNumbers.ToDouble(stated.Raw(text)) is >= 0 and <= StatedMsMax and var ms
+            ? (int)Math.Floor((ms * 1000) + 0.5)
+            : null;
 
     /// <summary>By the one spelling that is asked for. An id of nothing but spaces has none.</summary>
     static string Id(Token token, ReadOnlySpan<byte> value, TextOf textOf)

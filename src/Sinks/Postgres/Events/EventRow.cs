@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Pipeline.Contracts;
 using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Ids;
+using Pipeline.Metrics;
 using Pipeline.Sinks.TrafficRules;
 
 namespace Pipeline.Sinks.Postgres.Events;
@@ -48,6 +49,11 @@ sealed class EventRow
     /// event occupies the slot of its end alone.
     /// </summary>
     public bool IsWithoutIdle { get; init; }
+
+    public TimeKind TimeKind { get; init; }
+
+    /// <summary>The payable time that ends at this event. 0 for a measured event.</summary>
+    public int StatedUs { get; init; }
 
     public bool Success { get; init; }
 
