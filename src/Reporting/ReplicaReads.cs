@@ -3,6 +3,7 @@ using Pipeline.Reporting.AnnotationTasks;
 using Pipeline.Reporting.Attention;
 using Pipeline.Reporting.Completeness;
 using Pipeline.Reporting.Insights;
+using Pipeline.Reporting.Pay;
 using Pipeline.Reporting.People;
 using Pipeline.Reporting.Plans;
 using Pipeline.Reporting.Quality;
@@ -26,11 +27,13 @@ static class ReplicaReads
         typeof(CompletenessCheck),
         typeof(DirectoryReader),
         typeof(ErrorMessageReader),
+        typeof(ImportGapReader),
         typeof(MemberMetricsReader),
         typeof(MemberReader),
         typeof(MetricsReader),
         typeof(MissingWorkReader),
         typeof(OpenTaskReader),
+        typeof(PayableTimeReader),
         typeof(PeopleMetricsReader),
         typeof(ProgressReader),
         typeof(QualityReader),

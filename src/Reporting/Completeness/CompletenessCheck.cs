@@ -20,6 +20,7 @@ sealed class CompletenessCheck(
     IPendingWork pendingWork,
     TaskBacklogReader tasks,
     MissingWorkReader missingWork,
+    ImportGapReader imports,
     TimeProvider clock
 )
 {
@@ -33,6 +34,8 @@ sealed class CompletenessCheck(
         if (scope.IsPeriodTotal && scope.Until > clock.GetUtcNow().UtcDateTime)
             reasons.Add(IncompleteReason.PeriodNotOver);
         reasons.AddRange(pending);
+        if (await imports.FindUndoAsync(scope, cancellationToken) is { } undo)
+            reasons.Add(undo);
         reasons.AddRange(await tasks.FindAsync(scope, cancellationToken));
         reasons.AddRange(await missingWork.FindIncidentsAsync(cancellationToken));
         if (await missingWork.HasDroppedAsync(scope, cancellationToken))
@@ -51,6 +54,11 @@ sealed class CompletenessCheck(
             reasons.Add(IncompleteReason.OpenDeadLetters with { Count = isCountVisible ? deadLetters : null });
         }
         if (
+            scope is { IsPeriodTotal: true, Query: { } period }
+            && await imports.ReadUncountedAsync(period, cancellationToken) is { Rows: > 0 } uncounted
+        )
+            reasons.Add(IncompleteReason.UncountedWork with { Count = uncounted.Rows });
+        if (
             scope is { NeedsVerdicts: true, Query: { } query }
             && await missingWork.CountAwaitingReviewAsync(query, cancellationToken) is > 0 and var submissions
         )
@@ -66,5 +74,6 @@ static class CompletenessServices
         services
             .AddOnQueryPool<TaskBacklogReader>()
             .AddOnQueryPool<MissingWorkReader>()
+            .AddOnQueryPool<ImportGapReader>()
             .AddSingleton<CompletenessCheck>();
 }

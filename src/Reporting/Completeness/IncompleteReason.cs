@@ -1,10 +1,13 @@
 namespace Pipeline.Reporting.Completeness;
 
 /// <summary>A reason why a response may lack work.</summary>
-/// <remarks>Every reader sees the texts, so they are fixed and name no tenant, topic or server error.</remarks>
+/// <remarks>
+/// Every reader sees the texts, so they are fixed and name no tenant, topic or server error. Only
+/// operators also get the error of a failing undo.
+/// </remarks>
 /// <param name="Code">A stable code.</param>
 /// <param name="Detail">What is missing and what to do.</param>
-/// <param name="Count">The number of dead letters or submissions. Null for other reasons.</param>
+/// <param name="Count">The number of dead letters, submissions or rows. Null for other reasons.</param>
 sealed record IncompleteReason(string Code, string Detail, long? Count = null)
 {
     static readonly Dictionary<string, IncompleteReason> ByCode = [];
@@ -56,6 +59,14 @@ sealed record IncompleteReason(string Code, string Detail, long? Count = null)
         OpenDeadLetters = Define(
             "open_dead_letters",
             "Some events that may count here couldn't be stored. An operator can redrive or discard these dead letters."
+        ),
+        UncountedWork = Define(
+            "uncounted_work",
+            "Some imported rows that may belong here don't count. A team lead can correct or dismiss them."
+        ),
+        UndoInProgress = Define(
+            "undo_in_progress",
+            "An import is being undone, so some of its work may still be counted. Check again in a few minutes."
         ),
         AwaitingReview = Define(
             "awaiting_review",

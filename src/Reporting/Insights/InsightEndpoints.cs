@@ -125,7 +125,14 @@ static class InsightEndpoints
                 pattern.ActiveDays,
                 [
                     .. pattern.Hours.Select(
-                        (h, i) => new HourOfDay(i, h.ActiveSlots * ActiveTime.SlotSeconds, h.Annotations, h.Completed)
+                        (h, i) =>
+                            new HourOfDay(
+                                i,
+                                h.ActiveSlots * ActiveTime.SlotSeconds,
+                                h.Annotations,
+                                h.Completed,
+                                h.UnknownSlots * ActiveTime.SlotSeconds
+                            )
                     ),
                 ],
                 [

@@ -18,7 +18,14 @@ record InsightResponse(
     string Link = MetricDefinitions.Path
 );
 
-sealed record HourOfDay(int Hour, double ActiveTimeS, long TotalAnnotations, long AnnotationsCompleted);
+/// <param name="TimeUnknownS">The part of the active time that is from table rows with only a date.</param>
+sealed record HourOfDay(
+    int Hour,
+    double ActiveTimeS,
+    long TotalAnnotations,
+    long AnnotationsCompleted,
+    double TimeUnknownS
+);
 
 sealed record DayOfWeekWork(string Weekday, double ActiveTimeS, long TotalAnnotations, long AnnotationsCompleted);
 

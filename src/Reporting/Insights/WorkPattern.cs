@@ -6,6 +6,9 @@ sealed class WorkPatternSums
     public long ActiveSlots { get; set; }
     public long Annotations { get; set; }
     public long Completed { get; set; }
+
+    /// <summary>The active slots whose clock time an importer chose. Set only for hours.</summary>
+    public long UnknownSlots { get; set; }
 }
 
 /// <summary>

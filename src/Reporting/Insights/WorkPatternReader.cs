@@ -1,5 +1,6 @@
 using System.Data;
 using Pipeline.Reporting.Queries;
+using Pipeline.Reporting.UserActivity;
 using Pipeline.Sinks.Postgres.Days;
 
 namespace Pipeline.Reporting.Insights;
@@ -9,10 +10,28 @@ namespace Pipeline.Reporting.Insights;
 /// </summary>
 sealed class WorkPatternReader(NpgsqlDataSource database)
 {
+    readonly TimelineReader _timeline = new(database);
+
     /// <param name="query">For one user, without a tool or annotation type.</param>
     public async Task<WorkPattern> ReadAsync(MetricsQuery query, TimeZoneInfo zone, CancellationToken cancellationToken)
     {
-        var pattern = new WorkPattern(zone, SlotUnion.SlotOf(query.Edges[0]), SlotUnion.SlotOf(query.Edges[^1]));
+        var pattern = await ReadAllAsync(query, zone, cancellationToken);
+        if (await _timeline.ReadKnownAsync(query, cancellationToken) is not var (ranges, _))
+            return pattern;
+        var known = Empty(query, zone);
+        foreach (var (start, end) in ranges)
+            known.AddActive(SlotUnion.SlotOf(start), SlotUnion.SlotOf(end) - 1);
+        foreach (var (hour, knownHour) in pattern.Hours.Zip(known.Hours))
+            hour.UnknownSlots = Math.Max(0, hour.ActiveSlots - knownHour.ActiveSlots);
+        return pattern;
+    }
+
+    static WorkPattern Empty(MetricsQuery query, TimeZoneInfo zone) =>
+        new(zone, SlotUnion.SlotOf(query.Edges[0]), SlotUnion.SlotOf(query.Edges[^1]));
+
+    async Task<WorkPattern> ReadAllAsync(MetricsQuery query, TimeZoneInfo zone, CancellationToken cancellationToken)
+    {
+        var pattern = Empty(query, zone);
         await using var batch = database.CreateBatch();
         batch.BatchCommands.Add(MetricsSql.AnnotationsByBucket(query));
         batch.BatchCommands.Add(MetricsSql.Slots(query));

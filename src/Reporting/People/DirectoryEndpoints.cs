@@ -6,13 +6,27 @@ using Pipeline.Sinks.Names;
 namespace Pipeline.Reporting.People;
 
 /// <param name="Projects">The number of projects in which the user has events.</param>
-sealed record KnownUser(string UserId, string? UserName, long Projects, DateTime? LastActivity);
+/// <param name="LastActivityTimeUnknown">Whether the last activity is from a table row with only a date.</param>
+sealed record KnownUser(
+    string UserId,
+    string? UserName,
+    long Projects,
+    DateTime? LastActivity,
+    bool LastActivityTimeUnknown
+);
 
 /// <param name="NextCursor">Pass it as <c>cursor</c> to get the next page; null on the last page.</param>
 sealed record KnownUsers(IReadOnlyList<KnownUser> Users, string? NextCursor);
 
 /// <param name="Users">The number of users with events in the project.</param>
-sealed record KnownProject(string ProjectId, string? ProjectName, long Users, DateTime? LastActivity);
+/// <param name="LastActivityTimeUnknown">Whether the last activity is from a table row with only a date.</param>
+sealed record KnownProject(
+    string ProjectId,
+    string? ProjectName,
+    long Users,
+    DateTime? LastActivity,
+    bool LastActivityTimeUnknown
+);
 
 /// <inheritdoc cref="KnownUsers"/>
 sealed record KnownProjects(IReadOnlyList<KnownProject> Projects, string? NextCursor);
@@ -98,7 +112,7 @@ static class DirectoryEndpoints
         if (WindowQuery.CheckIds(projectId) is { } invalidId)
             return invalidId;
         var (page, next) = await parameters.ReadPageAsync(directory, NamedKind.User, projectId);
-        var users = page.Select(e => new KnownUser(e.Id, e.Name, e.Others, e.LastActivity));
+        var users = page.Select(e => new KnownUser(e.Id, e.Name, e.Others, e.LastActivity, e.TimeUnknown));
         return TypedResults.Json(new KnownUsers([.. users], next), ApiJson.Options);
     }
 
@@ -111,7 +125,7 @@ static class DirectoryEndpoints
         if (WindowQuery.CheckIds(userId) is { } invalidId)
             return invalidId;
         var (page, next) = await parameters.ReadPageAsync(directory, NamedKind.Project, userId);
-        var projects = page.Select(e => new KnownProject(e.Id, e.Name, e.Others, e.LastActivity));
+        var projects = page.Select(e => new KnownProject(e.Id, e.Name, e.Others, e.LastActivity, e.TimeUnknown));
         return TypedResults.Json(new KnownProjects([.. projects], next), ApiJson.Options);
     }
 }

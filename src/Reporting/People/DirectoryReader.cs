@@ -4,7 +4,8 @@ using Pipeline.Sinks.Names;
 namespace Pipeline.Reporting.People;
 
 /// <param name="Others">The number of a user's projects, or of a project's users.</param>
-sealed record DirectoryEntry(string Id, string? Name, long Others, DateTime? LastActivity);
+/// <param name="TimeUnknown">Whether the last activity is from a table row with only a date.</param>
+sealed record DirectoryEntry(string Id, string? Name, long Others, DateTime? LastActivity, bool TimeUnknown);
 
 /// <summary>Lists the users and projects that have events, with their names, in byte order of their ids.</summary>
 sealed class DirectoryReader(NpgsqlDataSource database)
@@ -35,13 +36,7 @@ sealed class DirectoryReader(NpgsqlDataSource database)
                 : ("project_id", "user_id", "");
         // The index on activity finds the last bucket of each pair of user and project.
         var sql = $"""
-            SELECT e.id, e.name, e.others, (
-                SELECT max(l.last_at) FROM pipeline.members o CROSS JOIN LATERAL (
-                    SELECT last_at FROM pipeline.activity a
-                    WHERE a.tenant = o.tenant AND a.user_id = o.user_id AND a.project_id = o.project_id AND a.bucket = (
-                        SELECT max(b.bucket) FROM pipeline.activity b
-                        WHERE b.tenant = o.tenant AND b.user_id = o.user_id AND b.project_id = o.project_id)) AS l
-                WHERE o.tenant = $1 AND o.{id} = e.id AND ($3::text[] IS NULL OR o.{other} = ANY ($3))) AS last_activity
+            SELECT e.id, e.name, e.others, latest.last_activity, latest.time_unknown
             FROM (
                 SELECT m.{id} AS id, n.name, (
                     SELECT count(*) FROM pipeline.members o
@@ -55,6 +50,16 @@ sealed class DirectoryReader(NpgsqlDataSource database)
                     AND ($4::text IS NULL OR m.{id} > $4)
                     AND ($7::text IS NULL OR m.{id} = $7){onlyPeople}
                 GROUP BY 1, 2 ORDER BY 1 LIMIT $5) AS e
+            CROSS JOIN LATERAL (
+                SELECT max(l.last_at) AS last_activity,
+                    (max(l.last_at) FILTER (WHERE l.time_kind = {TimeKind.DateOnly:D}) = max(l.last_at)) IS TRUE
+                        AS time_unknown
+                FROM pipeline.members o CROSS JOIN LATERAL (
+                    SELECT last_at, time_kind FROM pipeline.activity a
+                    WHERE a.tenant = o.tenant AND a.user_id = o.user_id AND a.project_id = o.project_id AND a.bucket = (
+                        SELECT max(b.bucket) FROM pipeline.activity b
+                        WHERE b.tenant = o.tenant AND b.user_id = o.user_id AND b.project_id = o.project_id)) AS l
+                WHERE o.tenant = $1 AND o.{id} = e.id AND ($3::text[] IS NULL OR o.{other} = ANY ($3))) AS latest
             ORDER BY 1
             """;
         return await database

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Pipeline.Contracts;
 using Pipeline.Reporting.Exports;
+using Pipeline.Reporting.Pay;
 using Pipeline.Reporting.Queries;
 using Pipeline.Reporting.Statistics;
 using Pipeline.Sinks.Names;
@@ -59,6 +60,8 @@ static class PeopleEndpoints
         services
             .AddOnQueryPool<DirectoryReader>()
             .AddOnQueryPool<TimesheetReader>()
+            .AddOnQueryPool<PayableTimeReader>()
+            .AddSingleton<PayReader>()
             .AddOnQueryPool<WorkloadReader>()
             .AddSingleton<PeopleMetricsReader>()
             .AddSingleton<TimesheetEntries>();

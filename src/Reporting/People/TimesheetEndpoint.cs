@@ -8,6 +8,7 @@ namespace Pipeline.Reporting.People;
 /// <param name="ReviewHours">The part of the active hours that was spent reviewing other people's tasks.</param>
 /// <param name="ProjectId">The projects that the row covers, separated by a comma and a space.</param>
 /// <param name="ProjectName">Their names in the same order. Null if none of them has a name.</param>
+/// <param name="PayableHours">The hours that imported table rows state, plus the active time of other work.</param>
 sealed record TimesheetRow(
     DateOnly Date,
     string UserId,
@@ -25,7 +26,8 @@ sealed record TimesheetRow(
     long ReviewsReturned,
     double ReviewHours,
     string? ProjectId,
-    string? ProjectName
+    string? ProjectName,
+    double PayableHours
 );
 
 /// <summary>Each user's hours and work by day, week or month, for payroll.</summary>
@@ -48,7 +50,7 @@ static class TimesheetEndpoint
                 "Export each user's hours, tasks, reviews and projects by day, week or month, as CSV, XLSX or JSON"
             )
             .WithDescription(
-                "Returns one row for each user and bucket with activity. date is the bucket's first day in tz. Hours are the active time in all selected projects, with overlapping time counted once. A user's rows add up to their total for the window. The headers X-Is-Complete and X-Incomplete-Reasons report whether work may be missing."
+                "Returns one row for each user and bucket with activity. date is the bucket's first day in tz. active_hours is the active time in all selected projects, with overlapping time counted once. payable_hours counts imported table rows with exactly their stated hours. A user's rows add up to their total for the window. The headers X-Is-Complete and X-Incomplete-Reasons report whether work may be missing."
             )
             .AddEndpointFilter<StoreFilter>()
             .ReadsFromReplica()

@@ -1,13 +1,15 @@
 using System.Runtime.CompilerServices;
+using Pipeline.Reporting.Pay;
 using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.Names;
 
 namespace Pipeline.Reporting.People;
 
-/// <summary>Adds projects and reviewing time to each person's metrics, and omits buckets without work.</summary>
+/// <summary>Adds projects, reviewing and payable time to each person's metrics, and omits empty buckets.</summary>
 sealed class TimesheetEntries(
     PeopleMetricsReader people,
     TimesheetReader timesheets,
+    PayableTimeReader payableTime,
     MemberReader members,
     NameStore names
 )
@@ -25,7 +27,17 @@ sealed class TimesheetEntries(
         string[] StoredIds(PersonRow row) => query.UserId is null ? [row.UserId] : query.UserIds;
         await foreach (var page in people.PagesAsync(query, cancellationToken))
         {
-            var rows = page.Rows.Where(r => r.Values.Events > 0 || r.Values.ActiveTimeS > 0).ToList();
+            var payable = await payableTime.ReadAsync(
+                query with
+                {
+                    Users = [.. page.Rows.SelectMany(StoredIds).Distinct()],
+                },
+                cancellationToken
+            );
+            decimal PayableSeconds(PersonRow row) => payable.SecondsOf(row.UserId, row.Bucket, row.Values);
+            var rows = page
+                .Rows.Where(r => r.Values.Events > 0 || r.Values.ActiveTimeS > 0 || PayableSeconds(r) > 0)
+                .ToList();
             var users = rows.SelectMany(StoredIds).Distinct().ToArray();
             var projects = await timesheets.ReadProjectsAsync(query, users, cancellationToken);
             var reviewing = await timesheets.ReadReviewSecondsAsync(query, users, cancellationToken);
@@ -60,7 +72,8 @@ sealed class TimesheetEntries(
                 ids.Count > 0 ? string.Join(Separator, ids) : query.ProjectId,
                 ids.Any(projectNames.ContainsKey)
                     ? string.Join(Separator, ids.Select(id => projectNames.GetValueOrDefault(id) ?? id))
-                    : null
+                    : null,
+                PayableTime.Hours(PayableSeconds(row))
             );
         }
     }

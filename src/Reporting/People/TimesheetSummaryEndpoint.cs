@@ -1,11 +1,13 @@
 using System.Text.Json.Serialization;
 using Pipeline.Reporting.Completeness;
 using Pipeline.Reporting.Exports;
+using Pipeline.Reporting.Pay;
 using Pipeline.Reporting.Statistics;
 
 namespace Pipeline.Reporting.People;
 
 /// <param name="Amount">The pay, rounded to two decimal places. Null without a rate.</param>
+/// <param name="PayableHours">The hours that imported table rows state, plus the active time of other work.</param>
 record TimesheetTotals(
     double ActiveHours,
     long TasksSubmitted,
@@ -14,7 +16,8 @@ record TimesheetTotals(
     long TasksReturned,
     long TasksReviewed,
     long AnnotationsCompleted,
-    double? Amount
+    double? Amount,
+    double PayableHours
 );
 
 sealed record TimesheetPerson(string UserId, string? UserName, [property: JsonIgnore] TimesheetTotals Totals)
@@ -25,6 +28,8 @@ sealed record TimesheetPerson(string UserId, string? UserName, [property: JsonIg
 /// Anyone's events that Ingest rejected or senders dropped during the window. Null for a key that is bound to a user or
 /// a project.
 /// </param>
+/// <param name="DurationOutliers">These people's events whose duration is negative or above the limit.</param>
+/// <param name="UnpaidDurationOutliers">The same without table rows, whose pay doesn't depend on the limit.</param>
 /// <param name="Total">Its amount is the sum of the people's rounded amounts.</param>
 /// <param name="People">Everyone who worked in the window, sorted by name.</param>
 sealed record TimesheetSummary(
@@ -35,6 +40,9 @@ sealed record TimesheetSummary(
     bool IsComplete,
     IReadOnlyList<IncompleteReason> IncompleteReasons,
     long? EventsNotAccepted,
+    UncountedTotals Uncounted,
+    long DurationOutliers,
+    long UnpaidDurationOutliers,
     TimesheetTotals Total,
     IReadOnlyList<TimesheetPerson> People
 );
@@ -63,6 +71,7 @@ static class TimesheetSummaryEndpoint
         (new("tasks_reviewed"), p => p.TasksReviewed),
         (new("annotations_completed"), p => p.AnnotationsCompleted),
         (new("amount", 2), p => p.Amount),
+        (new("payable_hours", 4), p => p.PayableHours),
     ];
 
     public static void Map(IEndpointRouteBuilder api) =>
@@ -84,9 +93,10 @@ static class TimesheetSummaryEndpoint
         [Description("The unit of rate: hour, accepted_task, submission, annotation or review. Default hour.")]
             string? payBy,
         [AsParameters] TableFormat format,
-        WorkloadReader workloads,
+        PayReader pay,
         CompletenessCheck completeness,
         MissingWorkReader missingWork,
+        ImportGapReader imports,
         CancellationToken cancellationToken
     )
     {
@@ -105,9 +115,9 @@ static class TimesheetSummaryEndpoint
             NeedsVerdicts = unit == AcceptedTask,
         };
         var reasons = await completeness.RunAsync(scope, cancellationToken);
-        var work = await workloads.ReadAsync(query, withCompletions: true, cancellationToken);
+        var (work, statedOutliers) = await pay.ReadAsync(query, cancellationToken);
         var people = work.OrderBy(p => p.UserName ?? p.UserId, StringComparer.OrdinalIgnoreCase)
-            .Select(p => new TimesheetPerson(p.UserId, p.UserName, Sum([p.Values], unit, rate)))
+            .Select(p => new TimesheetPerson(p.UserId, p.UserName, Sum([p], unit, rate)))
             .ToList();
         CompletenessHeaders.Add(parameters.Http.Response, reasons);
         if (!format.IsJson)
@@ -116,7 +126,7 @@ static class TimesheetSummaryEndpoint
             IReadOnlyList<TableColumn> columns = [.. Columns.Select(c => c.Column)];
             return await format.StreamAsync("timesheet-summary", columns, new[] { rows }.ToAsyncEnumerable());
         }
-        var total = Sum([.. work.Select(p => p.Values)], unit, rate);
+        var outliers = work.Sum(p => p.Values.DurationOutliers);
         return TypedResults.Json(
             new TimesheetSummary(
                 projectId,
@@ -128,35 +138,40 @@ static class TimesheetSummaryEndpoint
                 caller is { UserId: null, ProjectId: null }
                     ? await missingWork.CountNotAcceptedAsync(query, cancellationToken)
                     : null,
-                total,
+                await imports.ReadUncountedAsync(query, cancellationToken),
+                outliers,
+                Math.Max(0, outliers - statedOutliers),
+                Sum(work, unit, rate),
                 people
             ),
             ApiJson.Options
         );
     }
 
-    static TimesheetTotals Sum(MetricValues[] people, string unit, double? rate) =>
+    static TimesheetTotals Sum(List<PersonPay> people, string unit, double? rate) =>
         new(
-            people.Sum(p => p.ActiveTimeS!.Value) / SecondsPerHour,
-            people.Sum(p => p.TasksSubmitted),
-            people.Sum(p => p.TasksAccepted),
-            people.Sum(p => p.TasksFixed),
-            people.Sum(p => p.TasksReturned),
-            people.Sum(p => p.TasksReviewed),
-            people.Sum(p => p.AnnotationsCompleted),
-            rate is null ? null : (double)people.Sum(p => Amount(p, unit, (decimal)rate.Value))
+            people.Sum(p => p.Values.ActiveTimeS!.Value) / SecondsPerHour,
+            people.Sum(p => p.Values.TasksSubmitted),
+            people.Sum(p => p.Values.TasksAccepted),
+            people.Sum(p => p.Values.TasksFixed),
+            people.Sum(p => p.Values.TasksReturned),
+            people.Sum(p => p.Values.TasksReviewed),
+            people.Sum(p => p.Values.AnnotationsCompleted),
+            rate is null ? null : (double)people.Sum(p => Amount(p, unit, (decimal)rate.Value)),
+            PayableTime.Hours(people.Sum(p => p.PayableSeconds))
         );
 
     /// <summary>Uses decimals and divides last, so that half a cent is always rounded up.</summary>
-    static decimal Amount(MetricValues work, string unit, decimal rate)
+    static decimal Amount(PersonPay person, string unit, decimal rate)
     {
+        var work = person.Values;
         var exact = unit switch
         {
             AcceptedTask => rate * (work.TasksAccepted + work.TasksFixed),
             Submission => rate * work.TasksSubmitted,
             Annotation => rate * work.AnnotationsCompleted,
             Review => rate * work.TasksReviewed,
-            _ => rate * (decimal)work.ActiveTimeS!.Value / SecondsPerHour,
+            _ => rate * person.PayableSeconds / SecondsPerHour,
         };
         return Math.Round(exact, 2, MidpointRounding.AwayFromZero);
     }

@@ -4,7 +4,7 @@ using Pipeline.Sinks.Names;
 
 namespace Pipeline.Reporting.People;
 
-/// <param name="Values">Holds only active time, submissions, reviews and, on request, completions.</param>
+/// <param name="Values">Holds only active time, submissions, reviews and, on request, completions and outliers.</param>
 /// <param name="ActiveSeconds">The active time in each bucket of the query.</param>
 sealed record PersonWorkload(string UserId, string? UserName, MetricValues Values, long[] ActiveSeconds);
 
@@ -14,11 +14,13 @@ sealed record PersonWorkload(string UserId, string? UserName, MetricValues Value
 /// </summary>
 sealed class WorkloadReader(NpgsqlDataSource database, MemberReader members, NameStore names)
 {
+    /// <param name="alsoInclude">People to list even if they have no active time and no counts.</param>
     /// <returns>The people who worked in the window, in byte order of their ids.</returns>
     public async Task<List<PersonWorkload>> ReadAsync(
         MetricsQuery query,
         bool withCompletions,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        IReadOnlySet<string>? alsoInclude = null
     )
     {
         query = await members.ResolveSpellingAsync(query, cancellationToken);
@@ -30,10 +32,10 @@ sealed class WorkloadReader(NpgsqlDataSource database, MemberReader members, Nam
         };
         var result = await ExecuteAsync(query, withCompletions, cancellationToken);
         var people = (
-            from part in result.Parts
+            from part in result.Parts.Union(alsoInclude?.Select(id => query.UserId is null ? id : "") ?? [])
             let id = query.UserId ?? part
             let values = result.Values(part)
-            where !SourceIds.IsNobody(id) && HasWork(values)
+            where !SourceIds.IsNobody(id) && (HasWork(values) || alsoInclude?.Contains(id) == true)
             select new PersonWorkload(id, null, values, ActiveSeconds(result, part, query.Edges.Count - 1))
         ).ToList();
         var userNames = await names.ReadAsync(
@@ -79,7 +81,7 @@ sealed class WorkloadReader(NpgsqlDataSource database, MemberReader members, Nam
 
     static NpgsqlBatchCommand Completions(MetricsQuery query)
     {
-        const string columns = "user_id, completed";
+        const string columns = "user_id, completed, duration_outliers";
         var sql = new QuerySql(query);
         var window = (From: query.Edges[0], To: query.Edges[^1]);
         var days = (From: RollupSql.Ceiling(window.From), To: window.To.Date);
@@ -89,7 +91,11 @@ sealed class WorkloadReader(NpgsqlDataSource database, MemberReader members, Nam
                 : $"(SELECT {columns} FROM {sql.Activity()}) AS r";
         var part = query.Split == MetricsSplit.User ? "r.user_id" : "''";
         return sql.InBatch(
-            $"SELECT {part} AS part, 0 AS bucket, coalesce(sum(r.completed), 0)::bigint AS completed FROM {rows} GROUP BY 1"
+            $"""
+            SELECT {part} AS part, 0 AS bucket, coalesce(sum(r.completed), 0)::bigint AS completed,
+                coalesce(sum(r.duration_outliers), 0)::bigint AS duration_outliers
+            FROM {rows} GROUP BY 1
+            """
         );
     }
 }

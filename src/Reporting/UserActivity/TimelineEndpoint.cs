@@ -9,11 +9,16 @@ sealed record TimelineInterval(string Kind, DateTime Start, DateTime End)
     public long DurationS => (long)(End - Start).TotalSeconds;
 }
 
+/// <summary>Active time and pauses, with the same meaning as in the whole timeline.</summary>
+sealed record TimelinePart(long ActiveTimeS, long PauseTimeS, int Pauses, IReadOnlyList<TimelineInterval> Intervals);
+
 /// <param name="GapS">The longest gap between events that still counts as active time.</param>
 /// <param name="ActiveTimeS">The sum of the active intervals, which equals the metric active_time_s.</param>
 /// <param name="PauseTimeS">The sum of the pauses.</param>
 /// <param name="Pauses">The number of pauses.</param>
 /// <param name="Intervals">In order and without holes. The first and the last one are active.</param>
+/// <param name="TimeUnknownS">The time stated by table rows with only a date, whose clock times Pipeline chose.</param>
+/// <param name="KnownTimes">The timeline without those rows. Null if the window has none.</param>
 sealed record UserTimeline(
     string UserId,
     ReportWindow Window,
@@ -21,7 +26,9 @@ sealed record UserTimeline(
     long ActiveTimeS,
     long PauseTimeS,
     int Pauses,
-    IReadOnlyList<TimelineInterval> Intervals
+    IReadOnlyList<TimelineInterval> Intervals,
+    double TimeUnknownS,
+    TimelinePart? KnownTimes
 );
 
 /// <summary>Shows which time counted as active, and which as a pause.</summary>
@@ -67,25 +74,35 @@ static class TimelineEndpoint
                 "invalid_range",
                 $"The window from {QueryTime.Text(query.Edges[0])} to {QueryTime.Text(query.Edges[^1])} is too long. A timeline covers at most {DaysMax} days, so request it in parts."
             );
+        var active = await timeline.ReadActiveAsync(query, http.RequestAborted);
+        var (known, unknownSeconds) = await timeline.ReadKnownAsync(query, http.RequestAborted) ?? (active, 0);
+        var all = AddPauses(active);
+        return TypedResults.Json(
+            new UserTimeline(
+                userId,
+                ReportWindow.Of(query),
+                query.GapSeconds,
+                all.ActiveTimeS,
+                all.PauseTimeS,
+                all.Pauses,
+                all.Intervals,
+                unknownSeconds,
+                unknownSeconds == 0 && known.SequenceEqual(active) ? null : AddPauses(known)
+            ),
+            ApiJson.Options
+        );
+    }
+
+    static TimelinePart AddPauses(List<(DateTime Start, DateTime End)> active)
+    {
         var intervals = new List<TimelineInterval>();
-        foreach (var (start, end) in await timeline.ReadActiveAsync(query, http.RequestAborted))
+        foreach (var (start, end) in active)
         {
             if (intervals.Count > 0)
                 intervals.Add(new TimelineInterval(Pause, intervals[^1].End, start));
             intervals.Add(new TimelineInterval(Active, start, end));
         }
         var byKind = intervals.ToLookup(interval => interval.Kind, interval => interval.DurationS);
-        return TypedResults.Json(
-            new UserTimeline(
-                userId,
-                ReportWindow.Of(query),
-                query.GapSeconds,
-                byKind[Active].Sum(),
-                byKind[Pause].Sum(),
-                byKind[Pause].Count(),
-                intervals
-            ),
-            ApiJson.Options
-        );
+        return new TimelinePart(byKind[Active].Sum(), byKind[Pause].Sum(), byKind[Pause].Count(), intervals);
     }
 }

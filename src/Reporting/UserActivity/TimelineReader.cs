@@ -1,3 +1,4 @@
+using Pipeline.Reporting.Pay;
 using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.Postgres.Days;
 
@@ -21,6 +22,34 @@ sealed class TimelineReader(NpgsqlDataSource database)
                 slots.UniteDay(row.Start, row.WorkSlots);
             else if (row.IsWork.Value)
                 slots.Unite(row.Start, row.Slots);
+        return Ranges(slots, query);
+    }
+
+    /// <returns>
+    /// The ranges without table rows that had only a date, and the time that those rows state. Null if there are no
+    /// such rows in or near the window.
+    /// </returns>
+    public async Task<(List<(DateTime Start, DateTime End)> Ranges, double UnknownSeconds)?> ReadKnownAsync(
+        MetricsQuery query,
+        CancellationToken cancellationToken
+    )
+    {
+        var sql = new QuerySql(query);
+        var unknown = await sql.Command(database, StatedTimeSql.Sums(sql, TimeKind.DateOnly))
+            .ToListAsync<StatedSum>(cancellationToken);
+        if (unknown.Count == 0)
+            return null;
+        sql = new QuerySql(query);
+        var text = $"SELECT bucket, substring(bit_send(slots) FROM 5) FROM {StatedTimeSql.WithClockTimes(sql)}";
+        var rows = sql.Command(database, text).StreamAsync<(DateTime, byte[])>(cancellationToken);
+        var slots = new SlotUnion();
+        await foreach (var (bucket, bits) in rows)
+            slots.Unite(bucket, bits);
+        return (Ranges(slots, query), (double)unknown.Where(sum => sum.IsIn(query)).Sum(sum => sum.Seconds));
+    }
+
+    static List<(DateTime Start, DateTime End)> Ranges(SlotUnion slots, MetricsQuery query)
+    {
         var (from, to) = (SlotUnion.SlotOf(query.Edges[0]), SlotUnion.SlotOf(query.Edges[^1]));
         return
         [

@@ -7,6 +7,7 @@ using Pipeline.Sinks.Names;
 namespace Pipeline.Reporting.UserActivity;
 
 /// <param name="LastEventAt">When the newest stored event occurred, whatever the window is.</param>
+/// <param name="LastEventTimeUnknown">Whether that event is from a table row with only a date.</param>
 /// <param name="Current">The metrics of <paramref name="Window"/>.</param>
 /// <param name="Previous">The metrics of <paramref name="PreviousWindow"/>. Both are null for an open window.</param>
 /// <param name="TasksCompleteFrom">Null if the task metrics are complete.</param>
@@ -15,6 +16,7 @@ sealed record UserSummary(
     string? UserName,
     bool Known,
     DateTime? LastEventAt,
+    bool LastEventTimeUnknown,
     MetricValues Today,
     MetricValues ThisWeek,
     MetricValues ThisMonth,
@@ -70,12 +72,14 @@ static class UserSummaryEndpoint
             http.RequestAborted,
             onlyId: query.ProjectId
         );
+        var latest = projects.MaxBy(project => project.LastActivity);
         return TypedResults.Json(
             new UserSummary(
                 userId,
                 await names.ReadAsync(http, NamedKind.User, query.UserId!),
                 current.Known,
-                projects.Max(project => project.LastActivity),
+                latest?.LastActivity,
+                latest?.TimeUnknown ?? false,
                 await ReadAsync(In(Periods.Resolve("today", now, zone))),
                 await ReadAsync(In(Periods.Resolve("this_week", now, zone))),
                 await ReadAsync(In(Periods.Resolve("this_month", now, zone))),

@@ -45,8 +45,8 @@ public sealed class InsightTests
             .Select(h => h.GetRawText());
         Assert.Equal(
             [
-                """{"hour":0,"active_time_s":900,"total_annotations":2,"annotations_completed":1}""",
-                """{"hour":13,"active_time_s":360,"total_annotations":5,"annotations_completed":5}""",
+                """{"hour":0,"active_time_s":900,"total_annotations":2,"annotations_completed":1,"time_unknown_s":0}""",
+                """{"hour":13,"active_time_s":360,"total_annotations":5,"annotations_completed":5,"time_unknown_s":0}""",
             ],
             hours
         );

@@ -111,7 +111,7 @@ public sealed class PeopleTests
         Assert.StartsWith(
             "date,user_id,user_name,active_hours,tasks_submitted,tasks_skipped,tasks_accepted,tasks_fixed,tasks_returned,"
                 + "annotations_completed,tasks_reviewed,reviews_accepted,reviews_fixed,reviews_returned,review_hours,"
-                + "project_id,project_name\r\n",
+                + "project_id,project_name,payable_hours\r\n",
             (await host.GetAsync($"/api/v1/stats/timesheet?{Week}")).Text,
             StringComparison.Ordinal
         );

@@ -106,7 +106,7 @@ public sealed class SummaryTests
     {
         var answer = await GetAsync($"timesheet/summary?{Week}&{pay}");
         Assert.Equal([$"=emil: {emil}", $"dora: {dora}"], People(answer, p => p.GetProperty("amount")));
-        Assert.Equal($"0.35 7 1 1 1 3 8 {total}", Values(answer.Json.GetProperty("total")));
+        Assert.Equal($"0.35 7 1 1 1 3 8 {total} 0.35", Values(answer.Json.GetProperty("total")));
     }
 
     [Fact]
@@ -114,7 +114,8 @@ public sealed class SummaryTests
     {
         Assert.Equal(
             "user_id,user_name,active_hours,tasks_submitted,tasks_accepted,tasks_fixed,tasks_returned,tasks_reviewed,"
-                + "annotations_completed,amount\r\n'=emil,,0.25,0,0,0,0,3,2,2.51\r\ndora,Dora,0.1,7,1,1,1,0,6,1.01\r\n",
+                + "annotations_completed,amount,payable_hours\r\n"
+                + "'=emil,,0.25,0,0,0,0,3,2,2.51,0.25\r\ndora,Dora,0.1,7,1,1,1,0,6,1.01,0.1\r\n",
             (await GetAsync($"timesheet/summary?{Week}&rate=10.05&format=csv&bom=true")).Text
         );
         Assert.Equal(
