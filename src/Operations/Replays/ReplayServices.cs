@@ -1,6 +1,7 @@
 using Pipeline.Operations.Replays.History;
 using Pipeline.Operations.Replays.Points;
 using Pipeline.Operations.Replays.Reading;
+using Pipeline.Operations.Undo;
 
 namespace Pipeline.Operations.Replays;
 
@@ -15,13 +16,13 @@ static class ReplayServices
         services.AddSingleton<ReplayPlanner>().AddHostedService<ReplayWorker>();
     }
 
-    /// <summary>Rewrites InfluxDB's points after a promotion. Every process that writes points can do it.</summary>
+    /// <summary>Rewrites InfluxDB's points after a promotion or an undo, in any process that writes them.</summary>
     public static void AddPointRewrites<TWriter>(this IServiceCollection services)
         where TWriter : class, IRowPointWriter
     {
         // Indexing a week of rows can take long.
         services.AddSessions(PointRewriteWorker.Sessions, commandTimeout: 0);
-        services.AddSingleton<IRowPointWriter, TWriter>().AddSingleton<PointRewriter>();
+        services.AddSingleton<IRowPointWriter, TWriter>().AddSingleton<PointRewriter>().AddSingleton<PointUndo>();
         services.AddHostedService<PointRewriteWorker>();
     }
 }

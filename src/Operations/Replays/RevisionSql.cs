@@ -16,6 +16,10 @@ static class RevisionSql
     public static Task<string> LiveAsync(NpgsqlConnection session, CancellationToken cancellationToken) =>
         session.Command("SELECT revision FROM control.live").SingleAsync<string>(cancellationToken);
 
+    /// <summary>Makes the revision the search path of an unpooled session.</summary>
+    public static Task UseAsync(NpgsqlConnection session, string revision, CancellationToken cancellationToken) =>
+        session.Command($"SET search_path = {revision}, pg_catalog").RunAsync(cancellationToken);
+
     /// <summary>Every revision, live or not.</summary>
     public static Task<List<string>> AllAsync(NpgsqlConnection session, CancellationToken cancellationToken) =>
         session

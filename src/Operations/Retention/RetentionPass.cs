@@ -102,7 +102,7 @@ sealed class RetentionPass(
             {
                 var reason = drop switch
                 {
-                    WeekDrop.HeldByErasure => "An erasure is in progress.",
+                    WeekDrop.HeldByErasure => "An erasure or an undo is in progress.",
                     WeekDrop.HeldByReplay => "A replay still needs the expired rows.",
                     WeekDrop.HeldByPoints => "InfluxDB points are being rewritten from the expired rows.",
                     _ => $"Table {revision}.{week.Table} is in use.",

@@ -2,6 +2,7 @@ using Pipeline.Hosting;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Retention;
+using Pipeline.Operations.Undo;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Replays;
@@ -29,6 +30,7 @@ static class EventServices
         services.AddSingleton<LiveWork>().AddSingleton<StoredBatchReporter>().AddConsumer<EventsPostgresProcessor>();
         services.AddSingleton<CompactionGaps>();
         services.AddErasure<PostgresErasureTarget>();
+        services.AddUndo();
         services.AddSingleton<ReadReplayRevisions>(
             (session, lagMax, cancellationToken) => FollowedReplays.ReadAsync(session, cancellationToken, lagMax)
         );

@@ -4,6 +4,7 @@ using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Redaction;
+using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Processors.Events;
 
@@ -64,6 +65,10 @@ sealed class EventsPostgresState(
         IReadOnlyCollection<(Guid EventId, DateTime LoggedAt)> events,
         CancellationToken stop
     ) => postgres.RunAsync(s => erasures.FindErasedAsync(tenant, events, s), stop);
+
+    /// <inheritdoc cref="TombstoneReader.FindUndoneAsync"/>
+    public Task<List<int>> UndoneAsync(IReadOnlyCollection<EventCopy> copies, CancellationToken cancellationToken) =>
+        postgres.RunAsync(s => erasures.FindUndoneAsync(copies, s), cancellationToken);
 
     /// <inheritdoc cref="StoredTimes.ReadAsync"/>
     public async Task<Dictionary<(string Tenant, Guid EventId), long>> TimesAsync(

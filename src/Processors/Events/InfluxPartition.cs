@@ -9,6 +9,7 @@ using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Redaction;
 using Pipeline.Sinks.TrafficRules;
+using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Processors.Events;
 
@@ -33,6 +34,7 @@ sealed class InfluxPartition(
     readonly PointBatch _points = new();
     readonly Tombstones _tombstones = new();
     readonly List<(int Index, string Tenant, Guid EventId, DateTime LoggedAt)> _suspects = [];
+    readonly List<(int Index, EventCopy Copy)> _maybeUndone = [];
     readonly HashSet<int> _erased = [];
     readonly List<DeadLetter> _deadLetters = [];
 
@@ -96,7 +98,7 @@ sealed class InfluxPartition(
     {
         if (await postgres.RefreshAsync(_tombstones, stop))
             throw new FencedException(
-                $"a user was erased while a batch of {_log} was being written in parts; the batch will be retried"
+                $"events were erased or undone while a batch of {_log} was being written in parts; the batch will be retried"
             );
     }
 
@@ -113,6 +115,7 @@ sealed class InfluxPartition(
         _points.Clear();
         _deadLetters.Clear();
         _suspects.Clear();
+        _maybeUndone.Clear();
         _erased.Clear();
         _untimed.Clear();
         _times!.Begin();
@@ -150,7 +153,7 @@ sealed class InfluxPartition(
             else if (!_times!.TryResolve(_record))
                 _untimed.Add(record);
             else if (!_tombstones.Any)
-                _points.Add(record, _record);
+                Add(record);
             else
                 AddUnlessErased(record);
         }
@@ -187,6 +190,14 @@ sealed class InfluxPartition(
         )
             is not null;
 
+    void Add(ConsumeResult<byte[], byte[]> record)
+    {
+        _points.Add(record, _record!);
+        var (id, receivedUs) = (_record!.Origin.EventId, _record.Origin.ReceivedAtUs);
+        if (_tombstones.MayBeUndone(id, receivedUs))
+            _maybeUndone.Add((_points.Count - 1, new(_record.Origin.Tenant, id, EventStatements.Time(receivedUs))));
+    }
+
     void AddUnlessErased(ConsumeResult<byte[], byte[]> record)
     {
         var value = _record!.Value;
@@ -198,7 +209,7 @@ sealed class InfluxPartition(
             points.Erased();
             return;
         }
-        _points.Add(record, _record);
+        Add(record);
         if (_tombstones.Contains(origin.Tenant, userId))
             _suspects.Add(
                 (_points.Count - 1, origin.Tenant, origin.EventId, DateTime.UnixEpoch.AddTicks(origin.LoggedAtUs * 10))
@@ -216,6 +227,9 @@ sealed class InfluxPartition(
             var erased = await postgres.ErasedAsync(tenant.Key, [.. tenant.Select(t => (t.EventId, t.LoggedAt))], stop);
             _erased.UnionWith(tenant.Where(t => erased.Contains(t.EventId)).Select(t => t.Index));
         }
+        if (_maybeUndone.Count > 0)
+            foreach (var i in await postgres.UndoneAsync(_maybeUndone.ConvertAll(m => m.Copy), stop))
+                _erased.Add(_maybeUndone[i].Index);
         foreach (var _ in _erased)
             points.Erased();
         return _points.Arrange(_erased);

@@ -51,8 +51,8 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
     {
         var bucket = options.BucketOf(tenant);
         if (from < to)
-            await DeleteAsync(bucket, Events, userId, (from, to), stop);
-        await DeleteAsync(bucket, Analyses, userId, (First, Last), stop);
+            await DeleteAsync(bucket, Events, ("user_id", userId), (from, to), stop);
+        await DeleteAsync(bucket, Analyses, ("user_id", userId), (First, Last), stop);
     }
 
     /// <summary>Points of all users' events whose own time lies in [from, to).</summary>
@@ -60,23 +60,32 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
     public Task DeleteAllAsync(string tenant, DateTime from, DateTime to, CancellationToken stop) =>
         DeleteAsync(options.BucketOf(tenant), Events, null, (from, to), stop);
 
+    /// <summary>Deletes the points of one tool's events in [from, to).</summary>
+    public Task DeleteToolAsync(
+        string tenant,
+        string tool,
+        DateTime from,
+        DateTime to,
+        CancellationToken cancellationToken
+    ) => DeleteAsync(options.BucketOf(tenant), Events, ("tool", tool), (from, to), cancellationToken);
+
     async Task DeleteAsync(
         string bucket,
         string measurement,
-        string? userId,
+        (string Name, string Value)? tag,
         (DateTime From, DateTime To) time,
         CancellationToken stop
     )
     {
         if (options.Api == InfluxApi.V1)
         {
-            var ofUser = userId is null ? "" : "\"user_id\" = $user_id AND ";
+            var ofTag = tag is null ? "" : $"\"{tag?.Name}\" = $tag_value AND ";
             Refuse(
                 await _connection.ReadAsync(
                     Statement(
                         bucket,
-                        $"DELETE FROM \"{measurement}\" WHERE {ofUser}time >= $since AND time < $until",
-                        userId ?? "",
+                        $"DELETE FROM \"{measurement}\" WHERE {ofTag}time >= $since AND time < $until",
+                        tag?.Value ?? "",
                         time
                     ),
                     stop
@@ -85,8 +94,10 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
             return;
         }
         // A predicate takes no parameters. In its strings, only backslashes and quotes need escaping.
-        var andUser = userId is null ? "" : $" AND user_id={InfluxBuckets.Quoted(LineProtocol.TagAsStored(userId))}";
-        await _connection.V2.DeleteAsync(bucket, $"_measurement=\"{measurement}\"{andUser}", time.From, time.To, stop);
+        var andTag = tag is var (name, value)
+            ? $" AND {name}={InfluxBuckets.Quoted(LineProtocol.TagAsStored(value))}"
+            : "";
+        await _connection.V2.DeleteAsync(bucket, $"_measurement=\"{measurement}\"{andTag}", time.From, time.To, stop);
     }
 
     /// <inheritdoc cref="DeleteAsync(string, string, DateTime, DateTime, CancellationToken)"/>
@@ -111,7 +122,7 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
             var answer = await _connection.ReadAsync(
                 Statement(
                     bucket,
-                    $"SELECT count(\"count\") FROM \"{measurement}\" WHERE \"user_id\" = $user_id AND time >= $since AND time < $until",
+                    $"SELECT count(\"count\") FROM \"{measurement}\" WHERE \"user_id\" = $tag_value AND time >= $since AND time < $until",
                     userId,
                     time
                 ),
@@ -143,7 +154,7 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
     static HttpRequestMessage Statement(
         string bucket,
         string statement,
-        string userId,
+        string tagValue,
         (DateTime From, DateTime To) time
     ) =>
         new(HttpMethod.Post, $"query?db={Uri.EscapeDataString(bucket)}")
@@ -155,7 +166,7 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
                     ["params"] = JsonSerializer.Serialize(
                         new
                         {
-                            user_id = LineProtocol.TagAsStored(userId),
+                            tag_value = LineProtocol.TagAsStored(tagValue),
                             since = Nanoseconds(time.From),
                             until = Nanoseconds(time.To),
                         }

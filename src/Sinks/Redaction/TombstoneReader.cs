@@ -1,5 +1,6 @@
 using Npgsql;
 using Pipeline.Sinks.Postgres;
+using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Sinks.Redaction;
 
@@ -8,12 +9,22 @@ namespace Pipeline.Sinks.Redaction;
 /// </summary>
 sealed class TombstoneReader(NpgsqlDataSource database)
 {
-    /// <returns>Whether the version changed, because of an erasure or a promotion.</returns>
+    /// <returns>Whether the version changed, because of an erasure, an undo or a promotion.</returns>
     public async Task<bool> RefreshAsync(Tombstones tombstones, CancellationToken cancellationToken)
     {
         await using var connection = await database.OpenConnectionAsync(cancellationToken);
         var version = await connection.Command(Tombstones.ReadVersion).SingleAsync<long>(cancellationToken);
         return await tombstones.RefreshAsync(connection, version, cancellationToken);
+    }
+
+    /// <returns>The indexes of the copies that an undo has taken back.</returns>
+    public async Task<List<int>> FindUndoneAsync(
+        IReadOnlyCollection<EventCopy> copies,
+        CancellationToken cancellationToken
+    )
+    {
+        await using var connection = await database.OpenConnectionAsync(cancellationToken);
+        return (await UndoneEvents.FindAsync(connection, copies, cancellationToken)).ConvertAll(found => found.Index);
     }
 
     /// <summary>

@@ -6,6 +6,7 @@ using Pipeline.Contracts.Ids;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Sinks.Redaction;
 
@@ -55,6 +56,7 @@ sealed class Tombstones
     readonly Dictionary<(string Tenant, string UserId), string> _hashes = [];
     byte[] _key = [];
     long _version;
+    long _undoneUntilUs = long.MinValue;
 
     /// <summary>A keyed hash, so that it doesn't reveal the user to anyone without the key.</summary>
     /// <remarks>
@@ -79,7 +81,7 @@ sealed class Tombstones
         {
             BatchCommands =
             {
-                new NpgsqlBatchCommand("SELECT key FROM control.tombstone_state"),
+                new NpgsqlBatchCommand($"SELECT key, ({UndoneEvents.ReadLatest}) FROM control.tombstone_state"),
                 SqlCommands.InBatch(
                     "SELECT tenant, user_hash, received_until, occurred_from, occurred_to FROM control.tombstones WHERE version > $1",
                     _version
@@ -92,6 +94,7 @@ sealed class Tombstones
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
         await reader.ReadAsync(cancellationToken);
         _key = reader.GetFieldValue<byte[]>(0);
+        _undoneUntilUs = reader.IsDBNull(1) ? long.MinValue : Us(reader.GetDateTime(1));
         await AddNextResultAsync(reader, _all, cancellationToken);
         _erasures.Clear();
         await AddNextResultAsync(reader, _erasures, cancellationToken);
@@ -122,6 +125,14 @@ sealed class Tombstones
     }
 
     public bool Any => _all.Count > 0;
+
+    /// <summary>Whether the copy must be looked up in <see cref="UndoneEvents"/>, which are too many to cache.</summary>
+    public bool MayBeUndone(Guid eventId, long receivedUs) =>
+        receivedUs <= _undoneUntilUs && EventIdentity.IsOfSource(eventId);
+
+    public bool WasErasedBefore(EventRow row, DateTime time) =>
+        Of(_erasures, row.Tenant, row.UserId)
+            ?.Exists(t => t.ReceivedUntilUs < Us(time) && t.Covers(row.ReceivedAtUs, row.OccurredAtUs)) == true;
 
     /// <summary>
     /// A dead letter is covered if it is known to be the user's, or if it contains one of their events, as a batch or a

@@ -1,5 +1,7 @@
 using Npgsql;
 using Pipeline.Sinks.Postgres;
+using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Sinks.Undo;
 
@@ -21,6 +23,26 @@ static class UndoneEvents
             EXISTS (SELECT FROM control.undone_events t WHERE t.event_id = {eventId} AND t.tenant = {tenant}
                 AND {receivedAt} BETWEEN t.received_from AND t.received_until)
             """;
+
+    /// <summary>Marks a batch's events that were taken back. Call it in the batch's transaction.</summary>
+    public static async Task MarkAsync(
+        NpgsqlConnection session,
+        List<EventRow> rows,
+        Tombstones tombstones,
+        CancellationToken cancellationToken
+    )
+    {
+        if (rows.FindAll(row => tombstones.MayBeUndone(row.EventId, row.ReceivedAtUs)) is not [_, ..] suspects)
+            return;
+        var copies = suspects.ConvertAll(r => new EventCopy(r.Tenant, r.EventId, EventStatements.Time(r.ReceivedAtUs)));
+        foreach (var (index, undoneAt) in await FindAsync(session, copies, cancellationToken))
+        {
+            // Whichever came first decides whether the id is free.
+            var row = suspects[index];
+            row.IsErased = tombstones.WasErasedBefore(row, undoneAt);
+            row.IsUndone = !row.IsErased;
+        }
+    }
 
     /// <returns>The index of each covered copy, with the time of its undo.</returns>
     public static Task<List<(int Index, DateTime UndoneAt)>> FindAsync(

@@ -49,6 +49,8 @@ sealed class AgedStore : IAsyncDisposable
 
     public NpgsqlDataSource Pool => _store.Pool;
 
+    public NpgsqlDataSource Sessions => _store.Sessions;
+
     /// <summary>The traffic rules that the live revision applies.</summary>
     public List<EventRule> Rules { get; } = [];
 

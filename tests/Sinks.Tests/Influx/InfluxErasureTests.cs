@@ -36,6 +36,7 @@ public sealed class InfluxErasureTests : IAsyncLifetime
         "${user}",
         "#{user}",
         "$user_id",
+        "$tag_value",
         "$since",
         "user_id",
         "\"user_id\"",

@@ -19,9 +19,6 @@ namespace Pipeline.Operations.Erasure.Postgres;
 /// </param>
 sealed class AnnotationTaskErasure(NpgsqlConnection session, Guid salt)
 {
-    /// <summary>How many tasks one statement rebuilds.</summary>
-    const int TasksPerStatement = 2000;
-
     static readonly short[] KeptActions =
     [
         (short)TaskAction.Create,
@@ -68,12 +65,7 @@ sealed class AnnotationTaskErasure(NpgsqlConnection session, Guid salt)
             tasks,
             cancellationToken
         );
-        foreach (var chunk in tasks.Chunk(TasksPerStatement))
-        {
-            await TaskStateRows.ReplaceAsync(session, chunk, cancellationToken);
-            // Whether time counts as reviewing depends on who submitted the task.
-            await new TaskTimes(session).NoteTasksAsync(chunk, cancellationToken);
-        }
+        await Recount.RebuildTasksAsync(session, tasks, cancellationToken);
     }
 
     static List<FollowedEvent> Followed(IEnumerable<StoredEvent> events, StoredRules rules) =>

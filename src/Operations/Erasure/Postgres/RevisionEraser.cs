@@ -31,15 +31,9 @@ sealed class RevisionEraser(
         SELECT set_config('search_path', $1, false), set_config('idle_in_transaction_session_timeout', '60s', false)
         """;
 
-    /// <summary>Writers wait for this lock, so the queries that run under it must use indexes.</summary>
-    const string LockOffsets = """
-        SET LOCAL jit = off; SET LOCAL enable_seqscan = off; SET LOCAL enable_hashjoin = off;
-        SET LOCAL enable_mergejoin = off; LOCK TABLE offsets IN EXCLUSIVE MODE
-        """;
-
     const string Ids = "(event_id, tenant) IN (SELECT * FROM unnest($1::uuid[], $2::text[]))";
 
-    readonly CopyBuffer _buffer = new();
+    readonly Recount _recount = new(session);
     readonly AnnotationTaskErasure _tasks = new(session, Guid.NewGuid());
 
     /// <summary>
@@ -117,7 +111,7 @@ sealed class RevisionEraser(
         var scan = await UserScan.ReadAsync(session, request, cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         // 2. Lock the offsets of all partitions, including new ones. Every batch starts by locking its partition's.
-        await session.Command(LockOffsets).RunAsync(cancellationToken);
+        await session.Command(Recount.LockOffsets).RunAsync(cancellationToken);
         var logIds = await session
             .Command("SELECT log_id FROM offsets ORDER BY log_id")
             .ToListAsync<int>(cancellationToken);
@@ -136,18 +130,18 @@ sealed class RevisionEraser(
             return false;
         // 5. Rebuild objects and tasks as if the events had never existed, and adjust every user's counts for that.
         var buckets = new ActivityBuckets();
-        var activity = new ActivityErasure(session, request, scan, buckets, _buffer);
-        counts["objects"] = await activity.RecountAsync(ObjectTable.Instance, isTask: false, cancellationToken);
-        counts["tasks"] = await activity.RecountAsync(TaskTable.Instance, isTask: true, cancellationToken);
+        var removal = new Removal(scan.Erased, scan.Subjects, scan.Related, scan.IsErased);
+        (counts["objects"], counts["tasks"]) = await _recount.RebuildSubjectsAsync(removal, buckets, cancellationToken);
         // 6. Rebuild the user's own counts from the remaining rows, by the rules that they were first counted by, and
         // the active time that they occupy outside the range.
         var rules = await StoredRules.ReadAsync(session, cancellationToken);
+        var activity = new ActivityErasure(session, request, scan, buckets, _recount);
         counts["aggregates"] =
             await activity.ReplaceOwnAsync(rules, cancellationToken)
             + await activity.DeleteMembersAsync(cancellationToken);
         var begin = SlotErasure.Begin(request, scan, rules);
         await SlotErasure.RebuildAsync(session, request, begin, scan, rules, buckets, cancellationToken);
-        await ActivityStatement.AppendAsync(session, _buffer, logIds[0], buckets, cancellationToken);
+        await _recount.AppendActivityAsync(logIds[0], buckets, cancellationToken);
         // 7. Delete the user's daily rollups. Mark the days that still have rows, and all recomputed ones, for a new
         // rollup.
         await RollupErasure.DeleteAsync(session, request, begin, buckets, cancellationToken);
@@ -167,17 +161,10 @@ sealed class RevisionEraser(
 
     async Task<long> DeleteRowsAsync(List<StoredEvent> erased, CancellationToken cancellationToken)
     {
-        const string Delete = """
-            DELETE FROM events e USING unnest($1::int[], $2::bigint[], $3::timestamptz[]) AS k (log_id, "offset",
-                logged_at)
-            WHERE e.log_id = k.log_id AND e."offset" = k."offset" AND e.logged_at = k.logged_at
-            """;
-        var logIds = erased.Select(e => e.LogId).ToArray();
-        var offsets = erased.Select(e => e.Row.Offset).ToArray();
         var loggedAt = erased.Select(e => EventStatements.Time(e.Row.LoggedAtUs)).ToArray();
         var ids = erased.Select(e => e.Row.EventId).ToArray();
         var tenants = erased.Select(e => e.Row.Tenant).ToArray();
-        var rows = await session.Command(Delete, logIds, offsets, loggedAt).RunAsync(cancellationToken);
+        var rows = await _recount.DeleteRowsAsync(erased, cancellationToken);
         await session
             .Command($"UPDATE event_ledger SET digest = '' WHERE {Ids}", ids, tenants)
             .RunAsync(cancellationToken);

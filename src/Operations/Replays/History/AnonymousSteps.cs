@@ -1,3 +1,4 @@
+using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.Postgres.Schema;
 
@@ -9,8 +10,6 @@ namespace Pipeline.Operations.Replays.History;
 /// </summary>
 static class AnonymousSteps
 {
-    const int TasksPerStatement = 2000;
-
     const string Steps =
         "occurred_at, event_id, who, action, tenant, project_id, task_id, assignee, tool, submission_id, resets, received_at";
 
@@ -50,10 +49,6 @@ static class AnonymousSteps
             return;
         await Migrations.RunAsync(session, Copy.In(revision, live), cancellationToken);
         var tasks = await session.Command("TABLE outdated_tasks").ToListAsync<AnnotationTaskKey>(cancellationToken);
-        foreach (var chunk in tasks.Chunk(TasksPerStatement))
-        {
-            await TaskStateRows.ReplaceAsync(session, chunk, cancellationToken);
-            await new TaskTimes(session).NoteTasksAsync(chunk, cancellationToken);
-        }
+        await Recount.RebuildTasksAsync(session, tasks, cancellationToken);
     }
 }

@@ -1,15 +1,17 @@
 using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
+using Pipeline.Operations.Undo;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Operations.Replays.Points;
 
-/// <summary>Polls for a pending point rewrite and runs it. An advisory lock admits one process.</summary>
+/// <summary>Rewrites points after promotions and undos. An advisory lock admits one process.</summary>
 sealed class PointRewriteWorker(
     NpgsqlDataSource database,
     [FromKeyedServices(PointRewriteWorker.Sessions)] WorkSessions sessions,
     SchemaReady schema,
     PointRewriter rewriter,
+    PointUndo undos,
     StopTokens stopTokens,
     TimeProvider clock,
     ILogger<PointRewriteWorker> log
@@ -20,7 +22,7 @@ sealed class PointRewriteWorker(
     protected override TimeSpan Interval => TimeSpan.FromSeconds(5);
 
     protected override string FailureMessage =>
-        "The point rewriter failed. If a replay was promoted, InfluxDB has outdated points until a retry succeeds.";
+        "The point rewriter failed. After a promotion or an undo, InfluxDB has outdated points until a retry succeeds.";
 
     protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) => Interval;
 
@@ -29,10 +31,16 @@ sealed class PointRewriteWorker(
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         // Check on the pool first: a dedicated session is expensive, and most installations never promote a replay.
-        if (!await PointRewrites.AnyPendingAsync(database, cancellationToken))
+        if (
+            !await PointRewrites.AnyPendingAsync(database, cancellationToken)
+            && !await undos.AnyDueAsync(database, cancellationToken)
+        )
             return;
         await using var locked = await sessions.TakeTurnAsync("points", "", cancellationToken);
-        if (locked is not null)
-            await rewriter.RunAsync(new PointRewriteSession(locked), stopTokens with { Refusing = cancellationToken });
+        if (locked is null)
+            return;
+        var session = new PointRewriteSession(locked);
+        await rewriter.RunAsync(session, stopTokens with { Refusing = cancellationToken });
+        await undos.RunAsync(session, cancellationToken);
     }
 }

@@ -29,7 +29,7 @@ sealed class PointRewriter(
     /// <summary>
     /// An events-influx batch may query PostgreSQL for ten seconds, and then writes within its timeout.
     /// </summary>
-    TimeSpan InFlightTime => options.Timeout + TimeSpan.FromSeconds(15);
+    public TimeSpan InFlightTime => options.Timeout + TimeSpan.FromSeconds(15);
 
     /// <summary>Runs the pending rewrite, if there is one.</summary>
     /// <param name="tokens">At shutdown, the current range is finished if there is time.</param>
@@ -120,7 +120,7 @@ sealed class PointRewriter(
     }
 
     /// <summary>A bucket that denies access must not block the other tenants.</summary>
-    async Task<bool> MayDeleteAsync(string tenant, CancellationToken cancellationToken)
+    public async Task<bool> MayDeleteAsync(string tenant, CancellationToken cancellationToken)
     {
         try
         {
@@ -165,7 +165,7 @@ sealed class PointRewriter(
     /// Waits until events-postgres has stored every record that was in Kafka at the time of the call.
     /// </summary>
     /// <exception cref="TimeoutException">It is stalled or has a backlog.</exception>
-    async Task WaitForPostgresAsync(TimedRows rows, CancellationToken cancellationToken)
+    public async Task WaitForPostgresAsync(TimedRows rows, CancellationToken cancellationToken)
     {
         var ends = (await Task.WhenAll(topics.EventTopics.Select(ReadEndsAsync))).SelectMany(e => e).ToList();
         var started = clock.GetTimestamp();

@@ -105,15 +105,33 @@ sealed class TimedRows(NpgsqlConnection session, string revision)
 
     /// <summary>The rows in [from, until), in no particular order.</summary>
     public IAsyncEnumerable<TimedRow> ReadAsync(DateTime from, DateTime until, CancellationToken cancellationToken) =>
+        ReadAsync(InRange, [from, until], cancellationToken);
+
+    /// <summary>The rows of one tool on these UTC days. It needs no index, and scans the weeks once.</summary>
+    public IAsyncEnumerable<TimedRow> ReadToolAsync(
+        string tenant,
+        string tool,
+        DateTime[] days,
+        CancellationToken cancellationToken
+    ) =>
+        ReadAsync(
+            """
+            e.tenant = $1 AND e.tool = $2 AND date_trunc('day', occurred_at, 'UTC') = ANY ($3)
+                AND e.logged_at >= $4 - interval '25 hours'
+            """,
+            [tenant, tool, days, days.Min()],
+            cancellationToken
+        );
+
+    IAsyncEnumerable<TimedRow> ReadAsync(string filter, object[] values, CancellationToken cancellationToken) =>
         session
             .Command(
                 $"""
                 SELECT o.topic, o.topic_id, o.partition, e."offset", e.logged_at, e.received_at, e.event_id, e.header,
                     e.value, e.occurred_at, e.tenant, e.tool
-                FROM {revision}.unpacked_events e JOIN {revision}.offsets o USING (log_id) WHERE {InRange}
+                FROM {revision}.unpacked_events e JOIN {revision}.offsets o USING (log_id) WHERE {filter}
                 """,
-                from,
-                until
+                values
             )
             .StreamAsync<Row>(cancellationToken)
             .Select(row => new TimedRow(

@@ -180,6 +180,12 @@ sealed class ActivityBuckets(int capacity = 0)
     public void UncreditWithoutObject(EventRow row) =>
         CreditWithoutObject(Of(KeyOf(row) with { TimeKind = default }), row, -1);
 
+    public void Remove(Func<Key, bool> which)
+    {
+        foreach (var key in _buckets.Keys.Where(which))
+            _buckets.Remove(key);
+    }
+
     /// <summary>Removes what stands for no event.</summary>
     public void RemoveUnoccupied(Func<Key, bool> which)
     {

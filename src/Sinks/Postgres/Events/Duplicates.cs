@@ -22,13 +22,16 @@ sealed class Duplicates
     readonly Dictionary<LedgerKey, EventRow> _firsts;
     readonly List<EventRow> _repeats = [];
     readonly List<EventRow> _laterCopies = [];
+    readonly List<EventRow> _undone = [];
     readonly Dictionary<LedgerKey, KnownEvent> _known = [];
 
     public Duplicates(IReadOnlyCollection<EventRow> rowsByOffset)
     {
         _firsts = new Dictionary<LedgerKey, EventRow>(rowsByOffset.Count);
         foreach (var row in rowsByOffset)
-            if (row.IsLaterCopy)
+            if (row.IsUndone)
+                _undone.Add(row);
+            else if (row.IsLaterCopy)
                 _laterCopies.Add(row);
             else if (!_firsts.TryAdd(row.Key, row))
                 _repeats.Add(row);
@@ -63,7 +66,7 @@ sealed class Duplicates
         List<EventRow> fresh = new(Firsts.Count),
             repeated = [.. _laterCopies],
             conflicting = [],
-            dropped = [];
+            dropped = [.. _undone];
         foreach (var row in Firsts)
         {
             if (!_known.TryGetValue(row.Key, out var known))

@@ -149,6 +149,9 @@ sealed class EventRow
     /// </summary>
     public bool IsErased { get; set; }
 
+    /// <summary>An undo took this copy back. It is dropped, and its id stays free.</summary>
+    public bool IsUndone { get; set; }
+
     /// <summary>An erased assignee was removed from <see cref="Value"/>. The ledger gets an empty digest.</summary>
     public bool IsRedacted { get; private set; }
 

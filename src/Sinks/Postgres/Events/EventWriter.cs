@@ -51,7 +51,6 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
             throw new InvalidOperationException(
                 $"offsets {batch.From} to {batch.Next} contain more records than offsets"
             );
-        var ids = new Duplicates(batch.Events);
         await _session!.MakeRoomAsync(batch.Events.Select(e => e.LoggedAtUs), stop);
 
         await using var transaction = await _session.BeginAsync(stop);
@@ -63,6 +62,7 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
         // transaction and deletes its rows.
         await transaction.IsolateAsync(batch, stop);
         // 3. The ledger takes the ids that are new and tells those that were known.
+        var ids = new Duplicates(batch.Events);
         await transaction.EnterIdsAsync(fence, ids, stop);
         // 4. Ids alike, contents alike? Within a batch, too.
         var resolved = ids.Resolve();

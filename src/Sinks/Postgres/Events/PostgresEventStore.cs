@@ -3,6 +3,7 @@ using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Redaction;
+using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Sinks.Postgres.Events;
 
@@ -192,6 +193,7 @@ sealed class PostgresEventStore(
                 row.IsErased = writers.Tombstones.Covers(row.Tenant, row.UserId, row.ReceivedAtUs, row.OccurredAtUs);
                 writers.Tombstones.Redact(row);
             }
+            await UndoneEvents.MarkAsync(_connection, batch.Events, writers.Tombstones, stop);
         }
 
         public async Task EnterIdsAsync(Fence fence, Duplicates ids, CancellationToken stop)

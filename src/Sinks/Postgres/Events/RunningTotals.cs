@@ -29,9 +29,9 @@ static class RunningTotals
     {
         var events = resolved
             .New.Concat(resolved.Dropped)
-            .Where(r => r.TotalUs is not null)
+            .Where(r => r.TotalUs is not null && !r.IsUndone)
             .OrderBy(r => r.Offset)
-            .Select(r => (Row: r, Key: new SubjectKey(r.Tenant, r.ProjectId, r.ObjectId!).Hash))
+            .Select(r => (Row: r, Key: KeyOf(r).Hash))
             .ToList();
         if (events.Count == 0)
             return;
@@ -51,6 +51,8 @@ static class RunningTotals
         );
         await update.ExecuteNonQueryAsync(stop);
     }
+
+    public static SubjectKey KeyOf(EventRow row) => new(row.Tenant, row.ProjectId, row.ObjectId!);
 
     static async Task<Dictionary<Guid, long>> LockAsync(NpgsqlConnection session, Guid[] keys, CancellationToken stop)
     {

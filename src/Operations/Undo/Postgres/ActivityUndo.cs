@@ -1,0 +1,92 @@
+using Pipeline.Operations.Erasure.Postgres;
+using Pipeline.Sinks.Postgres.Days;
+using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Redaction;
+
+namespace Pipeline.Operations.Undo.Postgres;
+
+/// <summary>
+/// Rebuilds the rows of table <c>activity</c> in which changed events count. Slots and histograms can't be subtracted,
+/// so the rows are deleted and the remaining events are added again.
+/// </summary>
+sealed class ActivityUndo(NpgsqlConnection session, Recount recount, StoredRules rules)
+{
+    const string Touched = """
+        USING unnest($2::text[], $3::text[], $4::timestamptz[], $5::text[]) AS k (user_id, project_id, bucket, tool)
+        WHERE a.tenant = $1 AND (a.user_id, a.project_id, a.bucket, a.tool) = (k.user_id, k.project_id, k.bucket, k.tool)
+        """;
+
+    const string DeleteMembers = """
+        DELETE FROM members m USING unnest($2::text[], $3::text[]) AS k (user_id, project_id)
+        WHERE (m.tenant, m.user_id, m.project_id) = ($1, k.user_id, k.project_id) AND NOT EXISTS (
+            SELECT FROM activity a WHERE (a.tenant, a.user_id, a.project_id) = ($1, k.user_id, k.project_id))
+        """;
+
+    readonly HashSet<Cell> _cells = [];
+
+    /// <summary>Schedules the rows in which these events count to be rebuilt.</summary>
+    public void Touch(IEnumerable<StoredEvent> events)
+    {
+        var buckets = new ActivityBuckets();
+        foreach (var stored in events)
+            buckets.Add(stored.Row, rules.Of(stored));
+        _cells.UnionWith(buckets.Keys.Select(Cell.Of));
+    }
+
+    /// <exception cref="UndoRejectedException">A row counts events that retention has dropped.</exception>
+    public async Task RunAsync(string tenant, UndoScan scan, CancellationToken cancellationToken)
+    {
+        var (logId, credits, rebuilt) = (scan.Removed[0].LogId, new ActivityBuckets(), new ActivityBuckets());
+        await recount.RebuildSubjectsAsync(scan.Removal(), credits, cancellationToken);
+        await AppendAsync(logId, credits, cancellationToken);
+
+        List<StoredEvent> counted = [.. scan.Removed, .. scan.Kept.Where(e => _cells.Contains(Cell.Of(e.Row)))];
+        foreach (var stored in counted)
+            rebuilt.UncreditWithoutObject(stored.Row);
+        foreach (var stored in scan.Kept)
+            rebuilt.Add(stored.Row, rules.Of(stored));
+        rebuilt.Remove(key => !_cells.Contains(Cell.Of(key)));
+        object[] cells =
+        [
+            tenant,
+            _cells.Select(c => c.UserId).ToArray(),
+            _cells.Select(c => c.ProjectId).ToArray(),
+            _cells.Select(c => EventStatements.Time(c.BucketUs)).ToArray(),
+            _cells.Select(c => c.Tool).ToArray(),
+        ];
+        if ((await recount.DeleteActivityAsync(Touched, cells, rebuilt, cancellationToken)).Events > counted.Count)
+            throw new UndoRejectedException();
+        await AppendAsync(logId, rebuilt, cancellationToken);
+
+        var members = _cells.Select(c => (c.UserId, c.ProjectId)).Distinct().ToList();
+        await session
+            .Command(
+                DeleteMembers,
+                tenant,
+                members.Select(m => m.UserId).ToArray(),
+                members.Select(m => m.ProjectId).ToArray()
+            )
+            .RunAsync(cancellationToken);
+    }
+
+    async Task AppendAsync(int logId, ActivityBuckets buckets, CancellationToken cancellationToken)
+    {
+        await recount.AppendActivityAsync(logId, buckets, cancellationToken);
+        var notedBefore = await session
+            .Command("SELECT noted_before FROM days_state")
+            .SingleAsync<DateTime>(cancellationToken);
+        if (ChangedDays.Record(buckets, notedBefore) is not { } mark)
+            return;
+        await using var batch = new NpgsqlBatch(session) { BatchCommands = { mark } };
+        await batch.ExecuteNonQueryAsync(cancellationToken);
+    }
+
+    /// <summary>The rows that are rebuilt together.</summary>
+    readonly record struct Cell(string UserId, string ProjectId, long BucketUs, string Tool)
+    {
+        public static Cell Of(ActivityBuckets.Key key) => new(key.UserId, key.ProjectId, key.BucketUs, key.Tool);
+
+        public static Cell Of(EventRow row) =>
+            new(row.UserId, row.ProjectId, ActivityBuckets.BucketOf(row.OccurredAtUs), row.Tool ?? "");
+    }
+}
