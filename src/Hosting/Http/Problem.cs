@@ -10,8 +10,8 @@ sealed record Problem(int Status, string Code, string Detail) : IResult
     /// <summary>The parameter that caused the error.</summary>
     public string? Parameter { get; init; }
 
-    /// <summary>A further field of the response that helps the caller to correct the request.</summary>
-    public (string Name, object Value)? Extension { get; init; }
+    /// <summary>Further fields of the response that help the caller to correct the request.</summary>
+    public (string Name, object Value)[] Extensions { get; init; } = [];
 
     /// <summary>When a retry may succeed. It is sent in whole seconds, and is at least 1.</summary>
     public TimeSpan? RetryAfter { get; init; }
@@ -34,7 +34,7 @@ sealed record Problem(int Status, string Code, string Detail) : IResult
         };
         if (Parameter is not null)
             details.Extensions["parameter"] = Parameter;
-        if (Extension is var (name, value))
+        foreach (var (name, value) in Extensions)
             details.Extensions[name] = value;
         return details;
     }

@@ -54,6 +54,7 @@ static class TableAccounting
             IgnoredRows.Totals => new("total_row", "These rows add up other rows.", false),
             IgnoredRows.TimeOff => new("time_off", "Breaks and time off aren't working time.", false),
             "corrected_by_hand" => new(row.Ignored, "An entry has corrected this row.", false),
+            IgnoredRows.Unfinished => new("abandoned", "The status says that this work was never finished.", false),
             IgnoredRows.NotStarted => new("not_started", "These tasks aren't started.", false),
             IgnoredRows.WithoutPersonAndTime when row.Stated is { Hours: > 0 } or { Objects: > 0 } => new(
                 "no_person_and_date",

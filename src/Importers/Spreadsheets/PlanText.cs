@@ -1,5 +1,6 @@
 using System.Globalization;
 using Pipeline.Contracts;
+using Pipeline.Importers.Files;
 using Pipeline.Importers.Spreadsheets.Cells;
 using Pipeline.Importers.Spreadsheets.Rows;
 
@@ -12,7 +13,28 @@ static class PlanText
 {
     const string Unreadable = "can't be read";
 
+    const int SampleRows = 5;
+
     public static IReadOnlyList<string> Header(TableRows rows) => [.. rows.Columns.Select(NearNames.Shown)];
+
+    /// <summary>The first rows as they are written, aligned with the header.</summary>
+    public static async Task<string[][]> SampleAsync(
+        ImportFile file,
+        TableRows rows,
+        CancellationToken cancellationToken
+    ) =>
+        await rows.ReadAsync(file, cancellationToken)
+            .Take(SampleRows)
+            .Select(row => rows.Columns.Select((_, index) => NearNames.Shown(row.At(index))).ToArray())
+            .ToArrayAsync(cancellationToken);
+
+    /// <summary>The columns that were recognized in a table that can't be imported yet.</summary>
+    public static ColumnReport[] Recognized(TableRows rows, TableColumns fields) =>
+        [
+            .. from column in rows.Columns.Index()
+            from field in fields.FieldsAt(column.Index)
+            select new ColumnReport(NearNames.Shown(column.Item), field.Parameter(), null, "not read yet"),
+        ];
 
     public static IEnumerable<ColumnReport> DescribeColumns(
         IReadOnlyList<string> names,
@@ -88,7 +110,10 @@ static class PlanText
             TableField.Count => formats.Count(RowReader.ParseCount(example)) is { } count
                 ? $"{count:0} objects"
                 : Unreadable,
-            TableField.Status => string.Join(" and ", TaskStates.EventsOf(example).Select(e => e.Type)),
+            TableField.Status => string.Join(
+                " and ",
+                TaskStates.EventsOf(ChineseText.Status(example)).Select(e => e.Type)
+            ),
             _ => "text",
         };
 

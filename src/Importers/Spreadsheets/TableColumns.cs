@@ -15,7 +15,8 @@ sealed class TableColumns
     readonly string[] _normalized;
     readonly Dictionary<TableField, int> _indexes = [];
     readonly HashSet<TableField> _guessed = [];
-    readonly bool _isLegacy;
+    readonly bool _isLegacy,
+        _isCurrent;
 
     /// <summary>The first-name and last-name columns, which are combined into one name.</summary>
     (int First, int Last)? _nameParts;
@@ -24,16 +25,19 @@ sealed class TableColumns
     public TableColumns(IReadOnlyList<string> names, TableMapping mapping)
     {
         (_names, _normalized) = (names, [.. names.Select(ColumnNames.Normalize)]);
-        _isLegacy = mapping.IsLegacy;
+        (_isLegacy, _isCurrent) = (mapping.IsLegacy, mapping.IsCurrent);
         foreach (var field in TableFields.All)
             if (mapping.ColumnOf(field) is { Length: > 0 } name)
                 Assign(field, IndexesOf(name), name);
+        if (_isCurrent)
+            _normalized = [.. names.Select(ChineseNames.Normalize)];
         JoinNames();
         foreach (var field in TableFields.All)
             if (mapping.ColumnOf(field) is null)
                 Detect(field);
         if (!_isLegacy)
             Guess(mapping);
+        StatusIndex = IndexOf(TableField.Status);
         if (!Has(TableField.TaskId) && mapping.DefaultOf(TableField.TaskId) is null)
             DropStatus(mapping);
         if (!Has(TableField.Timestamp) && !Has(TableField.Start))
@@ -64,6 +68,14 @@ sealed class TableColumns
     public bool DurationMayBeTimeOfDay =>
         _indexes.TryGetValue(TableField.Duration, out var index) && _normalized[index] == ColumnNames.Time;
 
+    /// <summary>The status column, even if it isn't used because the table has no tasks.</summary>
+    public int? StatusIndex { get; }
+
+    /// <summary>The field that holds the day of a row.</summary>
+    public TableField DateField => Has(TableField.StartDate) ? TableField.StartDate : TableField.Timestamp;
+
+    public int? IndexOf(TableField field) => _indexes.TryGetValue(field, out var index) ? index : null;
+
     public bool Has(TableField field) => _indexes.ContainsKey(field);
 
     /// <summary>Whether the field's column was only guessed, so that it is left out if its values don't fit.</summary>
@@ -84,6 +96,7 @@ sealed class TableColumns
         string At(int index) => index < cells.Count ? cells[index] : "";
         return !_indexes.TryGetValue(field, out var index) ? ""
             : index == _nameParts?.First ? $"{At(index)} {At(_nameParts.Value.Last)}".Trim()
+            : field == TableField.Status && _isCurrent ? ChineseText.Status(At(index))
             : At(index);
     }
 
@@ -152,15 +165,15 @@ sealed class TableColumns
     void Detect(TableField field)
     {
         // Next to a column called "name", an id column usually identifies the person, not the row.
-        if (
+        bool MayBePersonId(int index) =>
             field == TableField.Id
-            && Has(TableField.UserId)
-            && _normalized[_indexes[TableField.UserId]] == ColumnNames.Name
-        )
-            return;
+            && NormalizedName(TableField.UserId) == ColumnNames.Name
+            && (!_isCurrent || _normalized[index] is "id" or "uuid");
         // A column such as "Employee?" holds yes or no, not a name.
         bool IsFree(int index) =>
-            !_indexes.ContainsValue(index) && !(field.IsUserOrProject() && _names[index].TrimEnd().EndsWith('?'));
+            !_indexes.ContainsValue(index)
+            && !MayBePersonId(index)
+            && !(field.IsUserOrProject() && _names[index].TrimEnd().EndsWith('?'));
         if (
             field == TableField.Duration
             && Indexes(i => IsFree(i) && ColumnNames.UnitOf(_normalized[i]) is not null) is { Length: > 0 } withUnit

@@ -27,8 +27,9 @@ sealed record TableFormats(
     /// </summary>
     public bool MidnightsAreDates { get; init; }
 
-    /// <inheritdoc cref="TableMapping.IsLegacy"/>
-    public bool IsLegacy { get; init; }
+    public TableReading Reading { get; init; } = TableReading.Current;
+
+    public bool IsLegacy => Reading == TableReading.First;
 
     /// <summary>Whether times of day are written like <c>9.00</c>, so that <c>0.30</c> isn't a part of a day.</summary>
     public bool HasDottedTimes { get; init; }
@@ -38,7 +39,7 @@ sealed record TableFormats(
     /// <returns>Null if the text isn't a valid time.</returns>
     public CellTime? Time(TableField field, string text)
     {
-        if (ClockText.Parse(field, text, IsLegacy, HasDottedTimes) is not { } time)
+        if (ClockText.Parse(field, text, Reading, HasDottedTimes) is not { } time)
             return null;
         var date = time.Date(Order);
         return time.HasDate && date is null
@@ -59,7 +60,7 @@ sealed record TableFormats(
 
     /// <returns>Null if the text isn't a valid duration.</returns>
     public double? Milliseconds(string text) =>
-        ParsedDuration.Parse(text) is { } duration && !(IsLegacy && duration.IsNewForm)
+        ParsedDuration.Parse(text) is { } duration && duration.Since <= Reading
             ? duration.Milliseconds(Unit, Sign)
             : null;
 
@@ -69,7 +70,7 @@ sealed record TableFormats(
     /// <returns>Null if the text isn't a valid duration.</returns>
     public double? BreakMilliseconds(string text) =>
         text.ToLowerInvariant() is "no" or "none" or "nil" or "no break" ? 0
-        : ParsedDuration.Parse(text) is not { } duration ? null
+        : ParsedDuration.Parse(text) is not { } duration || duration.Since > Reading ? null
         : !duration.IsNumber
         && duration.Milliseconds(DurationUnit.Hours, Sign) is < BreakHoursMax * 3_600_000 and var ms
             ? ms

@@ -29,16 +29,20 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
     public async Task<Problem?> ReadAsync(ImportFile file, ImportSession session, CancellationToken cancellationToken)
     {
         if (file.Workbook is { } workbook)
-            return await new Workbooks.SheetImport(workbook, this, session).ReadAsync(mapping.Sheet, cancellationToken);
+            return await new Workbooks.SheetImport(workbook, mapping, session).ReadAsync(
+                mapping.Sheet,
+                cancellationToken
+            );
         var (plan, problem) = await TablePlanner.PlanAsync(file, mapping, cancellationToken);
         if (plan is null)
             return problem;
         session.Columns = plan.Columns;
         session.Header = PlanText.Header(plan.Rows);
+        session.Sample = await PlanText.SampleAsync(file, plan.Rows, cancellationToken);
         session.Format = plan.Preset?.Format ?? session.Format;
         foreach (var (reason, detail) in plan.Warnings)
             session.Warn(reason, detail);
-        var legacy = await TablePlanner.PlanLegacyAsync(file, plan.Rows, mapping, cancellationToken);
+        var legacy = await TablePlanner.PlanLegacyAsync(file, plan, mapping, cancellationToken);
         var today = await CheckAsync(file, plan, legacy, session, cancellationToken);
 
         // Invalid rows are rejected individually. The plan has already found any problem with the table as a whole.
@@ -49,7 +53,7 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
             new WorkTimeline(plan.Formats.Zone, session.ReceivedAt, today)
         );
         var writer = new RowWriter(plan, session);
-        await foreach (var row in plan.Rows.ReadAsync(file, cancellationToken))
+        await foreach (var row in plan.ReadAsync(file, cancellationToken))
             await writer.AddAsync(reader.Read(row), cancellationToken);
         await writer.CompleteAsync(cancellationToken);
         return null;
@@ -60,7 +64,7 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
     static async Task<IReadOnlyDictionary<string, TimeSpan>> CheckAsync(
         ImportFile file,
         TablePlan plan,
-        TablePlan? legacy,
+        IReadOnlyList<TablePlan> legacy,
         ImportSession session,
         CancellationToken cancellationToken
     )
@@ -68,13 +72,15 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
         var timeline = new WorkTimeline(plan.Formats.Zone, session.ReceivedAt);
         var reader = new TableReader(plan, legacy, file, timeline);
         var (unused, resaved) = (new UnusedColumns(plan), new ResaveCheck(plan.Formats.Zone, session));
-        await foreach (var cells in plan.Rows.ReadAsync(file, cancellationToken))
+        var check = new CellCheck(plan);
+        await foreach (var cells in plan.ReadAsync(file, cancellationToken))
             if (reader.Read(cells) is { Work: not null } row)
             {
                 unused.Add(row);
+                check.Add(row);
                 resaved.Add(row);
             }
-        foreach (var (reason, detail) in unused.Warnings())
+        foreach (var (reason, detail) in unused.Warnings().Concat(check.Warnings))
             session.Warn(reason, detail);
         await resaved.WarnAsync(cancellationToken);
         return timeline.WorkedToday;

@@ -38,7 +38,11 @@ sealed class TableMapping
             Parameter("decimal_sign", (m, text) => m.SetSign(text)),
             Parameter("time_zone", (m, text) => m.SetZone(text)),
             Parameter("sheet", (m, text) => m.SetSheet(text)),
-            // ImportQuery reads these.
+            Parameter("fill_down", (m, text) => m.SetFillDown(text)),
+            Parameter("total_rows", (m, text) => m.SetTotalRows(text)),
+            Parameter("day_cells", (m, text) => m.SetDayCells(text)),
+            Parameter("month", (m, text) => m.SetMonth(text)),
+            // ImportQuery reads these. They are listed to be suggested for a misspelled name.
             Parameter("source", (_, _) => null),
             Parameter("dry_run", (_, _) => null),
             Parameter("api_key", (_, _) => null),
@@ -49,11 +53,23 @@ sealed class TableMapping
     Dictionary<TableField, string> _columns = [],
         _defaults = [];
 
-    /// <summary>
-    /// Turns off every rule that was added after the first release with table imports. A row's id depends on how it is
-    /// read, so this reading finds the rows that were imported then. It must never change.
-    /// </summary>
-    public bool IsLegacy { get; private set; }
+    public TableReading Reading { get; private set; } = TableReading.Current;
+
+    public bool IsLegacy => Reading == TableReading.First;
+
+    public bool IsCurrent => Reading == TableReading.Current;
+
+    /// <summary>The fields whose empty cells take the value above them, or null to detect them.</summary>
+    public IReadOnlyList<TableField>? FillDown { get; private set; }
+
+    /// <summary>Whether a row with a person and a date is work even if it is labeled like a total.</summary>
+    public bool KeepsTotals { get; private set; }
+
+    /// <summary>What a table with one column per day holds: hours, minutes or count. Null to detect it.</summary>
+    public string? DayCells { get; private set; }
+
+    /// <summary>The month of the first day column, as its first day.</summary>
+    public DateOnly? Month { get; private set; }
 
     public DurationUnit? Unit { get; private set; }
 
@@ -78,6 +94,8 @@ sealed class TableMapping
         mapping = new TableMapping();
         foreach (var (name, values) in parameters)
         {
+            if (ImportQuery.Has(name))
+                continue;
             if (!Parameters.TryGetValue(name, out var read))
                 return Unknown(NearNames.Shown(name));
             var error = values.Count == 1 ? read(mapping, values[0]!.Trim()) : "is given twice. Remove one of them.";
@@ -87,13 +105,14 @@ sealed class TableMapping
         return null;
     }
 
-    /// <summary>The same parameters for the legacy reading.</summary>
-    public TableMapping ToLegacy()
+    /// <summary>The same parameters for an earlier reading.</summary>
+    public TableMapping For(TableReading reading)
     {
-        var legacy = Copy();
-        legacy.IsLegacy = true;
-        legacy._columns = _columns.Where(c => c.Key.IsLegacy()).ToDictionary();
-        return legacy;
+        var earlier = Copy();
+        earlier.Reading = reading;
+        if (earlier.IsLegacy)
+            earlier._columns = _columns.Where(c => c.Key.IsLegacy()).ToDictionary();
+        return earlier;
     }
 
     /// <summary>A copy with further parameters, which must be valid.</summary>
@@ -145,6 +164,33 @@ sealed class TableMapping
     {
         Sheet = text;
         return text.Length == 0 ? "must be the name or number of a sheet." : null;
+    }
+
+    string? SetFillDown(string text)
+    {
+        var names = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).ToHashSet();
+        FillDown = [.. Layout.FillDown.Fields.Where(f => names.Contains(f.Parameter()))];
+        return FillDown.Count == names.Count
+            ? null
+            : "must be empty, or list some of user_id, timestamp, start_date and project_id, separated by commas.";
+    }
+
+    string? SetTotalRows(string text)
+    {
+        KeepsTotals = text == "keep";
+        return text is "keep" or "skip" ? null : "must be skip or keep.";
+    }
+
+    string? SetDayCells(string text)
+    {
+        DayCells = text;
+        return text is "hours" or "minutes" or "count" ? null : "must be hours, minutes or count.";
+    }
+
+    string? SetMonth(string text)
+    {
+        Month = ParsedTime.Parse($"{text}-01")?.Date(DateOrder.YearFirst);
+        return Month is null ? "must be a year and a month, such as 2026-11." : null;
     }
 
     string? SetUnit(string text)

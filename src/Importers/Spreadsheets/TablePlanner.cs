@@ -3,6 +3,7 @@ using Pipeline.Hosting.Http;
 using Pipeline.Importers.Files;
 using Pipeline.Importers.Spreadsheets.Cells;
 using Pipeline.Importers.Spreadsheets.Columns;
+using Pipeline.Importers.Spreadsheets.Layout;
 using Pipeline.Importers.Spreadsheets.Rows;
 
 namespace Pipeline.Importers.Spreadsheets;
@@ -22,6 +23,18 @@ sealed record TablePlan(
     public TablePreset? Preset { get; init; }
 
     public IReadOnlyList<ImportWarning> Warnings { get; init; } = [];
+
+    /// <summary>The names of the cells that <see cref="ReadAsync"/> returns. Columns beyond the header have an empty one.</summary>
+    public IReadOnlyList<string> Names { get; init; } = [];
+
+    /// <summary>Null unless the table has one column per day.</summary>
+    public DayColumns? Days { get; init; }
+
+    /// <summary>Why no row can be imported, or null. Rows that earlier releases stored are still recognized.</summary>
+    public RowError? RowError { get; init; }
+
+    public IAsyncEnumerable<TableRow> ReadAsync(ImportFile file, CancellationToken cancellationToken) =>
+        Days?.ExpandAsync(Rows.ReadAsync(file, cancellationToken)) ?? Rows.ReadAsync(file, cancellationToken);
 }
 
 /// <summary>
@@ -35,6 +48,48 @@ static class TablePlanner
         CancellationToken cancellationToken
     )
     {
+        var (plan, problem) = await PlanOneAsync(file, mapping, cancellationToken);
+        // A newly recognized column must not make a table fail that could be imported before.
+        if (
+            mapping.IsCurrent
+            && problem is { Code: "ambiguous_table" or "unreadable_column" }
+            && await PlanOneAsync(file, mapping.For(TableReading.Second), cancellationToken) is ({ } earlier, _)
+        )
+        {
+            var warning = new ImportWarning(
+                "earlier_rules",
+                $"{problem.Detail} Until then, the table is read by the rules of release 0.2.0."
+            );
+            return (earlier with { Warnings = [warning, .. earlier.Warnings] }, null);
+        }
+        return (plan, problem);
+    }
+
+    /// <returns>The earlier readings that accept the table, newest first.</returns>
+    public static async Task<IReadOnlyList<TablePlan>> PlanLegacyAsync(
+        ImportFile file,
+        TablePlan current,
+        TableMapping mapping,
+        CancellationToken cancellationToken
+    )
+    {
+        List<TablePlan> plans = [];
+        for (
+            var reading = current.Mapping.Reading - 1;
+            current.Days is null && reading >= TableReading.First;
+            reading--
+        )
+            if (await PlanOneAsync(file, mapping.For(reading), cancellationToken) is ({ } plan, _))
+                plans.Add(plan);
+        return plans;
+    }
+
+    static async Task<(TablePlan? Plan, Problem? Problem)> PlanOneAsync(
+        ImportFile file,
+        TableMapping mapping,
+        CancellationToken cancellationToken
+    )
+    {
         try
         {
             var rows = await TableRows.OpenAsync(
@@ -42,15 +97,26 @@ static class TablePlanner
                 names => new TableColumns(names, mapping).Count,
                 cancellationToken
             );
-            var preset = TablePreset.Find(rows.Columns);
-            var (plan, problem) = await ScanAsync(
-                file,
-                rows,
-                preset?.Apply(mapping, rows.Columns) ?? mapping,
-                preset,
-                cancellationToken
+            var preset = mapping.IsLegacy ? null : TablePreset.Find(rows.Columns);
+            mapping = preset?.Apply(mapping, rows.Columns) ?? mapping;
+            // Programs write every value, so an empty cell doesn't repeat the one above.
+            if (mapping.FillDown is null && (preset is not null || rows.Header is null))
+                mapping = mapping.With(("fill_down", ""));
+            var days = mapping.IsCurrent ? DayColumns.Find(rows, mapping) : null;
+            var (plan, problem) = days?.Resolve(out mapping) is { } unclear
+                ? (null, unclear)
+                : await ScanAsync(file, rows, days, mapping, preset, cancellationToken);
+            if (problem is null)
+                return (plan, null);
+            var recognized = PlanText.Recognized(rows, new TableColumns(days?.Names ?? rows.Columns, mapping));
+            var sample = await PlanText.SampleAsync(file, rows, cancellationToken);
+            return (
+                null,
+                problem with
+                {
+                    Extensions = [("header", PlanText.Header(rows)), ("sample", sample), ("columns", recognized)],
+                }
             );
-            return (plan, problem is null ? null : problem with { Extension = ("header", PlanText.Header(rows)) });
         }
         catch (InvalidDataException e)
         {
@@ -58,45 +124,95 @@ static class TablePlanner
         }
     }
 
-    /// <returns>
-    /// Null if the legacy reading rejects the table, so that none of its rows can be stored that way.
-    /// </returns>
-    public static async Task<TablePlan?> PlanLegacyAsync(
-        ImportFile file,
-        TableRows rows,
-        TableMapping mapping,
-        CancellationToken cancellationToken
-    ) => (await ScanAsync(file, rows, mapping.ToLegacy(), preset: null, cancellationToken)).Plan;
-
     static async Task<(TablePlan? Plan, Problem? Problem)> ScanAsync(
         ImportFile file,
         TableRows rows,
+        DayColumns? days,
         TableMapping mapping,
         TablePreset? preset,
         CancellationToken cancellationToken
     )
     {
-        var columns = new TableColumns(rows.Columns, mapping);
+        if (mapping is { IsCurrent: true, DayCells: not null } && days is null)
+            return (
+                null,
+                TableProblems.MissingColumn(
+                    "day_cells",
+                    "The table has a date column, or no columns that are named after days. Remove the parameter day_cells."
+                )
+            );
+        var names = days?.Names ?? rows.Columns;
+        var columns = new TableColumns(names, mapping);
         if (columns.Problem is { } invalid)
-            return (null, rows.ArrayField is { } arrayField ? WrappedArray(arrayField) : invalid);
+            return (
+                null,
+                rows.ArrayField is { } arrayField ? WrappedArray(arrayField)
+                : invalid is { Code: "missing_column", Parameter: "timestamp" } ? UnusedDates(rows, columns) ?? invalid
+                : invalid
+            );
         // JSON numbers always use a decimal point, and so do the known tools.
         var sign = rows.Header is null || preset is not null ? DecimalSign.Point : DecimalSign.Unknown;
         var scan = new TableScan(columns, mapping, sign);
-        await foreach (var row in rows.ReadAsync(file, cancellationToken))
-            scan.Add(row);
+        var (layout, punches) = (new RowLayout(names, columns, mapping), new ClockPunches(names, columns, mapping));
+        var written = rows.ReadAsync(file, cancellationToken);
+        await foreach (var source in days?.ExpandAsync(written) ?? written)
+            if (layout.Read(source) is ({ Error: null } row, null or IgnoredRows.TimeOff or IgnoredRows.Unfinished))
+            {
+                scan.Add(row);
+                punches.Add(row);
+            }
         var problem = scan.Resolve(out var formats);
-        if (Revise(mapping, columns, scan, formats, problem) is { } revised)
-            return await ScanAsync(file, rows, revised, preset, cancellationToken);
+        var revised =
+            mapping.FillDown is null && layout.FillDown.Detect() is { Count: > 0 } fields
+                ? mapping.With(("fill_down", string.Join(',', fields.Select(f => f.Parameter()))))
+                : Revise(mapping, columns, scan, formats, problem);
+        if (revised is not null)
+            return await ScanAsync(file, rows, days, revised, preset, cancellationToken);
+        problem ??= scan.HasDates ? null : UnusedDates(rows, columns);
         if (problem is not null)
             return (null, problem);
         var defaults = RowDefaults.Infer(columns, mapping, formats);
+        var width = Math.Min(scan.Examples.Keys.DefaultIfEmpty().Max() + 1, TableRows.ColumnsMax);
+        names = [.. names, .. Enumerable.Repeat("", Math.Max(0, width - names.Count))];
+        var described = PlanText.DescribeColumns(names, columns, scan, formats);
         IReadOnlyList<ColumnReport> report =
         [
-            .. PlanText.DescribeColumns(rows.Columns, columns, scan, formats),
+            .. days?.Describe(described, mapping) ?? described,
             .. PlanText.DescribeDefaults(columns, mapping, formats, defaults),
         ];
-        var plan = new TablePlan(report, rows, columns, mapping, formats, defaults) { Preset = preset };
-        return (plan with { Warnings = [.. Warnings(plan, scan)] }, null);
+        var plan = new TablePlan(report, rows, columns, mapping, formats, defaults)
+        {
+            Preset = preset,
+            Names = names,
+            Days = days,
+            RowError = punches.Resolve(),
+        };
+        return (plan with { Warnings = [.. Warnings(plan, scan), .. layout.Notes.Warnings] }, null);
+    }
+
+    /// <summary>Suggests a column of dates. It isn't chosen automatically, because it may hold dates of birth or hiring.</summary>
+    static Problem? UnusedDates(TableRows rows, TableColumns columns)
+    {
+        bool HasDates(int index) =>
+            !columns.FieldsAt(index).Any()
+            && rows.Head.Any(row =>
+                row.Number > rows.Header
+                && ClockText.Parse(TableField.Timestamp, row.At(index), TableReading.Current, false)
+                    is { HasDate: true }
+            );
+        var choices = rows
+            .Columns.Index()
+            .Where(c => HasDates(c.Index))
+            .Take(5)
+            .Select(c => $"timestamp={(c.Item.Length > 0 ? NearNames.Shown(c.Item) : $"{c.Index + 1}")}")
+            .ToList();
+        return choices.Count == 0
+            ? null
+            : TableProblems.MissingColumn(
+                "timestamp",
+                "No column was recognized as the date of the work. To use a column that holds dates, add the "
+                    + $"parameter {string.Join(" or ", choices)}."
+            );
     }
 
     /// <summary>Corrects the choice of a column whose values don't fit its name. Each call settles one field.</summary>
@@ -134,6 +250,10 @@ static class TablePlanner
 
     static IEnumerable<ImportWarning> Warnings(TablePlan plan, TableScan scan)
     {
+        if (plan.Days is { } days)
+            yield return days.Warning(plan.Mapping);
+        if (plan.RowError is { } error)
+            yield return new(error.Reason, error.Detail);
         foreach (var field in TableFields.All.Where(plan.Fields.Has))
             if (scan.SpellingWarning(field) is { } similar)
                 yield return new(

@@ -10,7 +10,11 @@ namespace Pipeline.Importers.Spreadsheets;
 /// <param name="Location">As the user sees it in the file: <c>row 7</c>, <c>line 7</c> or <c>item 7</c>.</param>
 /// <param name="Cells">In column order, cleaned by <see cref="CellText.Clean"/>. Trailing cells may be missing.</param>
 /// <param name="Error">Why the item isn't a valid row.</param>
-readonly record struct TableRow(int Number, string Location, IReadOnlyList<string> Cells, string? Error = null);
+readonly record struct TableRow(int Number, string Location, IReadOnlyList<string> Cells, string? Error = null)
+{
+    /// <returns>Empty if there is no such cell.</returns>
+    public string At(int? index) => index < Cells.Count ? Cells[index.Value] : "";
+}
 
 /// <summary>The rows of a CSV or JSON file. They can be read more than once.</summary>
 /// <param name="Header">The number of the CSV header row. Null for JSON.</param>
@@ -22,6 +26,9 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
 
     /// <summary>If the file is a single object, its field that holds an array of objects.</summary>
     public string? ArrayField { get; private init; }
+
+    /// <summary>The first rows of a CSV file, including its title and header.</summary>
+    public IReadOnlyList<TableRow> Head { get; private init; } = [];
 
     /// <summary>How many rows are searched for the header, which may follow a title.</summary>
     const int HeadRows = 30;
@@ -40,13 +47,13 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
             return Create(names, null) with { ArrayField = arrayField };
         }
         using var text = new StreamReader(file.Open());
-        var header = CsvText
-            .Rows(text)
-            .Take(HeadRows)
-            .DefaultIfEmpty(new CsvRow(0, []))
-            .MaxBy(r => fieldsIn(CheckCount(r.Cells)));
-        return Create(header.Cells, header.Number);
+        var head = CsvText.Rows(text).Take(HeadRows).ToList();
+        var header = head.DefaultIfEmpty(new CsvRow(0, [])).MaxBy(r => fieldsIn(CheckCount(r.Cells)));
+        return Create(header.Cells, header.Number) with { Head = [.. head.Select(Clean)] };
     }
+
+    static TableRow Clean(CsvRow row) =>
+        new(row.Number, $"row {row.Number}", Array.ConvertAll(row.Cells, CellText.Clean));
 
     static TableRows Create(IReadOnlyList<string> columns, int? header) =>
         columns.FirstOrDefault(c => c.Length > NameCharactersMax) is { } name
@@ -64,11 +71,11 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
     static IEnumerable<TableRow> ReadCsv(ImportFile file, int header, CancellationToken cancellationToken)
     {
         using var text = new StreamReader(file.Open());
-        foreach (var (number, cells) in CsvText.Rows(text))
+        foreach (var row in CsvText.Rows(text))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (number > header)
-                yield return new TableRow(number, $"row {number}", Array.ConvertAll(cells, CellText.Clean));
+            if (row.Number > header)
+                yield return Clean(row);
         }
     }
 

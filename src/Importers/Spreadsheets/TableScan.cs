@@ -48,14 +48,14 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
     /// </summary>
     public bool HasHoursTypes => _hoursTypes > 0 && _hoursTypes * 2 >= _types;
 
+    public bool HasDates => _times.HasDates;
+
     /// <summary>A warning about ids that may be different spellings of one.</summary>
     public string? SpellingWarning(TableField field) => _spellings.WarningFor(field);
 
     /// <exception cref="InvalidDataException">The table has too many rows.</exception>
     public void Add(TableRow row)
     {
-        if (row.Error is not null || !columns.IsWork(row.Cells))
-            return;
         if (++_rows > RowsMax)
             throw new InvalidDataException(
                 $"The table has more than {RowsMax} rows. Split it into smaller files, for example one per month."
@@ -89,7 +89,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
         )
         {
             MidnightsAreDates = _times.MidnightsAreDates,
-            IsLegacy = mapping.IsLegacy,
+            Reading = mapping.Reading,
             HasDottedTimes = _times.HasDottedTimes,
             BreakUnit = ColumnGuesses.UnitIn(columns.NormalizedName(TableField.Break))
                 ?? (_longestBreak < TableFormats.BreakHoursMax ? DurationUnit.Hours : DurationUnit.Minutes),
@@ -141,7 +141,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
 
     bool ReadBreak(string text, string location)
     {
-        if (ParsedDuration.Parse(text) is not { } duration)
+        if (ParsedDuration.Parse(text) is not { } duration || duration.Since > mapping.Reading)
             return false;
         // "Lunch" at 12:30 is more likely when the break began than 12.5 minutes.
         if (
@@ -159,7 +159,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
 
     bool ReadDuration(string text, string location)
     {
-        if (ParsedDuration.Parse(text) is not { } duration || (mapping.IsLegacy && duration.IsNewForm))
+        if (ParsedDuration.Parse(text) is not { } duration || duration.Since > mapping.Reading)
             return false;
         foreach (var number in duration.Numbers)
             _signs.Add(location, text, number);
@@ -186,7 +186,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
             _notFloatIds.Add(field);
         _spellings.Add(field, text);
         if (field == TableField.AnnotationType)
-            (_types, _hoursTypes) = (_types + 1, _hoursTypes + (HoursTypes.IsKnown(text) ? 1 : 0));
+            (_types, _hoursTypes) = (_types + 1, _hoursTypes + (HoursTypes.IsKnown(text, mapping.Reading) ? 1 : 0));
         return true;
     }
 }

@@ -2,11 +2,12 @@ using System.Globalization;
 using Pipeline.Contracts;
 using Pipeline.Hosting.Http;
 using Pipeline.Importers.Recognition;
+using Pipeline.Importers.Spreadsheets;
 
 namespace Pipeline.Importers.Workbooks;
 
 /// <summary>Imports one sheet of a workbook as a table, and reports what a user may not see in the result.</summary>
-sealed class SheetImport(Workbook workbook, IImporter table, ImportSession session)
+sealed class SheetImport(Workbook workbook, TableMapping mapping, ImportSession session)
 {
     const int NamesShownMax = 30;
 
@@ -18,14 +19,18 @@ sealed class SheetImport(Workbook workbook, IImporter table, ImportSession sessi
         if (workbook.Sheets.Count == 0)
             return new Problem(400, "invalid_table", "The workbook is empty. Send a workbook that has a table.");
         Problem? first = null;
-        foreach (var sheet in name is null ? workbook.Sheets.Where(s => !s.IsHidden) : Find(name))
+        foreach (var sheet in name is null ? await CandidatesAsync(cancellationToken) : Find(name))
         {
             var (csv, problem) = await workbook.ReadAsync(sheet, cancellationToken);
             if (csv is null)
                 return problem;
             await using var _ = csv;
             var export = await RecognizedFile.FindAsync(csv, cancellationToken);
-            problem = await table.ReadAsync(csv, session, cancellationToken);
+            problem = await new TableImporter(mapping.With(("sheet", sheet.Name))).ReadAsync(
+                csv,
+                session,
+                cancellationToken
+            );
             if (problem is null)
             {
                 if (export is not null)
@@ -41,6 +46,25 @@ sealed class SheetImport(Workbook workbook, IImporter table, ImportSession sessi
         }
         return first
             ?? Problem.InvalidParameter("sheet", $"must name a sheet that isn't empty: {List(workbook.Sheets)}.");
+    }
+
+    /// <summary>
+    /// The visible sheets, starting with the one that release 0.2.0 chose. An overview by day in front of it can be read
+    /// too, but would count the same work again.
+    /// </summary>
+    async Task<IEnumerable<SheetSurvey>> CandidatesAsync(CancellationToken cancellationToken)
+    {
+        var visible = workbook.Sheets.Where(s => !s.IsHidden).ToList();
+        foreach (var sheet in visible.Count > 1 ? visible : [])
+        {
+            await using var csv = (await workbook.ReadAsync(sheet, cancellationToken)).File;
+            if (csv is null)
+                break;
+            var (_, problem) = await TablePlanner.PlanAsync(csv, mapping.For(TableReading.Second), cancellationToken);
+            if (problem is null || !IsNoTable(problem))
+                return visible.OrderBy(s => s != sheet);
+        }
+        return visible;
     }
 
     static bool IsNoTable(Problem problem) => problem.Code is "missing_column" or "unknown_column" or "invalid_table";

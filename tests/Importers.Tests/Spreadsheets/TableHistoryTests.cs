@@ -116,14 +116,55 @@ public sealed class TableHistoryTests
         }
     }
 
+    /// <summary>The ids in the fixture come from running release 0.2.0. Never edit them.</summary>
     [Fact]
-    public async Task A_row_with_an_id_that_this_release_imported_can_still_grow()
+    public async Task Only_the_rows_that_the_second_release_left_out_are_added()
     {
         await using var store = await Store.MigratedAsync();
-        const string Row = "id,user,project,finished at,hours,images annotated\n7,ada,streets,2026-12-01 12:00,2,";
-        var first = await ImportAsync(Row + "3", history: History(store.Pool));
+        foreach (var line in await File.ReadAllLinesAsync(TestServers.Fixture("table-ids-0.2.0.ndjson"), Encoding.UTF8))
+        {
+            var pinned = JsonNode.Parse(line)!;
+            Guid[] Ids(string name) => [.. pinned[name]!.AsArray().Select(id => Guid.Parse((string)id!))];
+            var (table, ids, hours) = ((string)pinned["table"]!, Ids("ids"), (double)pinned["hours_added"]!);
+            await StoreAsync(store, ids);
+            await store.ExecuteAsync(
+                """
+                INSERT INTO control.imported_rows
+                    (tenant, received_at, row_id, user_id, day, begins_at, ends_at, is_reservation)
+                SELECT $2, now(), unnest($1::uuid[]), 'ada', now(), now(), now(), false
+                """,
+                Ids("recorded_rows"),
+                "default"
+            );
+            var result = await ImportAsync(table, (string)pinned["query"]!, history: History(store.Pool));
+            var added = result with
+            {
+                Events = [.. result.Events.Where(e => !ImportBatchWriter.IdsOf("table", e).Any(ids.Contains))],
+            };
+            Assert.Equal(
+                (table, null, 0, (int)pinned["read_differently"]!, hours, hours > 0),
+                (
+                    table,
+                    result.Problem?.Code,
+                    result.Session.Rejected,
+                    result.Session.LegacyRows,
+                    Imported.HoursOf(added),
+                    added.Events.Count > 0
+                )
+            );
+        }
+    }
+
+    [Theory]
+    [InlineData("images annotated")]
+    [InlineData("数量")]
+    public async Task A_row_with_an_id_that_this_release_imported_can_still_grow(string count)
+    {
+        await using var store = await Store.MigratedAsync();
+        var row = $"id,user,project,finished at,hours,{count}\n7,ada,streets,2026-12-01 12:00,2,";
+        var first = await ImportAsync(row + "3", history: History(store.Pool));
         await StoreAsync(store, [.. first.Events.Select(e => EventIdentity.OfSource("table", e.SourceKey))]);
-        var grown = await ImportAsync(Row + "5", history: History(store.Pool));
+        var grown = await ImportAsync(row + "5", history: History(store.Pool));
         Assert.Equal((5, 0), (grown.Objects.Count(), grown.Session.LegacyRows));
     }
 

@@ -18,6 +18,10 @@ public sealed class TableProblemTests
 
         Assert.Equal(header, Assert.IsAssignableFrom<IEnumerable<string>>(problem.Extensions["header"]));
         Assert.Equal(header, ImportReport.Of(imported.Session, isDryRun: true).Header);
+        string[] row = ["ada", "", "p", "2026-12-01", "2026-12-02"];
+        Assert.Equal(row, Assert.Single(Assert.IsType<string[][]>(problem.Extensions["sample"])));
+        Assert.Equal(row, Assert.Single(imported.Session.Sample!));
+        Assert.Contains(Assert.IsType<ColumnReport[]>(problem.Extensions["columns"]), c => c.ReadAs == "project_id");
     }
 
     [Theory]

@@ -51,8 +51,8 @@ sealed partial record ParsedDuration
     /// <summary>Whether it could also be a time of day, such as <c>09:12:40</c>.</summary>
     public bool MayBeTimeOfDay { get; private set; }
 
-    /// <summary>Whether the legacy reading rejects this form.</summary>
-    public bool IsNewForm { get; private set; }
+    /// <summary>The first reading that accepts this form.</summary>
+    public TableReading Since { get; private set; }
 
     /// <summary>Whether it is a number and nothing else.</summary>
     public bool IsNumber => NeedsUnit && !_isClock;
@@ -80,6 +80,8 @@ sealed partial record ParsedDuration
     {
         var duration = new ParsedDuration();
         text = CellText.Ascii(text);
+        if (ChineseText.HasHan(text))
+            (text, duration.Since) = (ChineseText.Duration(text), TableReading.Current);
         if (ParsedNumber.TryParse(text, out var number))
             duration._parts.Add((number, null));
         else if (Clock().Match(text) is { Success: true } clock)
@@ -94,7 +96,7 @@ sealed partial record ParsedDuration
         }
         else if (WithDays().Match(text) is { Success: true } iso)
         {
-            duration.IsNewForm = true;
+            duration.Since = TableReading.Second;
             foreach (var (name, seconds) in ((string, int)[])[("d", 86_400), ("h", 3600), ("m", 60), ("s", 1)])
                 if (iso.Groups[name] is { Success: true } part)
                 {

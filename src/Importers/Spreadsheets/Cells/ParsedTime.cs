@@ -57,7 +57,7 @@ sealed partial record ParsedTime
     public string? ZoneName { get; private set; }
 
     /// <summary>Whether it is a morning hour without AM, which may mean the afternoon.</summary>
-    public bool MayBeAfternoon { get; private set; }
+    public bool MayBeAfternoon { get; set; }
 
     /// <summary>Whether the legacy reading rejects this form.</summary>
     public bool IsNewForm { get; private set; }

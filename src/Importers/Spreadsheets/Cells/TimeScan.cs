@@ -20,6 +20,8 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
     /// <inheritdoc cref="TableFormats.HasDottedTimes"/>
     public bool HasDottedTimes { get; private set; }
 
+    public bool HasDates { get; private set; }
+
     /// <returns>False if the text isn't a time.</returns>
     public bool Add(TableField field, string text, string location)
     {
@@ -29,8 +31,9 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
             if (_decimal is null && ClockText.IsDecimal(text))
                 _decimal = (field, $"{NearNames.Shown(text)} ({location})");
         }
-        if (ClockText.Parse(field, text, mapping.IsLegacy, HasDottedTimes) is not { } time)
+        if (ClockText.Parse(field, text, mapping.Reading, HasDottedTimes) is not { } time)
             return false;
+        HasDates |= time.HasDate;
         _orders.Add(location, text, time);
         if (time.ZoneName is { } name && ZoneAbbreviations.OffsetOf(name, mapping.Zone) is null)
             _ambiguousZone ??= $"{name} ({location})";

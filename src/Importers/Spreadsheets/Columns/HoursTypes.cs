@@ -14,9 +14,21 @@ static class HoursTypes
             + "annual leave, paid leave, unpaid leave, pto, time off, paid time off, day off, absence"
     );
 
-    public static bool IsKnown(string text) => Work.Contains(ColumnNames.Normalize(text)) || IsTimeOff(text);
+    static readonly HashSet<string> CurrentWork = Words("正常, 加班, 出勤, 白班, 夜班, 标注, 审核, 质检, 培训, 会议"),
+        CurrentTimeOff = Words(
+            "off, absent, on leave, bank holiday, rest day, weekend, 休, 假, 休息, 午休, 休假, 请假, 病假, 事假, 年假, 调休, "
+                + "特休, 节假日, 缺勤, 旷工"
+        );
 
-    public static bool IsTimeOff(string text) => TimeOff.Contains(ColumnNames.Normalize(text));
+    public static bool IsKnown(string text, TableReading reading) =>
+        Contains(Work, CurrentWork, text, reading) || IsTimeOff(text, reading);
+
+    public static bool IsTimeOff(string text, TableReading reading = TableReading.Current) =>
+        Contains(TimeOff, CurrentTimeOff, text, reading);
+
+    static bool Contains(HashSet<string> words, HashSet<string> current, string text, TableReading reading) =>
+        ColumnNames.Normalize(Cells.ChineseText.Simplify(text)) is var word
+        && (words.Contains(word) || (reading == TableReading.Current && current.Contains(word)));
 
     static HashSet<string> Words(string words) => [.. words.Split(", ")];
 }

@@ -25,7 +25,7 @@ sealed partial class UnusedColumns(TablePlan plan)
     readonly Column[] _columns =
     [
         .. plan
-            .Rows.Columns.Index()
+            .Names.Index()
             .Where(c => !plan.Fields.FieldsAt(c.Index).Any())
             .Select(c => new Column(c.Index, c.Item.Length > 0 ? c.Item : $"{c.Index + 1}")),
     ];
@@ -103,7 +103,7 @@ sealed partial class UnusedColumns(TablePlan plan)
 
     sealed class Column(int index, string name)
     {
-        readonly string _normalized = ColumnNames.Normalize(name);
+        readonly string _normalized = ChineseNames.Normalize(name);
         int _times,
             _durations,
             _numbers,
@@ -118,9 +118,9 @@ sealed partial class UnusedColumns(TablePlan plan)
 
         public bool Agrees { get; set; } = true;
 
-        public DurationUnit? Unit { get; } = ColumnGuesses.UnitIn(ColumnNames.Normalize(name));
+        public DurationUnit? Unit { get; } = ColumnGuesses.UnitIn(ChineseNames.Normalize(name));
 
-        public bool IsBreak { get; } = ColumnGuesses.MentionsBreak(ColumnNames.Normalize(name));
+        public bool IsBreak { get; } = ColumnGuesses.MentionsBreak(ChineseNames.Normalize(name));
 
         /// <summary>The field that the column resembles, or null.</summary>
         public TableField? Kind =>
@@ -150,7 +150,7 @@ sealed partial class UnusedColumns(TablePlan plan)
                 // Larger numbers may be serial dates or Unix times.
                 _smallNumbers += ParsedTime.Parse(text) is { HasDate: true } ? 0 : 1;
             }
-            else if (ParsedTime.Parse(text) is not null)
+            else if (ClockText.Parse(TableField.Timestamp, text, TableReading.Current, false) is not null)
                 _times++;
             else if (ParsedDuration.Parse(text) is not null)
                 _durations++;

@@ -18,8 +18,8 @@ sealed class GarbledRows(TableMapping mapping, ImportSession session)
             return;
         var candidates = (
             from row in rows.Index()
-            from reading in new[] { row.Item, row.Item.Legacy }
-            where reading?.Work is not null
+            from reading in row.Item.Earlier.Prepend(row.Item)
+            where reading.Work is not null
             let garbled = Garble(reading, garble)
             where garbled.Work != reading.Work
             select (

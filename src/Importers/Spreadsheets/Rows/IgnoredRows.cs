@@ -6,5 +6,7 @@ static class IgnoredRows
     public const string Totals = "totals",
         TimeOff = "breaks and time off",
         NotStarted = "tasks that aren't started",
+        Unfinished = "abandoned submissions",
+        Headings = "headings",
         WithoutPersonAndTime = "rows without a person and a time";
 }

@@ -32,7 +32,13 @@ sealed class RowReader(TablePlan plan)
         (_cells, _error, Warning) = (cells, null, null);
         var (user, project) = (Key(TableField.UserId), Key(TableField.ProjectId));
         if (user is null || project is null)
-            Reject("missing_value", $"{(user is null ? "user_id" : "project_id")} is empty. Fill in the cell.");
+        {
+            var empty = user is null ? "user_id" : "project_id";
+            Reject(
+                "missing_value",
+                $"{empty} is empty. Fill in the cell. To use the value above it, add the parameter fill_down={empty}."
+            );
+        }
         var milliseconds = plan.Formats.Milliseconds(plan.Fields.Cell(TableField.Duration, cells));
         var (start, end) = _times.Read(cells, milliseconds);
         var pause = _times.ReadBreak(cells);
@@ -105,6 +111,8 @@ sealed class RowReader(TablePlan plan)
             return plan.Mapping.DefaultOf(field);
         if (field.IsUserOrProject() && (text is ['#', .., '!'] or "#NAME?"))
             Reject("invalid_id", $"{field.Parameter()} is the error {NearNames.Shown(text)}. Fix the cell's formula.");
+        if (field == TableField.TaskId && plan.Mapping.IsCurrent && !IdRules.IsValid(text))
+            text = TaskText.ToId(text);
         if (!IdRules.IsValid(text))
             Reject(
                 "invalid_id",
@@ -180,7 +188,8 @@ sealed class RowReader(TablePlan plan)
         var text = plan.Fields.Cell(TableField.Count, _cells);
         if (text.Length == 0)
             return (plan.Defaults.ObjectsOf(hasTime), plan.Defaults.ObjectsOf(hasTime));
-        var count = ParseCount(text);
+        // 2万 is 20,000, and not 2 followed by a word.
+        var count = plan.Mapping.IsCurrent && text.AsSpan().ContainsAny("百千万萬") ? null : ParseCount(text);
         if (plan.Formats.Count(count) is >= 0 and <= RowEvents.ObjectsMax and var created)
             return ((int)created, (int)count!.Value.Whole!);
         Reject(

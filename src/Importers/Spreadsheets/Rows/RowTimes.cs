@@ -5,7 +5,8 @@ namespace Pipeline.Importers.Spreadsheets.Rows;
 /// <summary>Combines several cells into the start and end of a row's work.</summary>
 sealed class RowTimes(TableColumns columns, TableFormats formats)
 {
-    static readonly TimeSpan HalfDay = TimeSpan.FromHours(12);
+    static readonly TimeSpan HalfDay = TimeSpan.FromHours(12),
+        NightShiftMax = TimeSpan.FromHours(14);
 
     /// <summary>Whether the last row's end had no AM or PM and was read as PM.</summary>
     public bool AssumedAfternoon { get; private set; }
@@ -27,7 +28,11 @@ sealed class RowTimes(TableColumns columns, TableFormats formats)
             (end, clock) = (clock, default);
         if ((end.Date ?? start.Date) is not { } date)
         {
-            Error ??= new RowError("missing_value", "The row has no date. Fill in the cell.");
+            Error ??= new RowError(
+                "missing_value",
+                "The row has no date. Fill in the cell. To use the date above it, add the parameter "
+                    + $"fill_down={columns.DateField.Parameter()}."
+            );
             return default;
         }
         var ended = new WallTime(
@@ -44,7 +49,8 @@ sealed class RowTimes(TableColumns columns, TableFormats formats)
             && (start.Date ?? date) == date
             && ended.TimeOfDay < began
             && ended.TimeOfDay + HalfDay > began
-            && !(milliseconds >= HalfDay.TotalMilliseconds);
+            && !(milliseconds >= HalfDay.TotalMilliseconds)
+            && !IsNightShift(columns.Cell(TableField.Start, cells), began, ended.TimeOfDay);
         if (AssumedAfternoon)
             ended = ended with { TimeOfDay = ended.TimeOfDay + HalfDay };
         // Work that starts in the evening and ends in the morning spans midnight.
@@ -56,6 +62,13 @@ sealed class RowTimes(TableColumns columns, TableFormats formats)
             ended = ended with { Date = date.AddDays(1) };
         return (new WallTime(start.Date ?? date, began, start.Offset), ended);
     }
+
+    /// <summary>From 18:00 to 7:00 isn't one hour, because the start shows that the row uses a 24-hour clock.</summary>
+    bool IsNightShift(string start, TimeSpan began, TimeSpan? ended) =>
+        formats.Reading == TableReading.Current
+        && began.Hours > 12
+        && start.Contains($"{began.Hours}", StringComparison.Ordinal)
+        && ended + TimeSpan.FromDays(1) - began <= NightShiftMax;
 
     /// <summary>The time from the start to the end of the row's break. Zero if it has none.</summary>
     public TimeSpan ReadBreak(IReadOnlyList<string> cells)

@@ -1,12 +1,14 @@
 using Pipeline.Contracts.Events;
 using Pipeline.Importers.Files;
-using Pipeline.Importers.Spreadsheets.Columns;
+using Pipeline.Importers.Spreadsheets.Layout;
 
 namespace Pipeline.Importers.Spreadsheets.Rows;
 
 /// <summary>A row under one reading. It has work, an error, or a reason to be ignored.</summary>
 sealed record ReadRow(TableRow Source)
 {
+    public TableReading Reading { get; init; } = TableReading.Current;
+
     public WorkEntry? Work { get; init; }
 
     public RowError? Error { get; init; }
@@ -30,8 +32,14 @@ sealed record ReadRow(TableRow Source)
 
     public string? AlternateKey { get; init; }
 
-    /// <summary>The same row under the legacy reading, or null if that gives the same work or none.</summary>
+    /// <summary>
+    /// The same row under the latest earlier reading that gives other work, or null. It links to the reading before it
+    /// in the same way.
+    /// </summary>
     public ReadRow? Legacy { get; init; }
+
+    /// <summary>All earlier readings that differ, newest first.</summary>
+    public IEnumerable<ReadRow> Earlier => Legacy?.Earlier.Prepend(Legacy) ?? [];
 
     public IEnumerable<ImportedEvent> Events(ImportSession session) =>
         RowEvents
@@ -58,39 +66,35 @@ sealed record ReadRow(TableRow Source)
 }
 
 /// <summary>Reads the rows of a table in order, because a row's key and time depend on the rows before it.</summary>
-/// <param name="legacy">The plan of the legacy reading, or null if there is none.</param>
-sealed class TableReader(TablePlan plan, TablePlan? legacy, ImportFile file, WorkTimeline timeline)
+/// <param name="legacy">The plans of the earlier readings, newest first.</param>
+sealed class TableReader(TablePlan plan, IReadOnlyList<TablePlan> legacy, ImportFile file, WorkTimeline timeline)
 {
     readonly RowReader _reader = new(plan);
     readonly RowKeys _keys = new();
     readonly AlternateKeys _alternateKeys = new(plan, file);
-    readonly TableReader? _legacy = legacy is null ? null : new(legacy, null, file, timeline.Restart());
+    readonly RowLayout _layout = new(plan.Names, plan.Fields, plan.Mapping);
+    readonly EarlierReader[] _oldestFirst =
+    [
+        .. legacy.Reverse().Select(old => new EarlierReader(old, new(old, [], file, timeline.Restart()))),
+    ];
 
     public ReadRow Read(TableRow source)
     {
         var row = ReadOwn(source);
-        return _legacy?.Read(source) is { Work: not null } old && (old.Key != row.Key || old.Work != row.Work)
-            ? row with
-            {
-                Legacy = old,
-            }
-            : row;
+        foreach (var earlier in _oldestFirst)
+            if (earlier.Read(source, row) is { } old)
+                row = row with { Legacy = old with { Legacy = row.Legacy } };
+        return row;
     }
 
-    string? WhyIgnored(IReadOnlyList<string> cells) =>
-        plan.Fields.IsWork(cells)
-            ? (HoursTypes.IsTimeOff(plan.Fields.Cell(TableField.HoursType, cells)) ? IgnoredRows.TimeOff : null)
-        : plan.Fields.IsTotal(cells) ? IgnoredRows.Totals
-        : Cells.TaskStates.IsToDo(plan.Fields.Cell(TableField.Status, cells)) ? IgnoredRows.NotStarted
-        : IgnoredRows.WithoutPersonAndTime;
-
-    ReadRow ReadOwn(TableRow source)
+    ReadRow ReadOwn(TableRow written)
     {
-        var row = new ReadRow(source);
+        var (source, ignored) = _layout.Read(written);
+        var row = new ReadRow(source) { Reading = plan.Mapping.Reading };
         if (source.Error is not null)
             return row with { Error = new RowError("unreadable_row", source.Error) };
         var work = _reader.Read(source.Cells, out var error);
-        row = row with { Stated = _reader.Stated, Ignored = WhyIgnored(source.Cells) };
+        row = row with { Stated = _reader.Stated, Ignored = ignored };
         // The default count applies only to rows of work.
         if (row.Ignored is not null)
             return plan.Fields.Cell(TableField.Count, source.Cells).Length > 0
@@ -99,6 +103,8 @@ sealed class TableReader(TablePlan plan, TablePlan? legacy, ImportFile file, Wor
                 {
                     Stated = row.Stated with { Objects = null },
                 };
+        if (plan.RowError is not null)
+            return row with { Error = plan.RowError, Stated = row.Stated with { Objects = null } };
         if (work is null)
             return row with { Error = error };
         if (timeline.Place(work, out var time) is { } misplaced)
