@@ -90,6 +90,7 @@ static class CommandLine
         root.Subcommands.Add(TaskCommands.MakeWorkers());
         root.Subcommands.Add(ConnectCommands.Make());
         root.Subcommands.Add(ImportCommand.Make());
+        root.Subcommands.Add(UploadCommands.Make());
         root.Subcommands.Add(ExportCommand.Make());
         root.Subcommands.Add(BackupCommands.MakeBackup(settings));
         root.Subcommands.Add(BackupCommands.MakeRestore(settings));

@@ -8,7 +8,7 @@ namespace Pipeline.Importers;
 /// <summary>The query parameters that every importer accepts.</summary>
 sealed class ImportQuery
 {
-    const int SourceCharactersMax = 40;
+    public const int SourceCharactersMax = 40;
 
     [FromQuery(Name = "source")]
     [Description(
@@ -25,12 +25,24 @@ sealed class ImportQuery
     [Description($"The encoding of a text file, such as {EncodingNames.Examples}. By default, it is detected.")]
     public string? Encoding { get; init; }
 
+    [FromQuery(Name = "file_name"), Description("The name of the file, for the list of imports.")]
+    public string? FileName { get; init; }
+
+    [FromQuery(Name = "replace")]
+    [Description("The ids of the imports that this file replaces, with commas between them. Needs the scope team.")]
+    public string? Replace { get; init; }
+
     /// <summary>Authentication reads it. It is declared here so that it is documented and not rejected.</summary>
     [FromQuery(Name = "api_key"), Description("A producer API key, for tools that can't send headers.")]
     public string? ApiKey { get; init; }
 
     public static bool Has(string parameter) =>
-        parameter.ToLowerInvariant() is "source" or "dry_run" or "encoding" or "api_key";
+        parameter.ToLowerInvariant() is "source" or "dry_run" or "encoding" or "file_name" or "replace" or "api_key";
+
+    public bool IsDryRun() => DryRun?.ToLowerInvariant() is "" or "true" or "1";
+
+    /// <summary>Call <see cref="Validate"/> first.</summary>
+    public Guid[] ReplacedIds() => [.. (Replace?.Split(',') ?? []).Select(Guid.Parse).Distinct()];
 
     /// <returns>Null if the parameter is missing or invalid.</returns>
     public System.Text.Encoding? FindEncoding() => string.IsNullOrEmpty(Encoding) ? null : EncodingNames.Find(Encoding);
@@ -43,7 +55,7 @@ sealed class ImportQuery
     {
         var source = SourceOr(tool);
         var dryRun = DryRun?.ToLowerInvariant();
-        isDryRun = dryRun is "" or "true" or "1";
+        isDryRun = IsDryRun();
         if (source.Length > SourceCharactersMax || !source.All(c => char.IsAsciiLetterOrDigit(c) || "-_.".Contains(c)))
             return Problem.InvalidParameter(
                 "source",
@@ -52,6 +64,8 @@ sealed class ImportQuery
             );
         if (!string.IsNullOrEmpty(Encoding) && FindEncoding() is null)
             return Problem.InvalidParameter("encoding", $"must name an encoding, such as {EncodingNames.Examples}.");
+        if (Replace?.Split(',').All(id => Guid.TryParse(id, out _)) == false)
+            return Problem.InvalidParameter("replace", "must be the ids of imports, with commas between them.");
         return isDryRun || dryRun is null or "false" or "0"
             ? null
             : Problem.InvalidParameter("dry_run", "must be true or false.");

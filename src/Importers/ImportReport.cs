@@ -38,6 +38,12 @@ sealed record ImportReport(
     Accounting.Reconciliation Reconciliation
 )
 {
+    /// <summary>The id for an undo. Null for a dry run, a webhook or a stream.</summary>
+    public Guid? ImportId { get; init; }
+
+    /// <summary>Null for a webhook or a stream, or if PostgreSQL is unavailable.</summary>
+    public Uploads.Rows.ImportChanges? Changes { get; init; }
+
     internal static ImportReport Of(ImportSession session, bool isDryRun) =>
         new(
             isDryRun ? "dry_run"

@@ -20,18 +20,27 @@ sealed class ImportRunner(INameFilter nameFilter, NameStore nameStore, IngestOpt
         CancellationToken cancellationToken
     )
     {
+        session.Encoding = file.TextEncoding;
         try
         {
             return await ReadAsync(importer, file, session, cancellationToken);
         }
         catch (DeliveryFailedException e)
         {
-            var detail =
-                $"The import stopped after {session.Accepted} events. {e.Message} "
-                + "Send the same data again later. Events that are already imported won't be counted twice.";
-            return new Problem(503, "not_taken", detail) { RetryAfter = options.RetryAfter };
+            return Stopped(session, e.Message, options);
         }
     }
+
+    public static Problem Stopped(ImportSession session, string cause, IngestOptions options) =>
+        new(
+            503,
+            "not_taken",
+            $"The import stopped after {session.Accepted} events. {cause} "
+                + "Send the same data again later. Events that are already imported won't be counted twice."
+        )
+        {
+            RetryAfter = options.RetryAfter,
+        };
 
     /// <summary>Reads the whole file into the session.</summary>
     /// <returns>Null, or why the file can't be read.</returns>

@@ -59,6 +59,9 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     /// <summary>Null if nothing is remembered between imports, as in unit tests.</summary>
     public Notes.IImportNotes? Notes { get; set; }
 
+    /// <summary>Null if the import isn't listed, such as a webhook or a connector's sync.</summary>
+    public Uploads.Upload? Upload { get; init; }
+
     /// <summary>What earlier imports of tables have stored.</summary>
     public ITableHistory TableHistory { get; set; } = new NoTableHistory();
 

@@ -8,6 +8,7 @@ using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Http.Queries;
 using Pipeline.Importers;
 using Pipeline.Importers.Connectors.Api;
+using Pipeline.Importers.Uploads.Api;
 using Pipeline.Ingest.Demo;
 using Pipeline.Ingest.Docs;
 using Pipeline.Ingest.Events;
@@ -62,12 +63,14 @@ static class IngestEndpoints
         var events = api.MapGroup("").Needs(Scope.Events);
         // A page that sends beacons never sees a response, so rejecting its origin would lose events unnoticed.
         events.MapGroup("").AcceptsAnyOrigin().MapEvents();
-        events.MapImporters();
+        events.MapImporters(ActivatorUtilities.CreateInstance<AuditFilter>(app.Services));
         api.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyLimits.AnalysisFilter>().MapEngines();
         var strict = api.MapGroup("").CheckQuery();
         strict.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyLimits.AnalysisFilter>().MapJobs();
         strict.MapGroup("").Needs(Scope.Figures).MapReporting();
         strict.MapAuditedGroup("").MapPlanChanges(AuditFilter.RecordBody);
+        if (app.Services.GetRequiredService<CorrectionAccess>().IsServed)
+            strict.MapAuditedGroup("").MapUploads(AuditFilter.RecordBody);
         var hasOperations = options.Operations ?? auth.IsOn;
         strict.MapIdentity(auth, hasOperations);
         if (hasOperations)

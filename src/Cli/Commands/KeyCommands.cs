@@ -28,7 +28,7 @@ static class KeyCommands
     static readonly Option<string> Role = new("--role")
     {
         Description =
-            "A role (producer, reader, analyst, operator or admin) or a comma-separated list of scopes (events, figures, analyses, metrics, operations, keys)",
+            "A role (producer, reader, analyst, operator or admin) or a comma-separated list of scopes (events, figures, analyses, metrics, operations, keys, team)",
         Required = true,
     };
 

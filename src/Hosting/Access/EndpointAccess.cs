@@ -31,7 +31,7 @@ sealed class EndpointAccess : AuthorizationHandler<EndpointAccess>, IAuthorizati
         var caller = http.Caller();
         if (caller == Caller.Stranger)
             return AccessRefusal.NoKey(needs.Scope);
-        if ((needs.Scope & ~caller.Scopes) is not Scope.None and var missing)
+        if (Rights.Missing(needs.Scope, caller.Scopes) is not Scope.None and var missing)
             return AccessRefusal.NoScope(missing);
         if (needs.ForAllTenants && caller.Tenant is not null)
             return AccessRefusal.Forbidden(

@@ -23,12 +23,18 @@ public enum Scope
 
     /// <summary>Making and revoking keys.</summary>
     Keys = 32,
+
+    /// <summary>Listing, undoing and correcting imports. <see cref="Operations"/> allows that too.</summary>
+    Team = 64,
 }
 
 /// <summary>Roles are names for sets of scopes.</summary>
 public static class Rights
 {
-    public const Scope All =
+    public const Scope All = Original | Scope.Team;
+
+    /// <summary>The scopes of the first release.</summary>
+    internal const Scope Original =
         Scope.Events | Scope.Figures | Scope.Analyses | Scope.Metrics | Scope.Operations | Scope.Keys;
 
     public static readonly IReadOnlyDictionary<string, Scope> Roles = new Dictionary<string, Scope>(
@@ -56,8 +62,16 @@ public static class Rights
                 scopes |= some;
             else
                 return false;
+        scopes = Complete(scopes);
         return scopes != Scope.None;
     }
+
+    /// <summary>A key or token that lists all original scopes is an admin's, so it also gets the later ones.</summary>
+    internal static Scope Complete(Scope scopes) => scopes.HasFlag(Original) ? All : scopes;
+
+    /// <summary>The needed scopes that a caller lacks.</summary>
+    internal static Scope Missing(Scope needed, Scope granted) =>
+        needed & ~(granted.HasFlag(Scope.Operations) ? granted | Scope.Team : granted);
 
     /// <summary>The scopes' names, as keys are given them.</summary>
     public static string Names(Scope scopes) => scopes.ToString().ToLowerInvariant();

@@ -15,7 +15,7 @@ sealed class TokenRoles(AuthOptions options)
             ? (entry[..at], scopes)
             : null;
 
-    public Scope ScopesOf(JsonElement claim) => Union(RolesIn(claim).Select(ScopesOfRole));
+    public Scope ScopesOf(JsonElement claim) => Rights.Complete(Union(RolesIn(claim).Select(ScopesOfRole)));
 
     IEnumerable<string> RolesIn(JsonElement claim) =>
         claim.ValueKind switch
@@ -35,7 +35,8 @@ sealed class TokenRoles(AuthOptions options)
         : [text];
 
     static bool IsListOfOwnRoles(string text) =>
-        Rights.TryRead(text, out _) && !text.Split(',', StringSplitOptions.TrimEntries).Any(IsTitle);
+        text.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries).All(word => ScopesOfOwnRole(word) != Scope.None)
+        && !text.Split(',', StringSplitOptions.TrimEntries).Any(IsTitle);
 
     /// <summary>"Operations Admin" consists of our own words too, but it is one name. "Reader Analyst" is two roles.</summary>
     static bool IsTitle(string text) =>
@@ -44,10 +45,13 @@ sealed class TokenRoles(AuthOptions options)
         && !text.Split(' ', StringSplitOptions.RemoveEmptyEntries).All(Rights.Roles.ContainsKey);
 
     /// <summary>A map replaces our own names, because the issuer's "admin" may belong to another application.</summary>
-    Scope ScopesOfRole(string role) =>
-        _map.Count > 0 ? Union(_map[role])
-        : !role.AsSpan().ContainsAny(',', ' ') && Rights.TryRead(role, out var scopes) ? scopes
-        : Scope.None;
+    Scope ScopesOfRole(string role) => _map.Count > 0 ? Union(_map[role]) : ScopesOfOwnRole(role);
+
+    /// <summary>Later scopes need the map, because an issuer may already have a group named "team".</summary>
+    static Scope ScopesOfOwnRole(string role) =>
+        !role.AsSpan().ContainsAny(',', ' ') && Rights.TryRead(role, out var scopes)
+            ? scopes & Rights.Original
+            : Scope.None;
 
     static Scope Union(IEnumerable<Scope> all) => all.Aggregate(Scope.None, (union, scopes) => union | scopes);
 }

@@ -16,6 +16,9 @@ sealed class ConnectorStore(NpgsqlDataSource database)
             THEN least(c.lease_until, clock_timestamp() + interval '2 seconds') END
         """;
 
+    const string Restart =
+        $", cursor = NULL, state = NULL, last_sync_at = NULL, progressed_at = clock_timestamp(), {Interrupt}";
+
     /// <summary>Otherwise the cursor says nothing about what is to be pulled.</summary>
     const string IsSameScope = """
         (c.kind, c.url, c.projects, c.organization)
@@ -80,11 +83,8 @@ sealed class ConnectorStore(NpgsqlDataSource database)
         string name,
         bool isFull,
         CancellationToken cancellationToken
-    )
-    {
-        const string Restart =
-            $", cursor = NULL, state = NULL, last_sync_at = NULL, progressed_at = clock_timestamp(), {Interrupt}";
-        return OneAsync(
+    ) =>
+        OneAsync(
             $"""
             UPDATE control.connectors c SET {RequestSync}{(isFull ? Restart : "")}
             WHERE tenant = $1 AND name = $2 RETURNING {ConnectorRow.Columns}
@@ -93,6 +93,19 @@ sealed class ConnectorStore(NpgsqlDataSource database)
             name,
             cancellationToken
         );
+
+    /// <summary>An undo may have removed events that the tool still has, so its connector pulls everything again.</summary>
+    public Task RestartAfterUndosAsync(CancellationToken cancellationToken)
+    {
+        const string Undos = """
+            (SELECT count(*) FROM control.undos u
+                WHERE (u.tenant, u.source, u.state) = (c.tenant, c.name, 'done') AND u.finished_at > c.created_at)
+            """;
+        return database
+            .Command(
+                $"UPDATE control.connectors c SET undos_seen = {Undos}, {RequestSync}{Restart} WHERE undos_seen <> {Undos}"
+            )
+            .RunAsync(cancellationToken);
     }
 
     /// <summary>A running sync stops within a second, because it can't renew its lease.</summary>

@@ -35,8 +35,8 @@ sealed class EarlierTableImports(NpgsqlDataSource database, Pseudonyms pseudonym
     static readonly string[] KeySuffixes = ["", "\ntime 1", "\nsubmit"];
 
     /// <param name="source">The source name that the table had.</param>
-    /// <returns>The copies that are stored.</returns>
-    public async Task<HashSet<TableCopy>> FindAsync(
+    /// <returns>The copies that are stored, each with the ids that its events may have.</returns>
+    public async Task<Dictionary<TableCopy, Guid[]>> FindAsync(
         string tenant,
         string source,
         IEnumerable<TableCopy> copies,
@@ -53,7 +53,7 @@ sealed class EarlierTableImports(NpgsqlDataSource database, Pseudonyms pseudonym
         var members = await database
             .Command(MembersSql, tenant, byUser.Select(u => u.Key).ToArray())
             .ToListAsync<Member>(cancellationToken);
-        HashSet<TableCopy> found = [];
+        Dictionary<TableCopy, Guid[]> found = [];
         foreach (var project in members.GroupBy(m => m.ProjectId))
         {
             var byEventId = (
@@ -64,14 +64,19 @@ sealed class EarlierTableImports(NpgsqlDataSource database, Pseudonyms pseudonym
             var stored = await database
                 .Command(StoredSql, tenant, byEventId.Select(c => c.Key).ToArray())
                 .ToListAsync<StoredEvent>(cancellationToken);
-            found.UnionWith(
-                from e in stored
-                from copy in byEventId[e.EventId]
-                where copy.Includes(e.OccurredAt)
-                select copy
-            );
+            foreach (var copy in stored.SelectMany(e => byEventId[e.EventId].Where(c => c.Includes(e.OccurredAt))))
+                found[copy] = EventIds(source, project.Key, copy);
         }
         return found;
+    }
+
+    static Guid[] EventIds(string source, string project, TableCopy copy)
+    {
+        var heartbeats =
+            Math.Clamp(copy.DurationMs, 0, WorkTimeline.DurationMax.TotalMilliseconds)
+            / RowEvents.HeartbeatInterval.TotalMilliseconds;
+        var suffixes = KeySuffixes.Concat(Enumerable.Range(2, (int)heartbeats).Select(i => $"\ntime {i}"));
+        return [.. suffixes.Select(suffix => EventIdentity.OfSource(source, RowKeys.OfId(project, copy.Id) + suffix))];
     }
 
     sealed record Member(string UserId, string ProjectId);

@@ -35,7 +35,10 @@ sealed class ImportDelivery(
         ImportSession session,
         IReadOnlyList<ImportedEvent> chunk,
         CancellationToken cancellationToken
-    ) => session.IsWebhook ? DeliverWebhookAsync(session, chunk) : DeliverFileAsync(session, chunk, cancellationToken);
+    ) =>
+        session is { IsWebhook: true, Upload: null }
+            ? DeliverWebhookAsync(session, chunk)
+            : DeliverFileAsync(session, chunk, cancellationToken);
 
     /// <summary>For dry runs: validates and counts the new events, and publishes nothing.</summary>
     public async Task PreviewAsync(
@@ -144,6 +147,8 @@ sealed class ImportDelivery(
         CancellationToken cancellationToken
     )
     {
+        if (session.Upload is { } upload)
+            await upload.AddEventsAsync(chunk, cancellationToken);
         // After one failure, the rest of the file doesn't wait for PostgreSQL.
         if (session.AlreadyKnown is null)
             return chunk;
@@ -151,6 +156,7 @@ sealed class ImportDelivery(
         {
             var ids = chunk.Select(e => ImportBatchWriter.IdsOf(session.Source, e)).ToArray();
             var stored = await storedIds.FindAsync(session.Tenant, [.. ids.SelectMany(i => i)], cancellationToken);
+            session.Upload?.RemoveFreed(stored);
             List<ImportedEvent> remaining = [.. chunk.Where((_, i) => !ids[i].Any(stored.Contains))];
             await SkipTableCopiesAsync(session, remaining, cancellationToken);
             session.Account.LongestDuration ??= TimeSpan.FromMilliseconds(
@@ -179,8 +185,15 @@ sealed class ImportDelivery(
             : session.Source;
         var copies = events.Select(e => e.TableCopy).OfType<TableCopy>();
         var stored = await earlierTables.FindAsync(session.Tenant, source, copies, cancellationToken);
-        if (events.RemoveAll(e => e.TableCopy is { } copy && stored.Contains(copy)) == 0)
+        if (events.RemoveAll(e => e.TableCopy is { } copy && stored.ContainsKey(copy)) == 0)
             return;
+        // An undo of the table must keep the work that this file has too.
+        if (session.Upload is { } upload)
+            await upload.AddIdsAsync(
+                [.. stored.Values.SelectMany(ids => ids)],
+                stored.Keys.SelectMany(copy => new[] { copy.Created, copy.Updated }),
+                cancellationToken
+            );
         session.LegacyRows += stored.Count;
         session.Warn(
             "imported_as_table",

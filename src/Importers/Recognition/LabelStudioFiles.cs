@@ -10,10 +10,12 @@ namespace Pipeline.Importers.Recognition;
 /// </summary>
 static class LabelStudioFiles
 {
+    public const string Webhook = "Label Studio webhook";
+
     static readonly string[] WebhookSubjects = ["ANNOTATION", "TASK", "PROJECT", "REVIEW", "LABEL_LINK"];
 
     public static string? Recognize(FileHead head) =>
-        IsWebhook(head) ? "Label Studio webhook"
+        IsWebhook(head) ? Webhook
         : (head.HasFields("data") || head.HasFields("is_labeled"))
         && (IsArray(head, "annotations") || IsArray(head, "completions"))
             ? "Label Studio JSON export"

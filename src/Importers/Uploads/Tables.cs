@@ -2,15 +2,44 @@ namespace Pipeline.Sinks.Postgres.Schema.Declarations;
 
 static partial class DeclaredTables
 {
-    static TableDeclaration Imports => new("control.imports", TableKind.Fact, "Uploaded files and manual entries");
+    static TableDeclaration Imports =>
+        new("control.imports", TableKind.Fact, "Uploaded files and manual entries")
+        {
+            Users = [UserColumn.InArray("user_ids")],
+            PersonalData = ["file", "reason", "sender"],
+            Erasure = ErasureRule.Update(
+                "The id, the file name and the reason are removed. The sender stays, as in the audit log",
+                "user_ids = array_remove(user_ids, $2), file = NULL, reason = NULL"
+            ) with
+            {
+                // A file that also has work outside the range keeps its name.
+                Range = """
+                    received_at <= $3 AND CASE WHEN reason IS NULL THEN first_at >= $4 AND last_at < $5
+                        ELSE last_at >= $4 AND first_at < $5 END
+                    """,
+            },
+        };
 
     static TableDeclaration ImportEvents =>
         new("control.import_events", TableKind.Fact, "The ids of the events that each upload contains");
+
+    static TableDeclaration UploadRows =>
+        new("control.upload_rows", TableKind.Fact, "The rows of uploaded tables, for comparisons and corrections")
+        {
+            Users = ["user_id"],
+            Erasure = ErasureRule.Delete with { Range = "received_at <= $3 AND ends_at >= $4 AND begins_at < $5" },
+            Retention = RetentionRule.WithEvents("received_at"),
+        };
 
     static TableDeclaration UncountedWork =>
         new("control.uncounted_work", TableKind.Fact, "Rejected rows and uncounted hours of uploads")
         {
             Users = ["user_id"],
-            Erasure = ErasureRule.Delete,
+            PersonalData = ["detail"],
+            Erasure = ErasureRule.Delete with { Range = "received_at <= $3 AND until_at >= $4 AND from_at < $5" },
+            Retention = new(
+                "The detail, which may quote a cell, expires with `Retention:Rows`",
+                "UPDATE {table} SET detail = NULL WHERE received_at < $1 AND detail IS NOT NULL"
+            ),
         };
 }

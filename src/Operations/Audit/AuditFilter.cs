@@ -18,6 +18,9 @@ sealed class AuditFilter(AuditLog log) : IEndpointFilter
     /// <summary>Free text that may also identify the user.</summary>
     static readonly string[] PersonalParameters = ["reason", "name"];
 
+    /// <summary>Parameters of an import that may name a person or hold a key.</summary>
+    static readonly string[] HiddenPrefixes = ["file_name", "sheet", "default_", "api_key"];
+
     static readonly object BodyKey = new();
 
     public static string Operator(HttpContext http) =>
@@ -80,6 +83,7 @@ sealed class AuditFilter(AuditLog log) : IEndpointFilter
         string? Redact(string name, string value) =>
             name.Equals(UserParameter, StringComparison.OrdinalIgnoreCase) ? hex
             : hash is not null && PersonalParameters.Contains(name, StringComparer.OrdinalIgnoreCase) ? "…"
+            : HiddenPrefixes.Any(prefix => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)) ? "…"
             : value;
     }
 

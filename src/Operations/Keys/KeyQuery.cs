@@ -14,7 +14,7 @@ sealed class KeyQuery
     [FromQuery(Name = "role")]
     [Description(
         "A role (producer, reader, analyst, operator or admin), or a comma-separated list of scopes "
-            + "(events, figures, analyses, metrics, operations, keys). Required."
+            + "(events, figures, analyses, metrics, operations, keys, team). Required."
     )]
     public string? Role { get; init; }
 

@@ -24,6 +24,9 @@ public sealed class TokenClaimsTests
     [InlineData("scope", "'reader,metrics'", "figures, metrics")]
     [InlineData("scp", "'User.Read producer'", "events")]
     [InlineData("scp", "['Billing Admin', 'reader']", "figures")]
+    [InlineData("roles", "['team', 'reader']", "figures")]
+    [InlineData("roles", "'admin team'", "none")]
+    [InlineData("roles", "'admin'", "events, figures, analyses, metrics, operations, keys, team")]
     public void Only_a_whole_role_grants_access(string claim, string value, string scopes) =>
         Assert.Equal(scopes, ScopesOf(new() { JwtRoleClaim = claim }, $"'{claim}': {value}"));
 

@@ -41,6 +41,7 @@ public sealed partial class EndpointAccessTests
             _ when path.StartsWith("/api/v1/ops/", StringComparison.Ordinal) => Scope.Operations,
             _ when path.StartsWith("/api/v1/erasures/", StringComparison.Ordinal) => Scope.Operations,
             _ when path.StartsWith("/api/v1/connectors", StringComparison.Ordinal) => Scope.Operations,
+            _ when path.StartsWith("/api/v1/imports", StringComparison.Ordinal) => Scope.Team,
             "/api/v1/events/events/{user_id}" => Scope.Operations,
             "/api/v1/events/batch" or "/api/v1/sources" => Scope.Events,
             _ when path.StartsWith("/api/v1/sources/", StringComparison.Ordinal) => Scope.Events,
@@ -106,7 +107,8 @@ public sealed partial class EndpointAccessTests
             Assert.Equal((path, expected), (path, needs.Scope));
             foreach (var (scope, (whole, bound)) in keys)
             {
-                var mayAsk = expected == Scope.None || scope == expected;
+                var mayAsk =
+                    expected == Scope.None || scope == expected || (scope, expected) is (Scope.Operations, Scope.Team);
                 var code = mayAsk ? null : "scope_missing";
                 Assert.Equal((method, path, scope, code), (method, path, scope, await RefusedAsync(whole)));
                 code ??= needs.ForAllTenants ? "tenant_bound" : null;
@@ -174,6 +176,23 @@ public sealed partial class EndpointAccessTests
             .Select(line => line.Trim('|').Split('|', StringSplitOptions.TrimEntries));
 
     static string[] Quoted(string cell) => [.. cell.Split('`').Where((_, i) => i % 2 == 1)];
+
+    [Fact]
+    public async Task Imports_are_closed_to_bound_keys_and_a_key_with_all_original_scopes_is_still_an_admins()
+    {
+        var ingest = await GuardedIngest.GetAsync();
+        foreach (
+            var key in new[]
+            {
+                await ingest.KeyAsync("admin", user: "ada"),
+                await ingest.KeyAsync("team", project: "p"),
+            }
+        )
+        foreach (var (method, path, _) in Calls(ingest).Where(c => Expected(c.Path) == Scope.Team))
+            (await ingest.SendAsync(method, $"{path}?user_id=ada&project_id=p", key)).IsProblem(403, "outside_of_key");
+        var identity = await ingest.GetAsync("/api/v1/me", await ingest.KeyAsync("events,operator,keys"));
+        Assert.Contains("team", identity.Json.GetProperty("scopes").EnumerateArray().Select(s => s.GetString()));
+    }
 
     [Fact]
     public async Task A_call_that_does_not_exist_says_so_to_whoever_has_a_key()

@@ -14,6 +14,7 @@ static class ImportCommand
 {
     const string StandardInput = "-",
         DryRunParameter = "dry_run",
+        FileNameParameter = "file_name",
         ProjectParameter = "default_project_id";
 
     const int MemoryBytesMax = 1024 * 1024;
@@ -29,6 +30,16 @@ static class ImportCommand
     };
 
     static readonly Option<string[]> Set = Parameters.Option("user_id=Worker or time_zone=Europe/Berlin");
+
+    static readonly Option<string[]> Replace = new("--replace")
+    {
+        Description = "The id of an import that this file replaces. Repeat it for several",
+    };
+
+    static readonly Option<string> Encoding = new("--encoding")
+    {
+        Description = "The encoding of a text file, such as gb18030. Default: detect it",
+    };
 
     static readonly Option<bool> DryRun = new("--dry-run")
     {
@@ -46,7 +57,7 @@ static class ImportCommand
         )
         {
             Arguments = { File },
-            Options = { From, Set, DryRun, Yes, IngestApi.Url, Listing.Json },
+            Options = { From, Set, Replace, Encoding, DryRun, Yes, IngestApi.Url, Listing.Json },
         };
         import.SetAction(RunAsync);
         return import;
@@ -59,6 +70,15 @@ static class ImportCommand
         if (parsed.GetValue(DryRun))
             query.Add(new(DryRunParameter, "true"));
         var path = parsed.GetValue(File)!;
+        if (
+            path != StandardInput
+            && !query.Any(p => p.Key.Equals(FileNameParameter, StringComparison.OrdinalIgnoreCase))
+        )
+            query.Add(new(FileNameParameter, Path.GetFileName(path)));
+        if (parsed.GetValue(Replace) is { Length: > 0 } replaced)
+            query.Add(new("replace", string.Join(',', replaced)));
+        if (parsed.GetValue(Encoding) is { } encoding)
+            query.Add(new("encoding", encoding));
         // Label Studio's flat exports name their project only in the file name.
         if (
             parsed.GetValue(From) is null or "label-studio"
@@ -114,7 +134,19 @@ static class ImportCommand
             file.Position = 0;
             body.Headers.ContentLength = file.Length;
         }
-        return await api.PostAsync(route, query, body, cancellationToken);
+        try
+        {
+            return await api.PostAsync(route, query, body, cancellationToken);
+        }
+        // An Ingest of an earlier release doesn't know this parameter.
+        catch (RefusedException e)
+            when (file.CanSeek
+                && e.Message.Contains($"{FileNameParameter} is not", StringComparison.Ordinal)
+                && query.Exists(p => p.Key == FileNameParameter)
+            )
+        {
+            return await SendAsync(api, route, query.FindAll(p => p.Key != FileNameParameter), file, cancellationToken);
+        }
     }
 
     static bool Confirm(JsonNode preview)
@@ -144,6 +176,8 @@ static class ImportCommand
             ImportListing.WriteSummary(report);
         if (!asJson && preview is null)
             ImportListing.WriteDetails(report);
+        if (!asJson && (string?)report["import_id"] is { } id)
+            Console.WriteLine($"\nTo undo it: pipeline imports undo {Shown.Line(id)}");
         if (preview is null || !JsonNode.DeepEquals(report["refused"], preview?["refused"]))
             ImportListing.WriteRejections(report, asJson);
     }

@@ -23,6 +23,10 @@ static class ImportListing
             WriteList("Ignored", ignored.Select(kind => Shown.Line($"{kind.Key} ({kind.Value})")));
         if (Items(report, "totals") is { Count: > 0 } totals)
             Write(Console.Out, "Totals per person", Totals(totals));
+        if (report["reconciliation"] is { } account)
+            Write(Console.Out, "What counts", Bullets(Reconciliation(account)));
+        if (report["changes"] is { } changes)
+            WriteChanges(changes);
         if (Items(report, "warnings") is { Count: > 0 } warnings)
             Write(Console.Out, "Warnings", Bullets(warnings.Select(w => Field(w, "detail"))));
     }
@@ -39,6 +43,50 @@ static class ImportListing
                 Console.Error,
                 (int)report["refused"]! > rejections.Count ? $"Rejected (the first {rejections.Count})" : "Rejected",
                 Bullets(rejections.Select(r => $"{Field(r, "where")}: {Field(r, "detail")}"))
+            );
+    }
+
+    static IEnumerable<string> Reconciliation(JsonNode account)
+    {
+        static string Amount(JsonNode? work) =>
+            $"{Sum([work], "rows")} rows, {Sum([work], "hours")} hours, {Sum([work], "objects")} objects";
+        yield return $"In the file: {Amount(account["in_file"])}";
+        yield return $"Counted: {Amount(account["counted"])}";
+        foreach (var part in Items(account, "left_out"))
+            yield return $"Left out: {Amount(part)}"
+                + (Field(part, "where") is { Length: > 0 } where ? $" ({where})" : "")
+                + $". {Field(part, "detail")}";
+    }
+
+    static void WriteChanges(JsonNode changes)
+    {
+        string Count(string kind) => $"{(int)changes[$"{kind}_rows"]!} {kind}";
+        static string Work(JsonNode row, string suffix) =>
+            row[$"hours{suffix}"] is { } hours
+                ? $"{(double)hours:0.##} h, {(int)row[$"objects{suffix}"]!} objects"
+                : "-";
+        var rows = Items(changes, "rows")
+            .Where(row => Field(row, "change") != "new")
+            .Select(row =>
+                $"{Field(row, "change")}: {Field(row, "where")} ({Field(row, "user_id")}, {Field(row, "project_id")}, "
+                + $"{Field(row, "date")}): {Work(row!, "_before")} -> {Work(row!, "")}"
+            );
+        if ((int)changes["changed_rows"]! + (int)changes["missing_rows"]! > 0)
+            Write(
+                Console.Out,
+                "Changes",
+                Bullets([
+                    $"Rows: {Count("new")}, {Count("unchanged")}, {Count("changed")}, {Count("missing")}",
+                    .. rows,
+                ])
+            );
+        if (Items(changes, "replaces") is { Count: > 0 } uploads)
+            Write(
+                Console.Out,
+                changes["missing_events"] is { } lost
+                    ? $"Replaces (the file lacks {(int)lost} of their events)"
+                    : "To correct the earlier work, name these imports with --replace",
+                Bullets(uploads.Select(upload => $"{Field(upload, "id")} {Field(upload, "file")}"))
             );
     }
 

@@ -35,6 +35,7 @@ sealed class ConnectorWorker(
                 await connectors.SaveAsync(definition, new StoredToken(keyId, null), cancellationToken);
         _isConfigurationSaved = true;
 
+        await connectors.RestartAfterUndosAsync(cancellationToken);
         string[] keyIds = [.. cipher.KeyIds, .. configured.All.Select(c => c.KeyId)];
         _running.RemoveAll(sync => sync.IsCompleted);
         while (_running.Count < SyncsMax && await syncs.TakeAsync(keyIds, cancellationToken) is { } row)

@@ -4,8 +4,7 @@ using Pipeline.Hosting.Privacy;
 using Pipeline.Importers.Notes;
 using Pipeline.Importers.Publishing;
 using Pipeline.Sinks.Names;
-using Pipeline.Sinks.Postgres;
-using Pipeline.Sinks.Redaction;
+using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Importers.Connectors.Syncing;
 
@@ -25,8 +24,12 @@ sealed class PullDelivery(
 {
     const string Assignee = "assignee";
 
-    public ImportSession CreateSession(string tenant, string source) =>
-        new(tenant, source, DeliverAsync) { ReceivedAt = clock.GetUtcNow(), Notes = this };
+    /// <summary>The earliest time of receipt that no undo so far covers. A later undo restarts the sync.</summary>
+    public Task<DateTimeOffset> StartAsync(CancellationToken cancellationToken) =>
+        UndoneEvents.NextReceivedAtAsync(database, clock.GetUtcNow(), cancellationToken);
+
+    public ImportSession CreateSession(string tenant, string source, DateTimeOffset startedAt) =>
+        new(tenant, source, DeliverAsync) { ReceivedAt = new[] { startedAt, clock.GetUtcNow() }.Max(), Notes = this };
 
     public async Task<IReadOnlyList<ImportNote>> AddAndFindAsync(
         ImportSession session,
@@ -84,37 +87,9 @@ sealed class PullDelivery(
 
     static string? AssigneeOf(ImportedEvent e) => (e.Data[Assignee] as JsonValue)?.GetValue<string>();
 
-    async Task<ILookup<string, Erasure>> FindErasuresAsync(
+    Task<ILookup<string, PastErasure>> FindErasuresAsync(
         string tenant,
         IEnumerable<string> userIds,
         CancellationToken cancellationToken
-    )
-    {
-        const string Sql = """
-            SELECT s.key, e.user_hash, e.requested_at, e.occurred_from, e.occurred_to
-            FROM control.erasures e, control.tombstone_state s WHERE e.tenant = $1
-            """;
-        var erasures = await database.Command(Sql, tenant).ToListAsync<Erasure>(cancellationToken);
-        var byHash = erasures.ToLookup(e => Convert.ToHexString(e.UserHash));
-        return (
-            from id in erasures.Count == 0 ? [] : userIds.Distinct()
-            from stored in pseudonyms.StoredIds(tenant, id)
-            from erasure in byHash[Convert.ToHexString(Tombstones.Hash(erasures[0].Key, tenant, stored))]
-            select (id, erasure)
-        ).ToLookup(found => found.id, found => found.erasure);
-    }
-
-    sealed record Erasure(
-        byte[] Key,
-        byte[] UserHash,
-        DateTime RequestedAt,
-        DateTime? OccurredFrom,
-        DateTime? OccurredTo
-    )
-    {
-        public bool IsWhole => OccurredFrom is null && OccurredTo is null;
-
-        public bool Covers(DateTimeOffset at) =>
-            at.UtcDateTime <= RequestedAt && !(at.UtcDateTime < OccurredFrom) && !(at.UtcDateTime >= OccurredTo);
-    }
+    ) => PastErasure.FindAsync(database, pseudonyms, tenant, userIds, cancellationToken);
 }

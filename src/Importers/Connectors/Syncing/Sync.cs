@@ -6,7 +6,7 @@ using Pipeline.Sinks.Names;
 namespace Pipeline.Importers.Connectors.Syncing;
 
 /// <summary>One run of a connector. It holds only the current page's events in memory.</summary>
-sealed class Sync(ConnectorRow row, SyncStore store, PullDelivery delivery) : IPull
+sealed class Sync(ConnectorRow row, SyncStore store, PullDelivery delivery, DateTimeOffset startedAt) : IPull
 {
     const int WarningsMax = 20;
 
@@ -21,7 +21,7 @@ sealed class Sync(ConnectorRow row, SyncStore store, PullDelivery delivery) : IP
 
     public SyncState State { get; } = row.ReadState();
 
-    public ImportSession Session => _session ??= delivery.CreateSession(row.Tenant, row.Name);
+    public ImportSession Session => _session ??= delivery.CreateSession(row.Tenant, row.Name, startedAt);
 
     public IReadOnlyList<ToolProject> Projects { get; set; } = [];
 

@@ -9,7 +9,7 @@ namespace Pipeline.Importers.Spreadsheets.History;
 sealed class DayPlanner(TimeZoneInfo zone, ImportSession session)
 {
     /// <summary>What this import has placed. A dry run doesn't find that in the history.</summary>
-    readonly Dictionary<UserDay, (DateTimeOffset Begin, DateTimeOffset End)> _taken = [];
+    readonly Dictionary<UserDay, List<(DateTimeOffset Begin, DateTimeOffset End)>> _taken = [];
 
     /// <summary>Where each day's latest row ended, so that rows without a duration keep their order.</summary>
     readonly Dictionary<UserDay, DateTimeOffset> _latest = [];
@@ -22,17 +22,23 @@ sealed class DayPlanner(TimeZoneInfo zone, ImportSession session)
     )
     {
         var placed = rows.ToArray();
+        Task Reserve() => ReserveAsync(placed, states, cancellationToken);
+        await (session.Upload?.Rows.AddAsync(session, zone, placed, states, Reserve, cancellationToken) ?? Reserve());
+        return placed;
+    }
+
+    async Task ReserveAsync(ReadRow[] rows, RowState[] states, CancellationToken cancellationToken)
+    {
         List<UserDay> days = [.. rows.Where(TakesTime).Select(DayOf).Distinct()];
         if (days.Count == 0 && !rows.Any(RowStates.SharesKeyWithLegacy))
-            Place(placed, states, []);
+            Place(rows, states, []);
         else
             await session.TableHistory.RecordAsync(
                 session,
                 days,
-                stored => Place(placed, states, stored),
+                stored => Place(rows, states, stored),
                 cancellationToken
             );
-        return placed;
     }
 
     static bool TakesTime(ReadRow row) => row.Work is { HasOnlyDate: true } && row.Time.End > row.Time.Begin;
@@ -60,8 +66,7 @@ sealed class DayPlanner(TimeZoneInfo zone, ImportSession session)
                         RowStates.IdOf(row, session),
                         work.UserId,
                         work.End.Date,
-                        row.Time.Begin,
-                        row.Time.End,
+                        row.Place ?? new([row.Time]),
                         TakesTime(row)
                     )
                 );
@@ -71,37 +76,55 @@ sealed class DayPlanner(TimeZoneInfo zone, ImportSession session)
 
     ReadRow Place(ReadRow row, bool isNew, UserDay day, StoredDay stored)
     {
-        var duration = row.Time.End - row.Time.Begin;
-        var begin = row.Time.Begin;
-        if (duration == TimeSpan.Zero)
-            begin = _latest.GetValueOrDefault(day, begin);
-        else if (stored.Rows.TryGetValue(RowStates.IdOf(row, session), out var reserved))
-            begin = reserved;
-        else if (isNew)
+        var (id, duration) = (RowStates.IdOf(row, session), row.Time.End - row.Time.Begin);
+        RowPlace? place = null;
+        if (duration > TimeSpan.Zero && !stored.Rows.TryGetValue(id, out place) && isNew)
         {
-            if (_taken.TryGetValue(day, out var own))
-                stored.Take(own.Begin, own.End);
-            if (stored.Taken is var (first, last))
-            {
-                if (last - first + duration > WorkTimeline.DurationMax)
-                    return row with { Work = null, Error = WorkTimeline.DayTooLong(row.Work!) };
-                begin = FitsOnlyBefore(day, first, last, duration) ? first - duration : last;
-            }
-            stored.Rows[RowStates.IdOf(row, session)] = begin;
-            stored.Take(begin, begin + duration);
-            _taken[day] = stored.Taken!.Value;
+            stored.Take(_taken.GetValueOrDefault(day, []));
+            if (stored.Length + duration > WorkTimeline.DurationMax)
+                return row with { Work = null, Error = WorkTimeline.DayTooLong(row.Work!) };
+            stored.Rows[id] = place = stored.Taken is [] ? new([row.Time]) : FindPlace(row, day, stored);
+            stored.Take(place.Parts);
+            _taken[day] = stored.Taken;
         }
-        _latest[day] = begin + duration;
-        return row with { Time = (begin, begin + duration) };
+        var begin =
+            duration == TimeSpan.Zero ? _latest.GetValueOrDefault(day, row.Time.Begin) : place?.Begin ?? row.Time.Begin;
+        _latest[day] = place?.Move(begin + duration) ?? begin + duration;
+        return row with { Time = (begin, begin + duration), Place = place };
     }
 
-    /// <summary>Work should end on its own day, and today's work before now.</summary>
-    bool FitsOnlyBefore(UserDay day, DateTimeOffset first, DateTimeOffset last, TimeSpan duration)
+    /// <summary>Work must stay on its own day, and today's work should end before now.</summary>
+    RowPlace FindPlace(ReadRow row, UserDay day, StoredDay stored)
     {
         DateTimeOffset Midnight(DateOnly date) => new WallTime(date, null, null).In(zone);
-        var (dayStart, end) = (Midnight(day.Date), last + duration);
-        var isLate =
-            end > Midnight(day.Date.AddDays(1)) || (session.ReceivedAt >= dayStart && end > session.ReceivedAt);
-        return isLate && first - duration >= dayStart;
+        var (dayStart, dayEnd, now) = (Midnight(day.Date), Midnight(day.Date.AddDays(1)), session.ReceivedAt);
+        var duration = row.Time.End - row.Time.Begin;
+        var morning =
+            stored.Taken[0].Begin < day.Morning && stored.Taken[0].Begin >= dayStart
+                ? stored.Taken[0].Begin
+                : day.Morning;
+        foreach (var limit in new[] { now >= dayStart && now < dayEnd ? now : dayEnd, dayEnd })
+        {
+            foreach (var (begin, end) in stored.Gaps(morning, limit))
+                if (end - begin >= duration)
+                    return new([(begin, begin + duration)]);
+            foreach (var (begin, end) in stored.Gaps(dayStart, limit))
+                if (end - begin >= duration)
+                    return new([(end - duration, end)]);
+        }
+        // The row is cut between its events. The last gap has no end, so everything fits.
+        var step = Math.Min((double)duration.Ticks / Math.Max(1, row.Work!.Objects), RowEvents.HeartbeatInterval.Ticks);
+        List<(DateTimeOffset, DateTimeOffset)> parts = [];
+        foreach (var (begin, end) in stored.Gaps(dayStart, DateTimeOffset.MaxValue))
+        {
+            var length =
+                end - begin >= duration
+                    ? duration
+                    : TimeSpan.FromTicks((long)(Math.Floor((end - begin).Ticks / step) * step));
+            if (length > TimeSpan.Zero)
+                parts.Add((begin, begin + length));
+            duration -= length;
+        }
+        return new(parts);
     }
 }

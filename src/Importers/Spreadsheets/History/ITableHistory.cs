@@ -41,28 +41,8 @@ sealed record StoredWork(long Events, double Milliseconds, DateTimeOffset First)
 /// <param name="Morning">When work without a time of day starts, in the table's time zone.</param>
 readonly record struct UserDay(string UserId, DateOnly Date, DateTimeOffset Morning);
 
-/// <summary>The time that a person's rows without a time of day already take up on one day.</summary>
-sealed class StoredDay
-{
-    /// <summary>The start of each recorded row.</summary>
-    public Dictionary<Guid, DateTimeOffset> Rows { get; } = [];
-
-    /// <summary>From the earliest start to the latest end. Null if the day is empty.</summary>
-    public (DateTimeOffset Begin, DateTimeOffset End)? Taken { get; private set; }
-
-    public void Take(DateTimeOffset begin, DateTimeOffset end) =>
-        Taken = Taken is var (first, last) ? (begin < first ? begin : first, end > last ? end : last) : (begin, end);
-}
-
 /// <param name="IsReservation">Whether the row has only a date, so that other such rows must avoid its time.</param>
-sealed record RecordedRow(
-    Guid Id,
-    string UserId,
-    DateOnly Date,
-    DateTimeOffset Begin,
-    DateTimeOffset End,
-    bool IsReservation
-);
+sealed record RecordedRow(Guid Id, string UserId, DateOnly Date, RowPlace Place, bool IsReservation);
 
 /// <summary>The history of an empty database.</summary>
 sealed class NoTableHistory : ITableHistory

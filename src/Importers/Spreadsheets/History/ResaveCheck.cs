@@ -1,5 +1,6 @@
 using Pipeline.Contracts;
 using Pipeline.Importers.Spreadsheets.Rows;
+using Pipeline.Importers.Uploads.Rows;
 
 namespace Pipeline.Importers.Spreadsheets.History;
 
@@ -62,6 +63,7 @@ sealed class ResaveCheck(TimeZoneInfo zone, ImportSession session)
         var sums = await session.TableHistory.SumAsync(session, [.. ranges.Select(r => r.Key)], cancellationToken);
         ReadRow? copy = null,
             addition = null;
+        HashSet<int> overlapping = [];
         foreach (var events in ranges)
             // Stored events that the file's known rows don't explain.
             if (sums.TryGetValue(events.Key, out var stored) && stored.Events > events.Count(e => !IsNew(e)))
@@ -69,23 +71,30 @@ sealed class ResaveCheck(TimeZoneInfo zone, ImportSession session)
                 var row = _rows[events.First(IsNew).Row];
                 if (IsCopy([.. events], stored))
                     copy ??= row;
-                else if (row.Work!.HasOnlyDate)
+                // Consecutive shifts share one bucket at most.
+                else if (row.Work!.HasOnlyDate || !overlapping.Add(events.First(IsNew).Row))
                     addition ??= row;
             }
-        if (copy is not null)
-            session.Warn(
-                "saved_again",
-                $"This file looks like an earlier import that was saved again: {Describe(copy)} matches stored work, "
-                    + "but isn't identical, so it counts again. Spreadsheet programs drop seconds and leading zeros. "
-                    + "Send the original file, or only the new rows."
-            );
-        else if (addition is not null)
-            session.Warn(
-                "adds_to_earlier_rows",
-                $"An earlier import has other rows for the same person, project and day as {Describe(addition)}. Both "
-                    + "count. If this row is a correction, undo the earlier import, and send the file with a new "
-                    + "source name."
-            );
+        ImportWarning? warning =
+            copy is not null
+                ? new(
+                    ChangeWarnings.SavedAgainCode,
+                    $"This file looks like an earlier import that was saved again: {Describe(copy)} matches stored work, "
+                        + "but isn't identical, so it counts again. Spreadsheet programs drop seconds and leading zeros. "
+                        + "Replace the earlier import, or send only the new rows."
+                )
+            : addition is not null
+                ? new(
+                    ChangeWarnings.AddsCode,
+                    $"An earlier import has other rows for the same person, project and day as {Describe(addition)}. Both "
+                        + "count. If this is a correction, undo that import, or take back its work by source, person and "
+                        + "day if it isn't listed."
+                )
+            : null;
+        if (session.Upload is { } upload)
+            upload.Comparison.Warnings.Resemblance = warning;
+        else if (warning is not null)
+            session.Warn(warning.Reason, warning.Detail);
     }
 
     static string Describe(ReadRow row) =>

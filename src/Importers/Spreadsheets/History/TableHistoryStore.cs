@@ -21,16 +21,17 @@ sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudony
     const string Lock = "SELECT pg_advisory_xact_lock(hashtextextended('pipeline.imported_rows.' || $1, 0))";
 
     const string SelectReservations = """
-        SELECT d.index, r.row_id, r.begins_at, r.ends_at
+        SELECT d.index, r.row_id, r.begins_at, r.pauses, r.ends_at
         FROM unnest($2::int[], $3::text[], $4::date[]) AS d (index, user_id, day)
         JOIN control.imported_rows r ON r.tenant = $1 AND r.user_id = d.user_id AND r.day = d.day AND r.is_reservation
         """;
 
     const string Insert = """
         INSERT INTO control.imported_rows
-            (tenant, received_at, row_id, user_id, day, begins_at, ends_at, is_reservation)
-        SELECT $1, $2, *
-        FROM unnest($3::uuid[], $4::text[], $5::date[], $6::timestamptz[], $7::timestamptz[], $8::bool[])
+            (tenant, received_at, row_id, user_id, day, begins_at, ends_at, is_reservation, pauses)
+        SELECT $1, $2, row_id, user_id, day, begins_at, ends_at, is_reservation, string_to_array(pauses, ',')::timestamptz[]
+        FROM unnest($3::uuid[], $4::text[], $5::date[], $6::timestamptz[], $7::timestamptz[], $8::bool[], $9::text[])
+            AS r (row_id, user_id, day, begins_at, ends_at, is_reservation, pauses)
         ON CONFLICT DO NOTHING
         """;
 
@@ -59,10 +60,12 @@ sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudony
         ImportSession session,
         Guid[] ids,
         CancellationToken cancellationToken
-    ) =>
-        TryAsync(session, ids.Length, () =>
-            new StoredEventIds(database).FindAsync(session.Tenant, ids, cancellationToken)
-        );
+    ) => TryAsync(session, ids.Length, async () =>
+        {
+            var stored = await new StoredEventIds(database).FindAsync(session.Tenant, ids, cancellationToken);
+            session.Upload?.RemoveFreed(stored);
+            return stored;
+        });
 
     public Task<HashSet<Guid>> FindRowsAsync(ImportSession session, Guid[] ids, CancellationToken cancellationToken) =>
         TryAsync<HashSet<Guid>>(session, ids.Length, async () =>
@@ -140,11 +143,16 @@ sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudony
                     users.Select(u => u.Id).ToArray(),
                     users.Select(u => u.Day.Date).ToArray()
                 )
-                .ToListAsync<(int Index, Guid RowId, DateTime Begin, DateTime End)>(cancellationToken);
-            foreach (var (index, rowId, begin, end) in reservations)
+                .ToListAsync<(int Index, Guid RowId, DateTime Begin, DateTime[] Pauses, DateTime End)>(
+                    cancellationToken
+                );
+            foreach (var (index, rowId, begin, pauses, end) in reservations)
             {
-                stored[users[index].Day].Rows[rowId] = begin;
-                stored[users[index].Day].Take(begin, end);
+                var (day, place) = (stored[users[index].Day], RowPlace.Of(begin, pauses, end));
+                if (session.Upload?.IsFreed(rowId) == true)
+                    day.Release(place.Parts);
+                else
+                    day.Take((day.Rows[rowId] = place).Parts);
             }
             rows = decide(stored);
             if (!isDryRun && rows.Count > 0)
@@ -169,8 +177,13 @@ sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudony
         static long Us(DateTimeOffset time) => time.ToUnixTimeMilliseconds() * 1000;
         rows =
         [
-            .. rows.Select(r => r with { UserId = pseudonyms.Of(session.Tenant, r.UserId) })
-                .Where(r => !_tombstones.Covers(session.Tenant, r.UserId, Us(session.ReceivedAt), Us(r.End))),
+            .. rows.Select(r =>
+                    r with
+                    {
+                        UserId = session.Upload?.StoredId(r.UserId) ?? pseudonyms.Of(session.Tenant, r.UserId),
+                    }
+                )
+                .Where(r => !_tombstones.Covers(session.Tenant, r.UserId, Us(session.ReceivedAt), Us(r.Place.End))),
         ];
         await connection
             .Command(
@@ -180,9 +193,10 @@ sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudony
                 rows.Select(r => r.Id).ToArray(),
                 rows.Select(r => r.UserId).ToArray(),
                 rows.Select(r => r.Date).ToArray(),
-                rows.Select(r => r.Begin.UtcDateTime).ToArray(),
-                rows.Select(r => r.End.UtcDateTime).ToArray(),
-                rows.Select(r => r.IsReservation).ToArray()
+                rows.Select(r => r.Place.Begin.UtcDateTime).ToArray(),
+                rows.Select(r => r.Place.End.UtcDateTime).ToArray(),
+                rows.Select(r => r.IsReservation).ToArray(),
+                rows.Select(r => string.Join(',', r.Place.Pauses.Select(time => $"{time:o}"))).ToArray()
             )
             .RunAsync(cancellationToken);
     }

@@ -32,6 +32,9 @@ sealed record ReadRow(TableRow Source)
 
     public string? AlternateKey { get; init; }
 
+    /// <summary>The time that is reserved for a row with only a date. Unlike <see cref="Time"/>, it may have pauses.</summary>
+    public History.RowPlace? Place { get; init; }
+
     /// <summary>
     /// The same row under the latest earlier reading that gives other work, or null. It links to the reading before it
     /// in the same way.
@@ -47,6 +50,7 @@ sealed record ReadRow(TableRow Source)
             .Select(e =>
                 e with
                 {
+                    At = Place?.Move(e.At) ?? e.At,
                     Location = Source.Location,
                     AlternateKey = AlternateKey is null ? null : AlternateKey + e.SourceKey[Key.Length..],
                 }

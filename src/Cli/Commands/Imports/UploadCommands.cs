@@ -1,0 +1,189 @@
+using System.CommandLine;
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Pipeline.Cli.Api;
+
+namespace Pipeline.Cli.Commands.Imports;
+
+/// <summary><c>pipeline imports</c>: lists and undoes imports.</summary>
+static class UploadCommands
+{
+    const string Path = "api/v1/imports";
+
+    static readonly Argument<Guid> Id = new("ID") { Description = "An id from pipeline imports list" };
+
+    static readonly Argument<string> Source = new("SOURCE") { Description = "The source name, such as table" };
+
+    static readonly Option<string[]> Set = Parameters.Option("source=table or limit=200");
+
+    static readonly Option<string> From =
+            new("--from") { Description = "The first day, such as 2026-11-01", Required = true },
+        To = new("--to") { Description = "The last day", Required = true },
+        Zone = new("--tz") { Description = "The time zone of the days, such as Asia/Shanghai. Default: UTC" },
+        User = new("--user-id") { Description = "Only this person's work. Default: everyone's" };
+
+    static readonly Option<bool> Yes = new("--yes") { Description = "Do not ask for confirmation" };
+
+    static readonly (string, string)[] Columns =
+    [
+        ("id", "id"),
+        ("imported", "imported_at"),
+        ("file", "file"),
+        ("source", "source"),
+        ("sender", "sender"),
+        ("state", "state"),
+        ("rows", "totals.rows"),
+        ("hours", "totals.hours"),
+        ("rejected", "rejected_rows"),
+        ("reason", "reason"),
+    ];
+
+    public static Command Make() =>
+        new("imports", "Lists and undoes imports")
+        {
+            Make(new("list", "Lists uploaded files and manual entries, newest first") { Set }, ListAsync),
+            Make(new("show", "Shows an import with its rejected rows and uncounted hours") { Id }, ShowAsync),
+            Make(new("undo", "Undoes an import. Work that another import also has stays") { Id, Yes }, UndoAsync),
+            Make(
+                new("earlier", "Lists imported work that belongs to no listed import") { From, To, Zone, User },
+                EarlierAsync
+            ),
+            Make(
+                new("undo-earlier", "Takes back work that belongs to no listed import")
+                {
+                    Source,
+                    From,
+                    To,
+                    Zone,
+                    User,
+                    Yes,
+                },
+                UndoEarlierAsync
+            ),
+        };
+
+    static Command Make(Command command, Func<ParseResult, IngestApi, CancellationToken, Task<int>> run)
+    {
+        foreach (var option in (Option[])[IngestApi.Tenant, IngestApi.Url, Listing.Json])
+            command.Add(option);
+        command.SetAction((parsed, cancellationToken) => IngestApi.AskAsync(parsed, async api =>
+                {
+                    await api.SelectTenantAsync(parsed, cancellationToken);
+                    return await run(parsed, api, cancellationToken);
+                }));
+        return command;
+    }
+
+    static async Task<int> ListAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
+    {
+        if (Parameters.Read(parsed, Set) is not { } query)
+            return CommandLine.WrongUsage;
+        var page = await api.GetAsync(Path, query, cancellationToken);
+        Listing.Write(parsed, page["imports"]!.AsArray(), Columns);
+        if (page["next_cursor"] is { } cursor)
+            Console.Error.WriteLine(Shown.Line($"For older imports, add --set cursor={cursor}"));
+        return CommandLine.Done;
+    }
+
+    static async Task<int> ShowAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
+    {
+        var import = await api.GetAsync($"{Path}/{parsed.GetValue(Id)}", [], cancellationToken);
+        if (parsed.GetValue(Listing.Json))
+        {
+            Listing.Write(import);
+            return CommandLine.Done;
+        }
+        Listing.Write(parsed, [import], [.. Columns, ("undo error", "undo_error")]);
+        if (import["uncounted"] is JsonArray { Count: > 0 } uncounted)
+            Listing.Write(
+                parsed,
+                uncounted,
+                ("not counted", "where"),
+                ("person", "user_id"),
+                ("date", "date"),
+                ("hours", "hours"),
+                ("reason", "reason"),
+                ("detail", "detail")
+            );
+        return CommandLine.Done;
+    }
+
+    static async Task<int> UndoAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
+    {
+        var path = $"{Path}/{parsed.GetValue(Id)}";
+        var import = await api.GetAsync(path, [], cancellationToken);
+        return Confirm(
+            parsed,
+            $"Undo {import["file"] ?? import["id"]}, which has {Listing.Text(import, "totals.hours")} hours?"
+        ) ?? WriteUndo(parsed, await api.DeleteAsync(path, cancellationToken));
+    }
+
+    static async Task<int> EarlierAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
+    {
+        var list = await api.GetAsync($"{Path}/earlier", Selection(parsed), cancellationToken);
+        Listing.Write(
+            parsed,
+            list["days"]!.AsArray(),
+            ("source", "source"),
+            ("person", "user_id"),
+            ("date", "date"),
+            ("hours", "hours"),
+            ("objects", "objects")
+        );
+        if ((bool)list["is_truncated"]!)
+            Console.Error.WriteLine("There is more. Choose a person or fewer days.");
+        return CommandLine.Done;
+    }
+
+    static async Task<int> UndoEarlierAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
+    {
+        var selection = Selection(parsed);
+        selection["source"] = parsed.GetValue(Source);
+        using var body = JsonContent.Create(selection);
+        return Confirm(parsed, $"Take back the unlisted work of {parsed.GetValue(User) ?? "everyone"} on these days?")
+            ?? WriteUndo(parsed, await api.PostAsync($"{Path}/earlier/undo", [], body, cancellationToken));
+    }
+
+    static Dictionary<string, string?> Selection(ParseResult parsed) =>
+        new()
+        {
+            ["from"] = parsed.GetValue(From),
+            ["to"] = parsed.GetValue(To),
+            ["tz"] = parsed.GetValue(Zone),
+            ["user_id"] = parsed.GetValue(User),
+        };
+
+    /// <returns>Null to go ahead, or the exit code.</returns>
+    static int? Confirm(ParseResult parsed, string question)
+    {
+        if (parsed.GetValue(Yes))
+            return null;
+        if (Console.IsInputRedirected)
+        {
+            Console.Error.WriteLine(
+                "pipeline: only a new import can bring the work back. Add --yes to confirm the undo"
+            );
+            return CommandLine.WrongUsage;
+        }
+        Console.Error.Write($"{Shown.Line(question)} [y/N] ");
+        return Console.ReadLine()?.Trim().ToLowerInvariant() is "y" or "yes" ? null : CommandLine.Refused;
+    }
+
+    static int WriteUndo(ParseResult parsed, JsonNode undo)
+    {
+        if (parsed.GetValue(Listing.Json))
+            Listing.Write(undo);
+        else if ((string?)undo["state"] != "undone")
+            Console.WriteLine("The undo continues in the background. Run the command again to wait for it.");
+        else
+            Console.WriteLine(
+                $"{(long)undo["events_removed"]!} events removed"
+                    + (
+                        (long?)undo["events_kept"] is > 0 and var kept
+                            ? $", {kept} kept because they were also sent in another way"
+                            : ""
+                    )
+            );
+        return CommandLine.Done;
+    }
+}

@@ -1,0 +1,157 @@
+using Pipeline.Hosting;
+using Pipeline.Hosting.Access;
+using Pipeline.Hosting.Http;
+using Pipeline.Importers.Files;
+using Pipeline.Importers.Publishing;
+using Pipeline.Importers.Recognition;
+using Pipeline.Importers.Uploads;
+using Pipeline.Importers.Uploads.Api;
+using Pipeline.Sinks.Names;
+
+namespace Pipeline.Importers;
+
+/// <summary>The HTTP side of an import.</summary>
+sealed class ImportRequestHandler(
+    ImportRunner runner,
+    UploadRunner uploads,
+    UploadReplacer replacer,
+    CorrectionAccess access,
+    IImportPublisher publisher,
+    IngestOptions options,
+    StopTokens stopTokens
+)
+{
+    /// <param name="requested">The importer of the route, or null to recognize the file.</param>
+    public async Task<IResult> HandleAsync(IImporter? requested, ImportQuery query, HttpContext http)
+    {
+        var importer = requested ?? ImporterCatalog.Table;
+        if (requested is IConfigurableImporter own && own.Configure(http.Request.Query, out importer) is { } invalid)
+            return invalid;
+        if (query.Validate(importer.Name, out var isDryRun) is { } invalidQuery)
+            return Reject(invalidQuery);
+        // Label Studio disconnects after a second, possibly before its webhook has been read, and never retries.
+        var cancellationToken = requested?.ReceivesWebhooks ?? true ? stopTokens.Abandoning : http.RequestAborted;
+
+        var (file, unreadable) = await ReadBodyAsync(http.Request, query, cancellationToken);
+        if (file is null)
+            return Reject(unreadable!);
+        await using var _ = file;
+        var recognized = await RecognizedFile.FindAsync(file, cancellationToken);
+        if (importer.Name == ImporterCatalog.Table.Name)
+        {
+            var selector = new ImporterSelector(http.Request.Query, DryRunAsync);
+            (importer, var unselected) = await selector.SelectAsync(recognized, prefersTable: requested is not null);
+            if (unselected is not null)
+                return Reject(unselected);
+        }
+        var isTable = importer.Name == ImporterCatalog.Table.Name;
+        var other = recognized?.Importer.Name == importer.Name ? null : recognized;
+        // A client that disconnects must not leave a replacement half done.
+        var replaces = query.Replace is not null && !isDryRun;
+        cancellationToken = importer.ReceivesWebhooks || replaces ? stopTokens.Abandoning : http.RequestAborted;
+        var sent = new UploadRequest(http.Tenant(), query.SourceOr(importer.Name))
+        {
+            IsListed =
+                isTable
+                || (query.FileName ?? query.Replace) is not null
+                || await IsExportAsync(importer, file, recognized, cancellationToken),
+            Sender = http.Caller().Name,
+            File = DisplayName.Clean(query.FileName) is { Length: > 0 } name ? name : null,
+            Replaces = query.ReplacedIds(),
+            KeepsSharedEvents = !isTable,
+            ClientDisconnected = replaces ? default : http.RequestAborted,
+        };
+        if (await replacer.PrepareAsync(sent, cancellationToken) is not { } request)
+            return Reject(UploadStore.NotFound);
+        var (session, report, problem) = replaces
+            ? await replacer.ReplaceAsync(
+                request,
+                ReadAsync,
+                () => replacer.UndoAsync(request.Tenant, request.Replaces, cancellationToken),
+                cancellationToken
+            )
+            : await uploads.RunAsync(
+                request,
+                isDryRun ? UploadMode.Preview : UploadMode.Import,
+                ReadAsync,
+                cancellationToken
+            );
+        if (problem is not null)
+            return Reject(
+                other is null || problem.Status != 400
+                    ? problem
+                    : problem with
+                    {
+                        Detail = $"{problem.Detail} {other.Advice}",
+                    }
+            );
+
+        // A webhook's response must not wait for the names.
+        if (session.IsWebhook && !isDryRun)
+            http.Response.OnCompleted(() => runner.SaveNamesAsync(session));
+        else if (!isDryRun)
+            await runner.SaveNamesAsync(session);
+        // A producer's key can't read stored work.
+        if (report!.Changes is { } changes && access.Check(http) is not null)
+            report = report with { Changes = changes with { Replaces = [], Rows = [] } };
+        return Results.Json(report, ApiJson.Options);
+
+        // A failed preview loses no work, so it doesn't count against data quality.
+        Problem Reject(Problem rejection)
+        {
+            if (!isDryRun)
+                publisher.CountRejectedRequest(http.Tenant(), rejection.Code);
+            return rejection;
+        }
+
+        Task<Problem?> ReadAsync(ImportSession target)
+        {
+            if (other is null)
+                target.Format = recognized?.Format;
+            else if (isTable)
+                target.Warn("read_as_table", other.TableWarning);
+            return runner.RunAsync(importer, file, target, cancellationToken);
+        }
+
+        async Task<ImportSession?> DryRunAsync(IImporter candidate)
+        {
+            var trial = await uploads.RunAsync(
+                new(http.Tenant(), query.SourceOr(candidate.Name))
+                {
+                    IsListed = false,
+                    ClientDisconnected = http.RequestAborted,
+                },
+                UploadMode.Preview,
+                target => runner.RunAsync(candidate, file, target, cancellationToken),
+                cancellationToken
+            );
+            return trial.Problem is null ? trial.Session : null;
+        }
+    }
+
+    /// <summary>
+    /// Tells a tool's export from its webhooks and streams, which must not wait for PostgreSQL or fill the list of
+    /// imports. CVAT exports only CSV.
+    /// </summary>
+    static async Task<bool> IsExportAsync(
+        IImporter importer,
+        ImportFile file,
+        RecognizedFile? recognized,
+        CancellationToken cancellationToken
+    )
+    {
+        if (importer.ReceivesWebhooks && recognized is not null)
+            return recognized.Format != LabelStudioFiles.Webhook;
+        var head = await FileHead.ReadAsync(file, cancellationToken);
+        return head.TextFormat is not null || (head.IsArray && importer is not Cvat.CvatImporter);
+    }
+
+    async Task<(ImportFile?, Problem?)> ReadBodyAsync(
+        HttpRequest request,
+        ImportQuery query,
+        CancellationToken cancellationToken
+    ) =>
+        request.ContentLength > options.SourceBytesMax ? (null, ImportFile.TooLarge(options.SourceBytesMax))
+        : BodyEncodings.Decompress(request) is not { } body ? (null, BodyEncodings.UnsupportedEncoding)
+        : await ImportFile.ReadAsync(body, options.SourceBytesMax, cancellationToken, query.FindEncoding());
+}

@@ -1,0 +1,149 @@
+using System.Text.RegularExpressions;
+using Pipeline.Contracts.Ids;
+using Pipeline.Contracts.Tls;
+using Pipeline.Hosting.Access;
+using Pipeline.Hosting.Http;
+using Pipeline.Hosting.Privacy;
+using Pipeline.Importers.Accounting;
+using Pipeline.Importers.Publishing;
+using Pipeline.Importers.Spreadsheets;
+using Pipeline.Importers.Spreadsheets.History;
+using Pipeline.Importers.Spreadsheets.Rows;
+using Pipeline.Importers.Uploads.Uncounted;
+using Pipeline.Metrics;
+using Pipeline.Sinks.Undo;
+
+namespace Pipeline.Importers.Uploads.Entries;
+
+/// <summary>Imports a manual entry as an upload of one row.</summary>
+sealed class EntryWriter(
+    EntryStore entries,
+    UncountedStore uncounted,
+    UploadReplacer replacer,
+    UndoRequests undos,
+    Pseudonyms pseudonyms,
+    IngestOptions options
+)
+{
+    const string Source = "manual";
+
+    static readonly Problem NotFound =
+            new(404, "no_such_entry", "No entry has this id. GET imports/entries lists the ids."),
+        AlreadyCorrected =
+            new(
+                409,
+                "already_corrected",
+                "This work has been corrected or dismissed already. Reload the list to see its current state."
+            );
+
+    /// <param name="entry">It must be valid.</param>
+    /// <returns>The id of the upload, or why there is none.</returns>
+    public async Task<(Guid? ImportId, Problem? Problem)> AddAsync(
+        Caller caller,
+        NewEntry entry,
+        CancellationToken cancellationToken
+    )
+    {
+        var (tenant, corrects) = (caller.ActsFor, entry.Replaces ?? entry.Resolves);
+        // A repeated or concurrent correction gets the same event ids, so it counts once.
+        var key = corrects is { } target
+            ? $"{target}/{await entries.CountCorrectionsAsync(tenant, target, cancellationToken)}"
+            : $"{Guid.NewGuid()}";
+        var old = entry.Replaces is { } rowId ? await entries.FindAsync(tenant, rowId, cancellationToken) : null;
+        if (entry.Replaces is not null && old is not { IsCorrected: false })
+            return (null, old is null ? NotFound : AlreadyCorrected);
+        if (
+            entry.Resolves is { } item
+            && await uncounted.IsOpenAsync(tenant, item, cancellationToken) is not true and var isOpen
+        )
+            return (null, isOpen is null ? UncountedStore.NotFound : AlreadyCorrected);
+
+        var zone = ZoneNames.TryFind(entry.TimeZone ?? old?.TimeZone ?? "UTC", out var found)
+            ? found
+            : TimeZoneInfo.Utc;
+        var user = IdText.Normal(entry.UserId!.Trim());
+        var objects = entry.Objects ?? (entry.Hours > 0 ? old?.Objects : null) ?? 0;
+        var work = new WorkEntry(
+            user,
+            IdText.Normal(entry.ProjectId!.Trim()),
+            new WallTime(entry.Date!.Value, null, null),
+            entry.Milliseconds,
+            objects
+        )
+        {
+            Id = key,
+        };
+        var ids = old?.EventIds ?? [];
+        var request = new UploadRequest(tenant, Source)
+        {
+            Sender = caller.Name,
+            Reason = pseudonyms.IsOn
+                ? Regex.Replace(entry.Reason!.Trim(), $"(?i)(?<![a-z0-9]){Regex.Escape(user)}(?![a-z0-9])", "…")
+                : entry.Reason!.Trim(),
+            Corrects = corrects,
+            Replaces = old?.Source == Source ? [old.ImportId] : [],
+            Freed = new() { All = [.. ids] },
+        };
+        var result = await replacer.ReplaceAsync(
+            request,
+            session => ReadAsync(session, work, zone, cancellationToken),
+            old is null ? null : UndoAsync,
+            cancellationToken
+        );
+        if (result.Report?.ImportId is { } importId && entry.Resolves is { } resolved)
+            await uncounted.ResolveAsync(resolved, importId, cancellationToken);
+        return (result.Report?.ImportId, result.Problem);
+
+        async Task<UndoStatus> UndoAsync() =>
+            await undos.WaitAsync(
+                await undos.UndoEventsAsync(tenant, old.Source, ids, cancellationToken),
+                UploadReplacer.UndoTimeout,
+                cancellationToken
+            );
+    }
+
+    async Task<Problem?> ReadAsync(
+        ImportSession session,
+        WorkEntry work,
+        TimeZoneInfo zone,
+        CancellationToken cancellationToken
+    )
+    {
+        session.Format = "Manual entry";
+        var today = new Dictionary<string, TimeSpan>
+        {
+            [work.UserId] = TimeSpan.FromMilliseconds(work.Milliseconds!.Value),
+        };
+        if (new WorkTimeline(zone, session.ReceivedAt, today).Place(work, out var time) is not null)
+            return Problem.InvalidParameter("date", "must not be in the future.");
+        var row = new ReadRow(new TableRow(1, "entry", []))
+        {
+            Work = work,
+            Time = time,
+            Key = work.Id!,
+        };
+        try
+        {
+            await session.Upload!.AddPeopleAsync([(work.UserId, time.End)], cancellationToken);
+            row = (await new DayPlanner(zone, session).PlaceAsync([row], [RowState.New], cancellationToken))[0];
+            if (row.Work is null)
+                return row.Error is { } error ? new Problem(400, error.Reason, error.Detail) : AlreadyCorrected;
+            var stated = new FileRow(row.Source.Location) { Milliseconds = work.Milliseconds, Objects = work.Objects };
+            foreach (var e in row.Events(session))
+                await session.AddAsync(e with { Row = stated, MayHavePseudonym = true }, cancellationToken);
+            await session.FlushAsync(cancellationToken);
+            return session.Rejections is [var rejected, ..] ? new Problem(400, rejected.Reason, rejected.Detail) : null;
+        }
+        catch (DeliveryFailedException e)
+        {
+            return new Problem(
+                503,
+                "not_taken",
+                $"{e.Message} Undo the unfinished entry in the list of imports, and enter it again."
+            )
+            {
+                RetryAfter = options.RetryAfter,
+            };
+        }
+    }
+}

@@ -1,0 +1,216 @@
+using Npgsql;
+using Pipeline.Importers.Accounting;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Importers.Uploads.Rows;
+
+/// <summary>Finds a file's new, changed and missing rows, and the uploads that it should replace.</summary>
+sealed class RowComparison(Upload upload, NpgsqlDataSource database)
+{
+    /// <summary>In a larger file, only rows with the same id are compared.</summary>
+    const int RowsMax = 200_000;
+
+    /// <summary>For each kind of change.</summary>
+    const int ShownMax = 1000;
+
+    /// <summary>Earlier uploads from the same time, and entries for rows that the file no longer has.</summary>
+    static readonly string SelectNeighbors = $"""
+        SELECT import_id, coalesce(file = $6 AND first_at <= $4 AND last_at >= $3, false) FROM control.imports i
+        WHERE tenant = $1 AND (source = $2 OR corrects IS NOT NULL AND corrects <> ALL ($7))
+            AND first_at <= $4 + interval '1 day' AND last_at >= $3 - interval '1 day'
+            AND import_id IS DISTINCT FROM $5 AND {UploadSql.Remains("i.import_id")}
+        """;
+
+    /// <summary>The rows of some uploads that the file lacks, each with all uploads that have it.</summary>
+    static readonly string SelectLacking = $"""
+        SELECT r.* FROM (
+            SELECT row_id FROM control.upload_rows WHERE import_id = ANY ($2) EXCEPT SELECT unnest($3::uuid[])
+        ) lacking CROSS JOIN LATERAL (
+            SELECT {UploadRow.Columns}, r.location, array_agg(r.import_id) OVER () AS uploads
+            FROM control.upload_rows r WHERE r.row_id = lacking.row_id AND r.tenant = $1 AND {UploadSql.Counts("r")}
+            ORDER BY r.received_at LIMIT 1
+        ) r
+        ORDER BY r.day, r.user_id, r.begins_at
+        """;
+
+    readonly HashSet<Guid> _rowIds = [],
+        _sharing = [],
+        _outdated = [],
+        _corrected = [];
+    readonly HashSet<string> _people = [];
+    readonly Dictionary<(string UserId, DateOnly Day), List<UploadRow>> _added = [];
+    readonly List<RowChange> _changes = [];
+    (DateTime First, DateTime Last) _span = (DateTime.MaxValue, DateTime.MinValue);
+    (int First, int Last) _days = (int.MaxValue, 0);
+    int _new,
+        _unchanged,
+        _changed;
+
+    public ChangeWarnings Warnings { get; } = new(upload.Request);
+
+    Guid[] Replaces => upload.Request.Replaces;
+
+    bool IsPartial => _rowIds.Count > RowsMax;
+
+    /// <summary>Notes a row of the file that is left out in favor of a manual entry.</summary>
+    public void AddCorrected(Guid rowId) => _rowIds.Add(rowId);
+
+    /// <param name="earlier">The row's versions in other uploads, oldest first.</param>
+    /// <returns>False if the file has had this row before.</returns>
+    public bool Add(UploadRow row, UploadRow[] earlier)
+    {
+        if (IsPartial ? _rowIds.Contains(row.RowId) : !_rowIds.Add(row.RowId))
+            return false;
+        _span = (
+            row.BeginsAt < _span.First ? row.BeginsAt : _span.First,
+            row.EndsAt > _span.Last ? row.EndsAt : _span.Last
+        );
+        _days = (Math.Min(_days.First, row.Day.DayNumber), Math.Max(_days.Last, row.Day.DayNumber));
+        _people.Add(row.UserId);
+        Guid[] uploads = [.. earlier.SelectMany(version => version.Uploads)];
+        _sharing.UnionWith(uploads);
+        if (row.IsChanged)
+            AddChange(row, earlier.FirstOrDefault(v => v.Digest != row.Digest), uploads, isAdded: false);
+        else if (row.IsUnlisted || earlier.Length > 0)
+            _unchanged++;
+        else
+        {
+            _new++;
+            if (!IsPartial && !_added.TryAdd((row.UserId, row.Day), [row]))
+                _added[(row.UserId, row.Day)].Add(row);
+        }
+        return true;
+    }
+
+    void AddChange(UploadRow row, UploadRow? before, Guid[] uploads, bool isAdded)
+    {
+        if (_changed++ < ShownMax)
+            _changes.Add(RowChange.Of("changed", row, before));
+        // Undoing an upload doesn't take back what an earlier release stored.
+        var isUnlisted = row.IsUnlisted || before?.IsUnlisted == true;
+        if (!isUnlisted)
+            _outdated.UnionWith(uploads);
+        if (isUnlisted || uploads.Except(Replaces).Any())
+            Warnings.Add(row, isAdded, isUnlisted);
+        Warnings.CheckHolders(row with { Uploads = uploads, IsUnlisted = isUnlisted });
+    }
+
+    /// <summary>Call it after the last row. It adds its warnings to the session.</summary>
+    /// <returns>Null for a manual entry.</returns>
+    public async Task<ImportChanges?> CompleteAsync(ImportSession session, CancellationToken cancellationToken)
+    {
+        if (upload.Request.Reason is not null)
+            return null;
+        var neighbors = await FindNeighborsAsync(cancellationToken);
+        if (upload.Rows.Zone is not null)
+            await MatchAsync(neighbors, cancellationToken);
+        else
+        {
+            var account = session.Account.Reconcile();
+            _new = account.Counted.Rows;
+            _unchanged = account.LeftOut.Where(w => w.Reason == LeftOutReason.AlreadyImported.Code).Sum(w => w.Rows);
+            // The exports of different projects may have the same name, but share no events.
+            _outdated.UnionWith(neighbors.Keys.Where(id => neighbors[id] && session.AlreadyKnown > 0));
+        }
+        var (replaced, missing) = await FindMissingAsync(cancellationToken);
+        if (_changes.Count > 0)
+            _changes.AddRange(
+                _added.Values.SelectMany(rows => rows).Take(ShownMax).Select(row => RowChange.Of("new", row, null))
+            );
+        Warnings.Report(
+            session,
+            missing,
+            isPartial: (IsPartial && neighbors.Count + Replaces.Length > 0) || upload.Request.Freed.IsPartial
+        );
+        return new(
+            _new,
+            _unchanged,
+            _changed,
+            missing,
+            Replaces is [] ? null : upload.LostEvents.Count,
+            await new UploadStore(database).FindAsync(session.Tenant, replaced, cancellationToken),
+            _changes
+        );
+    }
+
+    /// <summary>A row goes only with all uploads that have it, so a proposal grows until it includes them.</summary>
+    async Task<(Guid[] Replaced, int Missing)> FindMissingAsync(CancellationToken cancellationToken)
+    {
+        for (var shown = _changes.Count; ; _changes.RemoveRange(shown, _changes.Count - shown))
+        {
+            var replaced = Replaces is [] ? [.. _outdated] : Replaces;
+            var missing = 0;
+            await foreach (var row in LackingAsync(replaced, cancellationToken))
+            {
+                Warnings.CheckHolders(row);
+                _outdated.UnionWith(row.Uploads);
+                if (!_corrected.Contains(row.RowId) && row.Uploads.Any(replaced.Contains) && missing++ < ShownMax)
+                    _changes.Add(RowChange.Of("missing", null, row));
+            }
+            if (Replaces is not [] || _outdated.Count == replaced.Length)
+                return (replaced, missing);
+        }
+    }
+
+    /// <returns>For each upload, whether it has the file's name and overlaps it in time.</returns>
+    async Task<Dictionary<Guid, bool>> FindNeighborsAsync(CancellationToken cancellationToken)
+    {
+        if ((_people.Count > 0 ? _span : upload.Span) is not var (first, last))
+            return [];
+        var request = upload.Request;
+        var select = database.Command(
+            SelectNeighbors,
+            request.Tenant,
+            request.Source,
+            first,
+            last,
+            upload.Id,
+            request.File,
+            _rowIds.ToArray()
+        );
+        return (await select.ToListAsync<(Guid, bool)>(cancellationToken)).ToDictionary();
+    }
+
+    /// <summary>Pairs new rows with the earlier rows that they may correct, and finds earlier versions of the file.</summary>
+    async Task MatchAsync(Dictionary<Guid, bool> neighbors, CancellationToken cancellationToken)
+    {
+        HashSet<(string, string, DateOnly)> changedDays = [];
+        await foreach (var old in LackingAsync([.. neighbors.Keys, .. Replaces], cancellationToken))
+        {
+            var day = (old.UserId, old.ProjectId, old.Day);
+            if (
+                _added.TryGetValue((old.UserId, old.Day), out var rows)
+                && rows.FindIndex(row => row.MayCorrect(old)) is >= 0 and var index
+            )
+            {
+                AddChange(rows[index], old, old.Uploads, isAdded: true);
+                if (rows[index] is { IsMoment: false, IdDigest: null })
+                    changedDays.Add(day);
+                rows.RemoveAt(index);
+                _corrected.Add(old.RowId);
+                _new--;
+            }
+            else if (!old.IsUnlisted && (changedDays.Contains(day) || old.Uploads.Any(id => IsEarlierVersion(id, old))))
+                _outdated.UnionWith(old.Uploads);
+        }
+
+        // Two signs are needed: everyone's own sheet may have the same name, and an extract shares rows with its source.
+        bool IsEarlierVersion(Guid id, UploadRow lacking)
+        {
+            var isCovered =
+                _people.Contains(lacking.UserId)
+                && lacking.Day.DayNumber >= _days.First
+                && lacking.Day.DayNumber <= _days.Last;
+            return neighbors.GetValueOrDefault(id)
+                ? isCovered || _sharing.Contains(id)
+                : isCovered && _sharing.Contains(id);
+        }
+    }
+
+    IAsyncEnumerable<UploadRow> LackingAsync(Guid[] uploads, CancellationToken cancellationToken) =>
+        uploads is [] || IsPartial
+            ? AsyncEnumerable.Empty<UploadRow>()
+            : database
+                .Command(SelectLacking, upload.Request.Tenant, uploads, _rowIds.ToArray())
+                .StreamAsync<UploadRow>(cancellationToken);
+}

@@ -1,0 +1,88 @@
+using Pipeline.Contracts.Events;
+using Pipeline.Contracts.Ids;
+using Pipeline.Importers.Spreadsheets.Rows;
+
+namespace Pipeline.Importers.Uploads.Rows;
+
+/// <summary>A row of a table, as <c>control.upload_rows</c> has it.</summary>
+sealed record UploadRow(
+    Guid RowId,
+    Guid Digest,
+    Guid? IdDigest,
+    DateTime BeginsAt,
+    DateTime EndsAt,
+    DateOnly Day,
+    int Objects,
+    string UserId,
+    string ProjectId,
+    string Location
+)
+{
+    /// <summary>The columns that describe a version of the row <c>r</c>, except for its location.</summary>
+    public const string Columns =
+        "r.row_id, r.digest, r.id_digest, r.begins_at, r.ends_at, r.day, r.objects, r.user_id, r.project_id, "
+        + "r.is_changed, r.is_unlisted";
+
+    /// <summary>The upload found another version stored, so the stored events may differ from this one.</summary>
+    public bool IsChanged { get; init; }
+
+    /// <summary>The events were stored before uploads were listed.</summary>
+    public bool IsUnlisted { get; init; }
+
+    /// <summary>The earlier uploads that have the row.</summary>
+    public Guid[] Uploads { get; init; } = [];
+
+    /// <summary>A short piece of work with a time of day, such as one object. Known only for the file's rows.</summary>
+    public bool IsMoment { get; init; }
+
+    public double Hours => Math.Round((EndsAt - BeginsAt).TotalHours, 6);
+
+    /// <summary>Unlike the id of its reservation, it is the same for all versions of a row with an id.</summary>
+    public static Guid IdOf(ReadRow row, ImportSession session) => EventIdentity.OfSource(session.Source, row.Key);
+
+    /// <summary>A task's status isn't part of the digest, because a new status is progress and not a correction.</summary>
+    public static UploadRow Of(ReadRow row, TimeZoneInfo zone, ImportSession session)
+    {
+        var (work, (begin, end)) = (row.Work!, row.Time);
+        var when = work.HasOnlyDate ? work.End.Date.DayNumber : end.UtcTicks;
+        var content = string.Join(
+            '\n',
+            work.UserId,
+            work.TaskId,
+            work.AnnotationType,
+            when,
+            (end - begin).Ticks,
+            work.Objects
+        );
+        return new(
+            IdOf(row, session),
+            EventIdentity.OfSource(session.Source, content),
+            work.Id is null ? null : EventIdentity.OfSource(session.Source, work.Id),
+            begin.UtcDateTime,
+            end.UtcDateTime,
+            work.HasOnlyDate ? work.End.Date : DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(begin, zone).DateTime),
+            work.Objects,
+            session.Upload!.StoredId(work.UserId),
+            IdText.Normal(work.ProjectId),
+            row.Source.Location
+        )
+        {
+            IsMoment = !work.HasOnlyDate && work.Objects <= 1 && end - begin < RowEvents.HeartbeatInterval,
+        };
+    }
+
+    /// <summary>Whether the stored events differ from this version. A larger version has added to them.</summary>
+    public bool Changes(UploadRow[] earlier) =>
+        earlier.Length > 0
+        && (
+            earlier.All(v => v.Digest != Digest || v.IsChanged)
+            || earlier.Any(v => v.Digest != Digest && (v.Hours > Hours || v.Objects > Objects))
+        );
+
+    /// <summary>Whether this new row may correct an earlier one of the same person and day that the file lacks.</summary>
+    public bool MayCorrect(UploadRow earlier) =>
+        IdDigest is not null && earlier.IdDigest is not null
+            ? IdDigest == earlier.IdDigest
+            : ProjectId == earlier.ProjectId
+                && (!IsMoment || EndsAt == earlier.EndsAt || (BeginsAt < earlier.EndsAt && earlier.BeginsAt < EndsAt));
+}

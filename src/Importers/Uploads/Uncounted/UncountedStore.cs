@@ -1,0 +1,101 @@
+using Npgsql;
+using Pipeline.Hosting.Http;
+using Pipeline.Importers.Uploads.Api;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Importers.Uploads.Uncounted;
+
+/// <summary>Lists and closes uncounted work.</summary>
+sealed class UncountedStore(NpgsqlDataSource database)
+{
+    public static readonly Problem NotFound = new(
+        404,
+        "no_such_uncounted_work",
+        "No uncounted work has this id. GET imports/uncounted lists the ids."
+    );
+
+    const int ListedMax = 1000;
+
+    static readonly string IsOpen = $"w.closed_at IS NULL AND {UploadSql.Remains("w.import_id")}";
+
+    static readonly string FollowUndos = $"""
+        UPDATE control.uncounted_work w SET import_id = n.import_id, closed_at = n.closed_at FROM (
+            SELECT uncounted_id,
+                coalesce((SELECT id FROM unnest(found_in) AS id WHERE {UploadSql.Remains("id")} LIMIT 1), import_id)
+                    AS import_id,
+                CASE WHEN cardinality(resolved_in) = 0 THEN closed_at
+                    WHEN EXISTS (SELECT FROM unnest(resolved_in) AS id WHERE {UploadSql.Remains("id")})
+                    THEN coalesce(closed_at, now()) END AS closed_at
+            FROM control.uncounted_work WHERE tenant = $1 AND cardinality(found_in || resolved_in) > 1
+            ORDER BY uncounted_id FOR UPDATE
+        ) n
+        WHERE w.uncounted_id = n.uncounted_id AND (w.import_id, w.closed_at) IS DISTINCT FROM (n.import_id, n.closed_at)
+        """;
+
+    static string Select(string condition, int limit) =>
+        $"""
+            SELECT uncounted_id AS id, import_id, file, location AS "where", w.reason, detail, rows, user_id, project_id,
+                day AS date, hours, objects
+            FROM control.uncounted_work w JOIN control.imports USING (import_id)
+            WHERE w.tenant = $1 AND {IsOpen} AND {condition} ORDER BY from_at, length(location), location LIMIT {limit}
+            """;
+
+    /// <summary>Work whose person or project is unknown may be anyone's, so it matches every filter.</summary>
+    public async Task<UncountedList> ListAsync(WorkFilter filter, CancellationToken cancellationToken)
+    {
+        const string Matches =
+            "until_at >= $2 AND from_at < $3 AND (user_id = ANY ($4) AND project_id = $5) IS NOT FALSE";
+        var items = await database
+            .Command(
+                Select(Matches, ListedMax + 1),
+                filter.Tenant,
+                filter.From,
+                filter.To,
+                filter.UserIds,
+                filter.ProjectId
+            )
+            .ToListAsync<UncountedItem>(cancellationToken);
+        return new([.. items.Take(ListedMax)], items.Count > ListedMax);
+    }
+
+    public Task<List<UncountedItem>> ListAsync(string tenant, Guid importId, CancellationToken cancellationToken) =>
+        database
+            .Command(Select($"$2 = ANY (found_in) AND {UploadSql.Remains("$2")}", ListedMax), tenant, importId)
+            .ToListAsync<UncountedItem>(cancellationToken);
+
+    /// <returns>Null if the tenant has no such work.</returns>
+    public Task<bool?> IsOpenAsync(string tenant, Guid id, CancellationToken cancellationToken) =>
+        database
+            .Command(
+                $"SELECT {IsOpen} FROM control.uncounted_work w WHERE tenant = $1 AND uncounted_id = $2",
+                tenant,
+                id
+            )
+            .FirstOrDefaultAsync<bool?>(cancellationToken);
+
+    /// <param name="id">The id of one item, or that of an upload for all its items.</param>
+    public Task<int> DismissAsync(string tenant, Guid id, CancellationToken cancellationToken) =>
+        database
+            .Command(
+                $"""
+                UPDATE control.uncounted_work w SET closed_at = now(), resolved_in = DEFAULT
+                WHERE tenant = $1 AND $2 = ANY (found_in || uncounted_id) AND {IsOpen}
+                """,
+                tenant,
+                id
+            )
+            .RunAsync(cancellationToken);
+
+    public Task ResolveAsync(Guid id, Guid importId, CancellationToken cancellationToken) =>
+        database
+            .Command(
+                "UPDATE control.uncounted_work SET closed_at = now(), resolved_in = resolved_in || $2 WHERE uncounted_id = $1",
+                id,
+                importId
+            )
+            .RunAsync(cancellationToken);
+
+    /// <summary>Moves work to an upload that still has it, and reopens work whose resolution was undone.</summary>
+    public Task FollowUndosAsync(string tenant, CancellationToken cancellationToken) =>
+        database.Command(FollowUndos, tenant).RunAsync(cancellationToken);
+}

@@ -1,0 +1,78 @@
+using System.Text.Json.Nodes;
+using Pipeline.Support;
+using static Pipeline.Importers.Tests.Uploads.Team;
+
+namespace Pipeline.Importers.Tests.Uploads;
+
+[Slow]
+public sealed class EntryTests
+{
+    const string Entries = "imports/entries",
+        Day = "from=2025-11-03&to=2025-11-03",
+        Sheet = Hours + "ada,parks,2025-11-03,1\nada,streets,2025-11-03,12\nada,lanes,2025-11-03,1\n";
+
+    static async Task<(string, JsonNode?)> ReplacesAsync(Team team) =>
+        ("replaces", Assert.Single(await team.ListAsync($"{Entries}?{Day}&user_id=ada&project_id=streets"))["id"]);
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(8, 0)]
+    [InlineData(13, 3)]
+    [InlineData(13.37, 977)]
+    public async Task A_correction_stays_on_its_day_and_outlasts_another_import_of_the_file(double hours, int objects)
+    {
+        var team = await CreateAsync();
+        await team.ImportAsync(Sheet);
+        var correction = Entry(hours, await ReplacesAsync(team), ("objects", objects));
+        await team.OkAsync("POST", Entries, correction);
+        (await team.SendAsync("POST", Entries, correction)).IsProblem(409, "already_corrected");
+        Assert.Equal("corrected_by_hand", Warnings(await team.OkAsync("POST", "sources", Sheet)));
+        await team.OkAsync("POST", Entries, Entry(0.5));
+        Assert.Equal(2.5 + hours, await team.HoursAsync(Day), 0.000001);
+    }
+
+    [Fact]
+    public async Task A_correction_can_be_corrected_and_gives_way_to_the_corrected_file()
+    {
+        var team = await CreateAsync();
+        await team.ImportAsync(Sheet);
+        var twice = Entry(3, await ReplacesAsync(team));
+        await Task.WhenAll(team.SendAsync("POST", Entries, twice), team.SendAsync("POST", Entries, twice));
+        await team.OkAsync("POST", Entries, Entry(2, await ReplacesAsync(team)));
+        Assert.Equal(4, await team.HoursAsync());
+        var corrected = Sheet.Replace(",12", ",2", StringComparison.Ordinal);
+        await team.ImportAsync(corrected, $"replace={Proposed(await team.PreviewAsync(corrected))}");
+        Assert.Equal(4, await team.HoursAsync());
+    }
+
+    [Fact]
+    public async Task An_invalid_correction_takes_nothing_back()
+    {
+        var team = await CreateAsync();
+        await team.ImportAsync(Sheet);
+        var replaces = await ReplacesAsync(team);
+        (string, JsonNode?)[] faults =
+        [
+            ("hours", 15),
+            ("hours", -1),
+            ("hours", "NaN"),
+            ("hours", null),
+            ("objects", 10_001),
+            ("reason", " "),
+            ("reason", "a\0"),
+            ("date", "2999-01-01"),
+            ("date", "0001-01-01"),
+            ("date", "3 Nov"),
+            ("user_id", ""),
+            ("project_id", new string('p', 200)),
+            ("time_zone", "Mars"),
+            ("hour", 1),
+        ];
+        foreach (var fault in faults)
+            Assert.Equal(
+                (fault, 400),
+                (fault, (await team.SendAsync("POST", Entries, Entry(2, replaces, fault))).Status)
+            );
+        Assert.Equal((14, 1), (await team.HoursAsync(), (await team.ListAsync("imports")).Length));
+    }
+}

@@ -1,0 +1,156 @@
+using Pipeline.Support;
+using static Pipeline.Importers.Tests.Uploads.Team;
+
+namespace Pipeline.Importers.Tests.Uploads;
+
+[Slow]
+public sealed class ReplaceTests
+{
+    const string Twelve = "ada,streets,2025-11-03,12\n",
+        Eight = "ada,streets,2025-11-03,8\n",
+        Bob = "bob,streets,2025-11-03,2\n",
+        Cy = "cy,streets,2025-11-04,1\n";
+
+    [Fact]
+    public async Task A_corrected_file_replaces_all_uploads_that_have_the_old_row()
+    {
+        var team = await CreateAsync();
+        var first = await team.ImportAsync(Hours + Twelve + Bob);
+        var second = await team.ImportAsync(Hours + Twelve + Bob + Cy);
+        await team.ImportAsync(Hours + "dan,streets,2025-11-03,4", "file_name=hours.csv");
+        const string Corrected = Hours + Eight + Bob + "eve,streets,2025-11-05,0.5";
+
+        var preview = await team.PreviewAsync(Corrected, "file_name=hours.csv");
+        Assert.Equal(
+            ("1 1 1 1", $"{first},{second}", "adds_to_earlier_rows"),
+            (Counts(preview), Proposed(preview), Warnings(preview))
+        );
+        var replace = $"replace={Proposed(preview)}";
+        preview = await team.PreviewAsync(Corrected, replace);
+        Assert.Equal(
+            ["changed ada 12 8", "missing cy 1 null", "new eve null 0.5"],
+            preview["changes"]!["rows"]!.AsArray().Select(row => Fields(row, "change user_id hours_before hours"))
+        );
+        Assert.Equal(("3 10.5", ""), (Fields(preview["reconciliation"]!["counted"], "rows hours"), Warnings(preview)));
+
+        (await team.SendAsync("POST", $"sources?replace={second}", Corrected)).IsProblem(409, "held_elsewhere");
+        (await team.SendAsync("POST", $"sources?{replace}", Hours + "ada,streets,2025-11-03,99")).IsProblem(
+            400,
+            "nothing_to_import"
+        );
+        Assert.Equal(400, (await team.SendAsync("POST", $"sources?{replace}", "a,b\n1,2")).Status);
+        Assert.Equal(19, await team.HoursAsync());
+        for (var i = 0; i < 2; i++)
+        {
+            await team.ImportAsync(Corrected, replace);
+            Assert.Equal(14.5, await team.HoursAsync());
+        }
+    }
+
+    [Theory]
+    [InlineData(Hours + Twelve, Hours + Twelve + Bob, "1 1 0 0", "")]
+    [InlineData(Hours + Twelve, Hours + Cy, "1 0 0 0", "")]
+    [InlineData(Hours + Twelve + Bob, Hours + Twelve, "0 1 0 1", "missing_rows")]
+    [InlineData(Hours + Bob, Hours + "bob,parks,2025-11-03,2", "1 0 0 1", "missing_rows")]
+    [InlineData(
+        WithIds + "7,ada,streets,2025-11-03,2,5",
+        WithIds + "7,ada,parks,2025-11-03,2,5",
+        "0 0 1 0",
+        "adds_to_earlier_rows"
+    )]
+    [InlineData(
+        WithIds + "7,ada,streets,2025-11-03,2,5",
+        WithIds + "7,bob,streets,2025-11-09,2,5",
+        "0 0 1 0",
+        "changed_rows"
+    )]
+    [InlineData(
+        "user,project,start,end,objects\nada,p,2025-11-03 09:00,2025-11-03 12:00,9",
+        "user,project,start,end,objects\nada,p,2025-11-03 13:00,2025-11-03 15:00,9",
+        "0 0 1 0",
+        "adds_to_earlier_rows"
+    )]
+    public async Task A_file_of_the_same_name_is_proposed_only_if_rows_differ(
+        string before,
+        string after,
+        string counts,
+        string warning
+    )
+    {
+        var team = await CreateAsync();
+        var id = await team.ImportAsync(before, "file_name=hours.csv");
+        var preview = await team.PreviewAsync(after, "file_name=hours.csv");
+        Assert.Equal(
+            (counts, warning, warning == "" ? "" : id),
+            (Counts(preview), Warnings(preview), Proposed(preview))
+        );
+    }
+
+    [Fact]
+    public async Task A_changed_row_with_an_id_is_reported_until_it_is_replaced_and_is_never_paid_twice()
+    {
+        var team = await CreateAsync();
+        const string Changed = WithIds + "7,ada,streets,2025-11-03,6,100";
+        await team.ImportAsync(WithIds + "7,ada,streets,2025-11-03,8,50");
+        await team.ImportAsync(Changed);
+        Assert.Equal(8, await team.HoursAsync());
+        var preview = await team.PreviewAsync(Changed);
+        Assert.Equal("changed_rows", Warnings(preview));
+        await team.ImportAsync(Changed, $"replace={Proposed(preview)}");
+        Assert.Equal((6, ""), (await team.HoursAsync(), Warnings(await team.PreviewAsync(Changed))));
+    }
+
+    [Fact]
+    public async Task Unlisted_rows_are_compared_and_can_be_taken_back_by_person_and_day()
+    {
+        var team = await CreateAsync();
+        const string Ada = WithIds + "7,ada,streets,2025-11-03,";
+        await team.ImportUnlistedAsync(Ada + "8,5\n8,bob,streets,2025-11-04,2,40");
+        Assert.Empty(Warnings(await team.PreviewAsync(Ada + "8,5")));
+        foreach (var changed in (string[])["6,5", "9,5", "8,4", "8,6"])
+            Assert.Equal("changed_rows", Warnings(await team.PreviewAsync(Ada + changed)));
+        var resent = await team.ImportAsync(Ada + "8,5");
+        (await team.SendAsync("POST", $"sources?replace={resent}", Ada + "6,5")).IsProblem(409, "held_elsewhere");
+
+        Assert.Equal(
+            ["table ada 2025-11-03 8 5", "table bob 2025-11-04 2 40"],
+            (await team.ListAsync($"imports/earlier?{November}&tz=Europe/Berlin")).Select(day =>
+                Fields(day, "source user_id date hours objects")
+            )
+        );
+        await team.OkAsync(
+            "POST",
+            "imports/earlier/undo",
+            """{"source":"table","user_id":"ada","from":"2025-11-03","to":"2025-11-03"}"""
+        );
+        Assert.Empty(Warnings(await team.OkAsync("POST", "sources", Ada + "12,5")));
+        Assert.Equal(14, await team.HoursAsync());
+        Assert.Single(await team.ListAsync($"imports/earlier?{November}"));
+    }
+
+    [Fact]
+    public async Task A_Label_Studio_export_replaces_another_and_keeps_its_outlier_open()
+    {
+        var team = await CreateAsync();
+        static string Export(params int[] ids) => $"[{string.Join(',', ids.Select(Task))}]";
+        static string Task(int id) =>
+            $$"""
+                {"id":{{id}},"project":1,"data":{},"annotations":[{"id":{{id}},"completed_by":2,"result":[],
+                "lead_time":{{id
+                    * 600}},"created_at":"2025-11-0{{id}}T10:00:00Z","updated_at":"2025-11-0{{id}}T10:00:00Z"}]}
+                """;
+        var id = await team.ImportAsync(Export(1, 2, 9), "file_name=export.json");
+        var before = await team.HoursAsync();
+        Assert.Equal(id, Proposed(await team.PreviewAsync(Export(1, 9), "file_name=export.json")));
+        const string WithoutProject =
+            "id,annotation_id,annotator,created_at,updated_at,lead_time\n1,1,2,2025-11-01T10:00:00Z,2025-11-01T10:00:00Z,5";
+        Assert.Equal(400, (await team.SendAsync("POST", $"sources/label-studio?replace={id}", WithoutProject)).Status);
+        var report = await team.OkAsync("POST", $"sources?replace={id}", Export(1, 9));
+        Assert.Equal(
+            (int)report["changes"]!["missing_events"]!,
+            (int)(await team.OkAsync("GET", $"imports/{id}"))["events_removed"]!
+        );
+        Assert.Equal(1 / 3.0, before - await team.HoursAsync(), 0.01);
+        Assert.Equal("outlier", Fields(Assert.Single(await team.ListAsync("imports/uncounted")), "reason"));
+    }
+}
