@@ -21,6 +21,7 @@ var known = new Dictionary<string, Func<Task>>
     ["event-cost"] = WithServers(EventCostBenchmark.RunAsync),
     ["instrumentation"] = WithServers(InstrumentationBenchmark.RunAsync),
     ["replay"] = WithServers(ReplayBenchmark.RunAsync),
+    ["undo"] = WithServers(UndoBenchmark.RunAsync),
     ["hand-over"] = WithServers(HandOverBenchmark.RunAsync),
     ["retry-load"] = WithServers(RetryLoadBenchmark.RunAsync),
     ["queries"] = WithServers(QueriesBenchmark.RunAsync),
