@@ -15,6 +15,8 @@ static class UploadContents
         INSERT INTO control.import_events (import_id, event_ids, days)
         SELECT import_id, $2, $3 FROM control.imports i WHERE import_id = $1
             AND NOT EXISTS (SELECT FROM control.undos u WHERE u.import_id = $1 AND u.state <> 'rejected')
+            AND NOT EXISTS (SELECT FROM control.undos u WHERE u.state = 'pending' AND u.tenant = i.tenant
+                AND (u.occurred_from IS NOT NULL AND u.source = i.source OR u.event_ids && $2))
             AND NOT EXISTS (SELECT FROM unnest($2::uuid[]) AS e (id)
                 WHERE i.received_at <= ({UndoneEvents.ReadLatest})
                     AND {UndoneEvents.Covers("i.tenant", "e.id", "i.received_at")})
@@ -22,7 +24,10 @@ static class UploadContents
 
     /// <summary>Call this before looking the ids up in the ledger. It waits for an undo's transaction.</summary>
     /// <param name="times">The times of the events.</param>
-    /// <returns>False if the upload or one of the events was undone since the upload started.</returns>
+    /// <returns>
+    /// False if the upload or one of the events was undone since the upload started, or if a pending undo may take
+    /// the events back although this upload contains them.
+    /// </returns>
     public static async Task<bool> TryAddAsync(
         NpgsqlDataSource database,
         string tenant,

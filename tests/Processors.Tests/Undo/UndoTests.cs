@@ -44,6 +44,18 @@ public sealed class UndoTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_upload_cannot_rely_on_events_that_a_pending_undo_will_take_out_of_it()
+    {
+        var upload = await _store.BeginUploadAsync(await _store.NowAsync());
+        Task<bool> AddAsync(SourceEvent e) =>
+            UploadContents.TryAddAsync(_store.Pool, Tenant, upload, [e.Id], [e.At], Stop);
+        await _store.Undos().UndoEventsAsync(Tenant, Source, [Box("ann", 1).Id], Stop);
+        Assert.Equal((false, true), (await AddAsync(Box("ann", 1)), await AddAsync(Box("ann", 2))));
+        await _store.Undos().UndoUnlistedAsync(Tenant, Source, null, (July, July.AddDays(1)), Stop);
+        Assert.False(await AddAsync(Box("ann", 4)));
+    }
+
+    [Fact]
     public async Task Events_that_are_stored_between_the_scan_and_the_lock_are_included()
     {
         var upload = await _store.UploadAsync([Box("ann", 1)]);

@@ -11,9 +11,12 @@ namespace Pipeline.Operations.Undo.Postgres;
 /// </summary>
 sealed class ActivityUndo(NpgsqlConnection session, Recount recount, StoredRules rules)
 {
+    /// <summary>One index lookup per cell, even if the table's statistics don't know the tenant yet.</summary>
     const string Touched = """
-        USING unnest($2::text[], $3::text[], $4::timestamptz[], $5::text[]) AS k (user_id, project_id, bucket, tool)
-        WHERE a.tenant = $1 AND (a.user_id, a.project_id, a.bucket, a.tool) = (k.user_id, k.project_id, k.bucket, k.tool)
+        WHERE a.ctid = ANY (ARRAY(SELECT found.ctid
+            FROM unnest($2::text[], $3::text[], $4::timestamptz[], $5::text[]) AS k (user_id, project_id, bucket, tool),
+                LATERAL (SELECT ctid FROM activity WHERE tenant = $1 AND user_id = k.user_id
+                    AND project_id = k.project_id AND bucket = k.bucket AND tool = k.tool OFFSET 0) AS found))
         """;
 
     const string DeleteMembers = """

@@ -10,21 +10,22 @@ static class ImportStateUndo
 {
     /// <summary>An upload lists the ids of its rows along with those of its events.</summary>
     const string DeleteRowsById = """
-        DELETE FROM control.imported_rows r USING unnest($2::uuid[], $3::timestamptz[]) AS s (id, received_from)
-        WHERE r.row_id = s.id AND r.tenant = $1 AND r.received_at >= s.received_from
+        DELETE FROM control.imported_rows WHERE ctid = ANY (ARRAY(
+            SELECT r.ctid FROM unnest($2::uuid[], $3::timestamptz[]) AS s (id, received_from), LATERAL (
+                SELECT ctid, tenant, received_at FROM control.imported_rows WHERE row_id = s.id OFFSET 0) r
+            WHERE r.tenant = $1 AND r.received_at >= s.received_from))
         """;
 
     /// <summary>The id of an unlisted row is unknown, but the row ends with its last event.</summary>
     const string DeleteRowsByEnd = """
-        DELETE FROM control.imported_rows r
-        USING unnest($2::text[], $3::timestamptz[], $4::timestamptz[]) AS e (user_id, occurred_at, received_at)
-        WHERE r.tenant = $1 AND r.user_id = e.user_id
-            AND r.day BETWEEN e.occurred_at::date - 2 AND e.occurred_at::date + 2
-            AND r.ends_at = e.occurred_at AND date_trunc('milliseconds', r.received_at) = e.received_at
+        DELETE FROM control.imported_rows WHERE tenant = $1 AND user_id = ANY ($2)
+            AND ((user_id, ends_at, date_trunc('milliseconds', received_at))
+                IN (SELECT * FROM unnest($2::text[], $3::timestamptz[], $4::timestamptz[]))) IS TRUE
         """;
 
+    /// <summary>Notes without a user stay, because they keep an erased user from coming back.</summary>
     const string DeleteNotes = """
-        DELETE FROM control.import_notes WHERE tenant = $1 AND source = $2
+        DELETE FROM control.import_notes WHERE tenant = $1 AND source = $2 AND user_id IS NOT NULL
             AND ((occurred_at, date_trunc('milliseconds', received_at))
                 IN (SELECT * FROM unnest($3::timestamptz[], $4::timestamptz[]))) IS TRUE
         """;

@@ -50,6 +50,13 @@ sealed class SliceUndo(NpgsqlConnection session, PendingUndo undo, UndoSlice sli
             await RevisionSql.UseAsync(session, revision, cancellationToken);
             await scan.ReadAsync(cancellationToken);
         }
+        // A backlog or a replay can store much during the scans. Read most of it before the writers have to wait.
+        foreach (var (revision, scan) in scans)
+        {
+            await RevisionSql.UseAsync(session, revision, cancellationToken);
+            if (!await scan.TryAddSinceAsync(cancellationToken))
+                return false;
+        }
         failpoint?.Invoke(UndoPoint.AfterUndoScan);
         // 3. Lock out uploads, promotions, batches and new erasures, in the order in which they take these locks.
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);

@@ -34,6 +34,7 @@ static class TotalsUndo
     {
         var removed = scan.Removed.Where(e => e.Row.TotalUs is not null).ToHashSet();
         Guid[] keys = [.. removed.Select(KeyOf).Distinct()];
+        // The totals of a source share one Kafka key, so this is the order in which they were stored.
         var histories = removed
             .Concat(scan.Kept.Where(e => e.Row.TotalUs is not null))
             .OrderBy(e => (e.Row.LoggedAtUs, e.LogId, e.Row.Offset))

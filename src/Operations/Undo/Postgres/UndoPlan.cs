@@ -41,11 +41,8 @@ sealed class UndoPlan(NpgsqlConnection session, PendingUndo undo)
         WHERE uploads.event_id = c.event_id
         """;
 
-    /// <summary>An id that is done must stay done, because it may have been imported again since.</summary>
-    static readonly string AddGiven = $"""
-        INSERT INTO undo_candidates (event_id) SELECT DISTINCT c.id FROM control.undos u, unnest(u.event_ids) AS c (id)
-        WHERE u.undo_id = $1 AND NOT {UndoneEvents.Covers("u.tenant", "c.id", "u.requested_at")}
-        """;
+    const string AddGiven =
+        "INSERT INTO undo_candidates (event_id) SELECT DISTINCT unnest(event_ids) FROM control.undos WHERE undo_id = $1";
 
     const string AddUnlisted = $"""
         INSERT INTO undo_candidates (event_id) SELECT e.event_id FROM control.undos u

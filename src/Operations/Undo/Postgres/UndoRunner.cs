@@ -23,7 +23,7 @@ sealed class UndoRunner(NpgsqlConnection session, Action<UndoPoint>? failpoint =
     /// <summary>Notes without an event of their own go if nothing of the upload remains.</summary>
     const string DeleteNotes = """
         DELETE FROM control.import_notes n USING control.undos u JOIN control.imports i USING (import_id)
-        WHERE u.undo_id = $1 AND u.events_kept = 0
+        WHERE u.undo_id = $1 AND u.events_kept = 0 AND n.user_id IS NOT NULL
             AND (n.tenant, n.source, n.received_at) = (i.tenant, i.source, i.received_at)
         """;
 

@@ -73,9 +73,7 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
             IsolationLevel.RepeatableRead,
             cancellationToken
         );
-        _offsets = await session
-            .Command("SELECT log_id, next_offset FROM offsets")
-            .ToListAsync<(int, long)>(cancellationToken);
+        await ReadOffsetsAsync(cancellationToken);
         Removed = await Query(SelectRemoved, [slice.Ids, slice.ReceivedFrom], cancellationToken)
             .ToListAsync(cancellationToken);
         if (Removed.Count == 0)
@@ -108,7 +106,7 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
         await KeepAsync(Query(SelectNearby, nearby, cancellationToken));
     }
 
-    /// <summary>Reads what the partitions stored since the snapshot. The caller has locked all of them.</summary>
+    /// <summary>Reads what the partitions stored since the snapshot or the previous call.</summary>
     /// <returns>False if the scan must be repeated, because the slice would change one of the new events.</returns>
     public async Task<bool> TryAddSinceAsync(CancellationToken cancellationToken)
     {
@@ -119,6 +117,7 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
             Days.Select(d => d.ProjectId).Distinct().ToArray(),
             slice.Ids,
         ];
+        await ReadOffsetsAsync(cancellationToken);
         var (ids, days) = (slice.Ids.ToHashSet(), Days.ToHashSet());
         await foreach (var stored in Query(SelectSince, values, cancellationToken))
         {
@@ -126,10 +125,15 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
             if (ids.Contains(row.EventId) || (row.TotalUs is not null && IsRelated(stored)))
                 return false;
             if (IsRelated(stored) || days.Contains(DayOf(row, 0)))
-                _kept.Add((stored.LogId, row.Offset), stored);
+                _kept.TryAdd((stored.LogId, row.Offset), stored);
         }
         return true;
     }
+
+    async Task ReadOffsetsAsync(CancellationToken cancellationToken) =>
+        _offsets = await session
+            .Command("SELECT log_id, next_offset FROM offsets")
+            .ToListAsync<(int, long)>(cancellationToken);
 
     IAsyncEnumerable<StoredEvent> Query(string sql, object[] values, CancellationToken cancellationToken) =>
         StoredEvents.ReadAsync(session.Command(sql, [slice.Tenant, .. values]), cancellationToken);
