@@ -5,7 +5,7 @@ using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Imports;
 
 /// <summary>
 /// A random month through the API: overlapping sheets, undos, replacements, live events and an erasure. The processor
@@ -89,8 +89,10 @@ public sealed class KilledUndoTests : IDisposable
         await pipeline.StartProcessorsAsync(ShortWrites, database);
         _ingest = await pipeline.StartIngestAsync(Operations, database);
         await AssertTimesheetAsync();
-        await SendAsync(HttpMethod.Post, "ops/replays", JsonContent.Create(new { name = "again" }));
-        await new ReplayCalls(_ingest).PromoteAsync("again");
+        var replays = new ReplayCalls(_ingest);
+        await replays.StartAsync("name=again");
+        await replays.CaughtUpAsync("again");
+        await replays.PromoteAsync("again");
         await AssertTimesheetAsync();
         await UploadAsync(_month);
         await AssertTimesheetAsync();
