@@ -60,7 +60,7 @@ static class ActiveTime
     }
 
     /// <returns>−1 if the slot is outside the window.</returns>
-    static int BucketOf(long slot, ReadOnlySpan<long> edges)
+    public static int BucketOf(long slot, ReadOnlySpan<long> edges)
     {
         if (slot < edges[0] || slot >= edges[^1])
             return -1;

@@ -218,7 +218,8 @@ record MetricValues(WorkSums Work, TimeSums? Time)
 
     [Description(
         "Submissions that were accepted after a fix: between the submission and the verdict, someone else "
-            + "submitted the task again, or added, changed or deleted one of its objects."
+            + "submitted the task again, or added, changed or deleted one of its objects. "
+            + "A review_fix event also marks a fix."
     )]
     [Metric(Verdicts, Count)]
     public long TasksFixed { get; } = Work.TasksFixed;

@@ -82,13 +82,9 @@ class ActivitySums : StoredSums
     [Stored(SumType.RequiredBigInt)]
     public long DurationUs { get; set; }
 
-    /// <summary>The payable time that table rows state.</summary>
+    /// <summary>The time that table rows state, including overlaps. A replay's diff compares it.</summary>
     [Stored(SumType.BigInt)]
     public long StatedUs { get; set; }
-
-    /// <summary>The part of <see cref="StatedUs"/> that lies in the previous bucket.</summary>
-    [Stored(SumType.BigInt)]
-    public long StatedBeforeUs { get; set; }
 }
 
 /// <summary>Everything that metrics are computed from, except time. Two of these merge by addition.</summary>

@@ -56,11 +56,14 @@ public enum DataField : sbyte
 
     /// <summary>True if the table row had only a date. It applies only together with <see cref="StatedMs"/>.</summary>
     TimeUnknown,
+
+    /// <summary>The part of a row's duration that exceeds the time from its start to its end.</summary>
+    StatedExtraMs,
 }
 
 public static class DataFields
 {
-    public const int Count = 30;
+    public const int Count = 31;
 
     static readonly string[] Names =
     [
@@ -94,6 +97,7 @@ public static class DataFields
         "reset",
         "statedMs",
         "timeUnknown",
+        "statedExtraMs",
     ];
 
     static readonly string[] Paths = [.. Names.Select(n => "data." + n)];
@@ -119,7 +123,12 @@ public static class DataFields
     /// reading them, and an event that they accepted must stay valid.
     /// </summary>
     public static bool IsLenient(this DataField field) =>
-        field is DataField.SubmissionId or DataField.Reset or DataField.StatedMs or DataField.TimeUnknown;
+        field
+            is DataField.SubmissionId
+                or DataField.Reset
+                or DataField.StatedMs
+                or DataField.TimeUnknown
+                or DataField.StatedExtraMs;
 
     public static DataField Parse(ReadOnlySpan<byte> name)
     {

@@ -16,86 +16,62 @@ sealed record PayableTime(IReadOnlyDictionary<string, decimal[]> Seconds, long S
 }
 
 /// <summary>
-/// Reads payable time: the time that table rows state, plus the active time of all other events, except where a stated
-/// row with clock times covers it. It takes at most two statements for any number of people.
+/// Reads payable time: the union of stated clock times and the active time of all other events, plus the time of rows
+/// that have only a date. It takes at most two statements for any number of people.
 /// </summary>
 sealed class PayableTimeReader(NpgsqlDataSource database)
 {
     public async Task<PayableTime> ReadAsync(MetricsQuery query, CancellationToken cancellationToken)
     {
         var sql = new QuerySql(query);
-        var stated = await sql.Command(database, StatedTimeSql.Sums(sql, TimeKind.Stated, TimeKind.DateOnly))
-            .ToListAsync<StatedSum>(cancellationToken);
-        // One user's rows can be stored under several ids.
-        var seconds = stated
-            .Select(sum => query.UserId ?? sum.UserId)
-            .Distinct()
-            .ToDictionary(user => user, _ => new decimal[query.Edges.Count - 1]);
-        stated.RemoveAll(sum => !sum.IsIn(query));
-        foreach (var sum in stated)
-            seconds[query.UserId ?? sum.UserId][sum.Bucket] += sum.Seconds;
-        if (seconds.Count > 0)
-            await AddMeasuredAsync(query with { Users = [.. seconds.Keys] }, seconds, cancellationToken);
-        return new PayableTime(seconds, stated.Sum(sum => sum.Outliers));
+        var stated = sql.Command(database, StatedTimeSql.Stated(sql)).StreamAsync<StatedRows>(cancellationToken);
+        var (people, outliers) = (new Dictionary<string, Person>(), 0L);
+        await foreach (var rows in stated)
+        {
+            // One user's rows can be stored under several ids.
+            var user = query.UserId ?? rows.UserId;
+            people.TryAdd(user, new Person(new(), new()));
+            (rows.IsDateOnly ? people[user].DateOnly : people[user].Clocked).AddStated(rows.Times);
+            outliers += rows.Outliers;
+        }
+        if (people.Count > 0)
+            await AddMeasuredAsync(query with { Users = [.. people.Keys] }, people, cancellationToken);
+        return new PayableTime(people.ToDictionary(p => p.Key, p => p.Value.Seconds(query.Edges)), outliers);
     }
 
     /// <summary>Holds the slots of one person at a time.</summary>
     async Task AddMeasuredAsync(
         MetricsQuery query,
-        Dictionary<string, decimal[]> seconds,
+        Dictionary<string, Person> people,
         CancellationToken cancellationToken
     )
     {
         var sql = new QuerySql(query);
-        var text = $"""
-            SELECT user_id, bucket, time_kind IS NULL, substring(bit_send(coalesce(stated_slots, slots)) FROM 5)
-            FROM {StatedTimeSql.WithClockTimes(sql)} ORDER BY user_id
-            """;
-        var rows = sql.Command(database, text).StreamAsync<(string, DateTime, bool, byte[])>(cancellationToken);
-        long[] edges = [.. query.Edges.Select(SlotUnion.SlotOf)];
-        var (measured, covered) = (new SlotUnion(), new SlotUnion());
+        var rows = sql.Command(database, StatedTimeSql.Slots(sql, TimeKind.Measured))
+            .StreamAsync<(string, DateTime, byte[])>(cancellationToken);
+        var slots = new SlotUnion();
         string? user = null;
-        await foreach (var (storedId, bucket, isMeasured, slots) in rows)
+        await foreach (var (storedId, bucket, bits) in rows)
         {
             if (user != (query.UserId ?? storedId))
                 EndUser();
             user = query.UserId ?? storedId;
-            (isMeasured ? measured : covered).Unite(bucket, slots);
+            slots.Unite(bucket, bits);
         }
         EndUser();
 
         void EndUser()
         {
-            if (user is null)
-                return;
-            var counted = new long[edges.Length - 1];
-            var runs = Except(measured.Runs(query.GapSeconds), covered.Runs(ActiveTime.SlotSeconds));
-            ActiveTime.Count(runs, edges, counted, []);
-            for (var i = 0; i < counted.Length; i++)
-                seconds[user][i] += counted[i] * ActiveTime.SlotSeconds;
-            measured.Clear();
-            covered.Clear();
+            if (user is not null)
+                people[user].Clocked.AddActive(slots.Runs(query.GapSeconds));
+            slots.Clear();
         }
     }
 
-    /// <summary>Both lists are in ascending order, and their ranges include both ends.</summary>
-    static IEnumerable<(long First, long Last)> Except(
-        List<(long First, long Last)> runs,
-        List<(long First, long Last)> covered
-    )
+    /// <summary>Invented clock times are kept apart, because their overlap with real ones means nothing.</summary>
+    sealed record Person(PaidIntervals Clocked, PaidIntervals DateOnly)
     {
-        var (next, first) = (0, long.MinValue);
-        foreach (var run in runs)
-        {
-            first = Math.Max(first, run.First);
-            for (; next < covered.Count && covered[next].First <= run.Last; next++)
-            {
-                if (first < covered[next].First)
-                    yield return (first, covered[next].First - 1);
-                first = Math.Max(first, covered[next].Last + 1);
-            }
-            if (first <= run.Last)
-                yield return (first, run.Last);
-        }
+        public decimal[] Seconds(IReadOnlyList<DateTime> edges) =>
+            [.. Clocked.Seconds(edges).Zip(DateOnly.Seconds(edges), decimal.Add)];
     }
 }

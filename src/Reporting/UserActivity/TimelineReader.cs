@@ -35,17 +35,19 @@ sealed class TimelineReader(NpgsqlDataSource database)
     )
     {
         var sql = new QuerySql(query);
-        var unknown = await sql.Command(database, StatedTimeSql.Sums(sql, TimeKind.DateOnly))
-            .ToListAsync<StatedSum>(cancellationToken);
-        if (unknown.Count == 0)
+        var stated = await sql.Command(database, StatedTimeSql.Stated(sql)).ToListAsync<StatedRows>(cancellationToken);
+        if (!stated.Exists(s => s.IsDateOnly))
             return null;
+        var unknown = new PaidIntervals();
+        foreach (var dateOnly in stated.Where(s => s.IsDateOnly))
+            unknown.AddStated(dateOnly.Times);
         sql = new QuerySql(query);
-        var text = $"SELECT bucket, substring(bit_send(slots) FROM 5) FROM {StatedTimeSql.WithClockTimes(sql)}";
-        var rows = sql.Command(database, text).StreamAsync<(DateTime, byte[])>(cancellationToken);
+        var rows = sql.Command(database, StatedTimeSql.Slots(sql, TimeKind.Measured, TimeKind.Stated))
+            .StreamAsync<(string, DateTime, byte[])>(cancellationToken);
         var slots = new SlotUnion();
-        await foreach (var (bucket, bits) in rows)
+        await foreach (var (_, bucket, bits) in rows)
             slots.Unite(bucket, bits);
-        return (Ranges(slots, query), (double)unknown.Where(sum => sum.IsIn(query)).Sum(sum => sum.Seconds));
+        return (Ranges(slots, query), (double)unknown.Seconds(query.Edges).Sum());
     }
 
     static List<(DateTime Start, DateTime End)> Ranges(SlotUnion slots, MetricsQuery query)

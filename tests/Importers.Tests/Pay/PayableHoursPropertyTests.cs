@@ -101,7 +101,7 @@ public sealed class PayableHoursPropertyTests
                 Add(Kind.Dated, Add(Kind.Dated, morning, random.Next(1, 8 * 3600)), random.Next(1, 8 * 3600));
                 var evening = midnight + (20 * 3600) + random.Next(3600);
                 var pause = Add(Kind.Clocked, evening, random.Next(1, 3 * 3600));
-                var end = Add(Kind.Clocked, pause + random.Next(200), random.Next(1, 4 * 3600));
+                var end = Add(Kind.Clocked, pause + random.Next(-2000, 200), random.Next(1, 4 * 3600));
                 foreach (var near in new[] { morning, evening, pause, end, midnight + Day })
                     for (var i = 0; i < 8; i++)
                         Add(Kind.Tracked, near + random.Next(-400, 400), random.Next(80));
@@ -125,9 +125,9 @@ public sealed class PayableHoursPropertyTests
             var query = $"from=2025-09-01&tz={zone}{(project is null ? "" : $"&project_id={project}")}";
             var paid = (
                 from person in work.Where(w => project is null || w.Project == project).GroupBy(w => w.User)
-                from slot in PaidSlots([.. person])
-                let date = TimeZoneInfo.ConvertTimeBySystemTimeZoneId(At(slot.Slot * 10), zone).Date
-                select (User: person.Key, Date: date, slot.Seconds)
+                from minute in PaidMinutes([.. person])
+                let date = TimeZoneInfo.ConvertTimeBySystemTimeZoneId(At(minute.Number * 60), zone).Date
+                select (User: person.Key, Date: date, minute.Seconds)
             ).ToList();
             DateTime Start(DateTime date) =>
                 date.AddDays(
@@ -160,26 +160,24 @@ public sealed class PayableHoursPropertyTests
         }
     }
 
-    static IEnumerable<(int Slot, int Seconds)> PaidSlots(List<Work> work)
+    static IEnumerable<(int Number, int Seconds)> PaidMinutes(List<Work> work)
     {
-        HashSet<int> covered = [];
+        HashSet<int> clocked = [];
+        List<int> dated = [];
         SortedSet<int> occupied = [];
         foreach (var (kind, _, _, begin, end, _) in work)
-            if (kind == Kind.Tracked)
+            if (kind == Kind.Dated)
+                dated.AddRange(Enumerable.Range(begin, end - begin));
+            else if (kind == Kind.Clocked)
+                clocked.UnionWith(Enumerable.Range(begin, end - begin));
+            else
                 for (var second = end - begin > OutlierLimitSeconds ? end : begin; second <= end; second++)
                     occupied.Add(second / 10);
-            else
-                for (var slot = begin / 10; slot * 10 < end; slot++)
-                {
-                    yield return (slot, Math.Min(end, (slot * 10) + 10) - Math.Max(begin, slot * 10));
-                    if (kind == Kind.Clocked)
-                        covered.Add(slot);
-                }
         var bridged = occupied
             .Zip(occupied.Skip(1))
             .Where(p => p.Second - p.First <= 10)
             .SelectMany(p => Enumerable.Range(p.First, p.Second - p.First));
-        foreach (var slot in occupied.Union(bridged).Except(covered))
-            yield return (slot, 10);
+        clocked.UnionWith(occupied.Union(bridged).SelectMany(slot => Enumerable.Range(slot * 10, 10)));
+        return clocked.Concat(dated).CountBy(second => second / 60).Select(minute => (minute.Key, minute.Value));
     }
 }

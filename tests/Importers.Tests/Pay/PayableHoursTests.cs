@@ -36,6 +36,20 @@ public sealed class PayableHoursTests
         await pipeline.ImportAsync("Name,Project,Start,End,Boxes\ncy,streets,2025-10-31 23:00,2025-11-01 01:00,11");
         Assert.Equal("1 30", Total(await PayAsync($"{October}&user_id=cy")));
         Assert.Equal("1 30", Total(await PayAsync($"{November}&user_id=cy")));
+
+        await pipeline.ImportAsync(
+            """
+            Name,Project,Start,End,Hours
+            cy,streets,2025-10-31 23:00,2025-11-01 01:30,2.5
+            di,streets,2025-10-31 23:00,2025-10-31 23:20,0.33
+            di,streets,2025-10-31 23:20,2025-11-01 00:00,0.67
+            di,streets,2025-11-01 00:00,2025-11-01 00:20,1
+            di,streets,2025-11-01 00:20,2025-11-01 00:20,0.1
+            """
+        );
+        Assert.Equal("1.5 45", Total(await PayAsync($"{November}&user_id=cy")));
+        Assert.Equal("1 30", Total(await PayAsync($"{October}&user_id=di")));
+        Assert.Equal("1.1 33", Total(await PayAsync($"{November}&user_id=di")));
     }
 
     /// <summary>Ada has a row of 8 hours. This adds 15 minutes of tracked work, with one outlier.</summary>

@@ -1,4 +1,7 @@
+using System.Text;
+using Pipeline.Contracts.Events;
 using Pipeline.Importers.Spreadsheets.Rows;
+using Pipeline.Metrics;
 
 namespace Pipeline.Importers.Tests.Pay;
 
@@ -13,23 +16,19 @@ public sealed class PayableSharesTests
     [InlineData(97)]
     public void Shares_add_up_to_any_hundredth_of_an_hour(int objects)
     {
-        for (var hundredths = 0; hundredths <= 1600; hundredths++)
+        for (var hundredths = 1; hundredths <= 1600; hundredths++)
         {
-            var shares = Shares(Row(hundredths / 100.0, objects));
-            Assert.Equal(hundredths * 36_000m, shares.Sum());
-            Assert.DoesNotContain(shares, ms => ms is < 0 or > 900_001 || ms != Math.Round(ms, 3));
+            List<StatedInterval> stored = [];
+            foreach (var e in RowEvents.Create(Row(hundredths / 100.0, objects), "table:nobody"))
+            {
+                var us = (int)((decimal)(double)e.Data["statedMs"]! * 1000);
+                Assert.InRange(us, 0, 900_001_000);
+                Assert.True(Rfc3339.TryParse(Encoding.UTF8.GetBytes($"{e.At.UtcDateTime:O}"), out var endUs));
+                if (us > 0)
+                    StatedInterval.Ending(endUs, us, 0).AppendTo(stored);
+            }
+            Assert.Equal(new(Morning.ToUnixTimeMilliseconds(), hundredths * 36_000, 0), Assert.Single(stored));
         }
-    }
-
-    [Fact]
-    public void Unpaid_intervals_are_deducted_once()
-    {
-        (int From, int To)[] minutes = [(50, 90), (-30, 5), (20, 40), (25, 30), (100, 110)];
-        var row = Row(1, 0) with
-        {
-            Unpaid = [.. minutes.Select(m => (Morning.AddMinutes(m.From), Morning.AddMinutes(m.To)))],
-        };
-        Assert.Equal([10m, 5, 5, 5], Shares(row).Select(ms => ms / 60_000));
     }
 
     [Fact]

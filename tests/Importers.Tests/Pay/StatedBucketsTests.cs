@@ -25,7 +25,7 @@ public sealed class StatedBucketsTests
             UserId = "ada",
             ProjectId = "streets",
             TimeKind = TimeKind.Stated,
-            StatedUs = 50,
+            StatedUs = 5000,
             Value = [],
         };
         var buckets = new ActivityBuckets();
@@ -37,11 +37,8 @@ public sealed class StatedBucketsTests
         buckets.Add(row, CountingRules.Before);
         buckets.RemoveUnoccupied(_ => true);
         Assert.Equal(
-            ["Measured 1 0 0", "Stated 1 50 30"],
-            buckets
-                .InKeyOrder()
-                .Select(b => $"{b.Key.TimeKind} {b.Value.Completed} {b.Value.StatedUs} {b.Value.StatedBeforeUs}")
-                .Order()
+            ["Measured 1 0", "Stated 1 5000"],
+            buckets.InKeyOrder().Select(b => $"{b.Key.TimeKind} {b.Value.Completed} {b.Value.StatedUs}").Order()
         );
     }
 }

@@ -1,39 +1,34 @@
 namespace Pipeline.Importers.Spreadsheets.Rows;
 
-/// <summary>Divides a row's payable time among its events, in whole microseconds that add up exactly.</summary>
+/// <summary>Divides a row's time into adjoining intervals, each of which ends at one of its events.</summary>
 sealed class PayableShares
 {
-    const long TicksPerUs = TimeSpan.TicksPerMicrosecond;
-
-    readonly List<(long Begin, long End)> _paid = [];
-    readonly long _totalTicks;
-    long _takenUs;
+    readonly long _endUs;
+    long _nextUs,
+        _extraUs;
 
     public PayableShares(ReadRow row)
     {
-        if (row.Time.End - row.Time.Begin > WorkTimeline.DurationMax)
-            return;
-        var (next, end) = (row.Time.Begin.UtcTicks, row.Time.End.UtcTicks);
-        foreach (var unpaid in row.Unpaid.OrderBy(u => u.Begin))
-        {
-            _paid.Add((next, Math.Min(unpaid.Begin.UtcTicks, end)));
-            next = Math.Max(next, unpaid.End.UtcTicks);
-        }
-        _paid.Add((next, end));
-        _paid.RemoveAll(part => part.End <= part.Begin);
-        _totalTicks = TicksUntil(end);
+        _endUs = Us(row.Time.End);
+        var beginUs = row.Time.End - row.Time.Begin > WorkTimeline.DurationMax ? _endUs : Us(row.Time.Begin);
+        // Hours that were rounded up reach back into the previous row, where they would be paid only once.
+        _nextUs = Math.Clamp(Us(row.WrittenStart ?? row.Time.Begin), beginUs, _endUs);
+        _extraUs = _nextUs - beginUs;
     }
 
-    /// <summary>Rounded, because decimal hours such as 4.1 are a tick short in floating point.</summary>
-    public long TotalUs => (_totalTicks + (TicksPerUs / 2)) / TicksPerUs;
-
-    /// <returns>The payable milliseconds between the previous call's time and <paramref name="time"/>.</returns>
-    public double TakeUntil(DateTimeOffset time)
+    /// <returns>
+    /// The time since the previous interval. The first interval also gets the time before the written start.
+    /// </returns>
+    public (double Ms, double ExtraMs) TakeUntil(DateTimeOffset time)
     {
-        var (ticks, before) = (TicksUntil(time.UtcTicks), _takenUs);
-        _takenUs = ticks == _totalTicks ? TotalUs : ticks / TicksPerUs;
-        return (_takenUs - before) / 1000.0;
+        if (Us(time) < _nextUs)
+            return default;
+        var untilUs = Math.Min(Us(time), _endUs);
+        var share = ((untilUs - _nextUs) / 1000.0, _extraUs / 1000.0);
+        (_nextUs, _extraUs) = (untilUs, 0);
+        return share;
     }
 
-    long TicksUntil(long time) => _paid.Sum(part => Math.Clamp(time, part.Begin, part.End) - part.Begin);
+    /// <summary>Truncated, as an event's timestamp is.</summary>
+    static long Us(DateTimeOffset time) => time.UtcTicks / TimeSpan.TicksPerMicrosecond;
 }

@@ -29,7 +29,10 @@ static class RowEvents
         {
             if (shares is not null)
             {
-                e.Data[DataField.StatedMs.Name()] = e.Type == paidType ? shares.TakeUntil(e.At) : 0d;
+                var (ms, extraMs) = e.Type == paidType ? shares.TakeUntil(e.At) : default;
+                e.Data[DataField.StatedMs.Name()] = ms;
+                if (extraMs > 0)
+                    e.Data[DataField.StatedExtraMs.Name()] = extraMs;
                 if (work.HasOnlyDate)
                     e.Data[DataField.TimeUnknown.Name()] = true;
             }

@@ -22,8 +22,8 @@ sealed record ReadRow(TableRow Source)
 
     public (DateTimeOffset Begin, DateTimeOffset End) Time { get; init; }
 
-    /// <summary>The parts of <see cref="Time"/> that are paid already. They may overlap or extend beyond it.</summary>
-    public IReadOnlyList<(DateTimeOffset Begin, DateTimeOffset End)> Unpaid { get; init; } = [];
+    /// <summary>The start in the row's cells. <see cref="Time"/> goes by the end and the duration instead.</summary>
+    public DateTimeOffset? WrittenStart { get; init; }
 
     /// <summary>False for a row that an earlier release stored, which is still paid by active time.</summary>
     public bool IsStated { get; init; } = true;
@@ -118,6 +118,7 @@ sealed class TableReader(TablePlan plan, IReadOnlyList<TablePlan> legacy, Import
         {
             Work = work,
             Time = time,
+            WrittenStart = work.Start?.In(plan.Formats.Zone),
             Key = key,
             AlternateKey = _alternateKeys.KeyOf(work, key),
             Warning = _reader.Warning,

@@ -59,8 +59,8 @@ sealed class ActivityBuckets(int capacity = 0)
         /// <summary>Occupied 10-second slots. Every event that takes time occupies at least one.</summary>
         public SlotBits Slots;
 
-        /// <summary>The clock time that stated rows pay for. It doesn't depend on the outlier limit.</summary>
-        public SlotBits StatedSlots;
+        /// <summary>Null unless an event states time. It doesn't depend on the outlier limit.</summary>
+        public List<StatedInterval>? StatedTimes;
 
         /// <summary>Whether events came.</summary>
         public bool IsOccupied;
@@ -107,8 +107,8 @@ sealed class ActivityBuckets(int capacity = 0)
             sums.Fps.Add((long)Math.Floor((row.Fps * 1_000_000) + 0.5));
         CreditWithoutObject(sums, row, 1);
         AddDuration(sums, row, rules);
-        if (row.StatedUs > 0 && row.TakesTime)
-            AddStated(key, sums, row);
+        if ((row.StatedUs > 0 || row.StatedExtraMs > 0) && row.TakesTime)
+            AddStated(sums, row);
         if (!row.TakesTime)
             sums.IsOccupied = true;
         else
@@ -150,17 +150,11 @@ sealed class ActivityBuckets(int capacity = 0)
     }
 
     /// <summary>Writes only to the event's own row, so that recounting one bucket never affects another.</summary>
-    static void AddStated(in Key key, Sums sums, EventRow row)
+    static void AddStated(Sums sums, EventRow row)
     {
-        sums.StatedUs += row.StatedUs;
-        sums.StatedBeforeUs += Math.Max(0, key.BucketUs - (row.OccurredAtUs - row.StatedUs));
-        // The duration is longer than the share if another row pays for a part of it.
-        var durationUs = row.DurationMs > 0 ? (long)Math.Min(row.DurationMs * 1000, BucketUs) : 0;
-        var origin = SlotBits.SlotOf(key.BucketUs) - SlotBits.SlotsBefore;
-        sums.StatedSlots.Set(
-            (int)(SlotBits.SlotOf(row.OccurredAtUs - Math.Max(row.StatedUs, durationUs)) - origin),
-            (int)(SlotBits.SlotOf(row.OccurredAtUs - 1) - origin)
-        );
+        var interval = StatedInterval.Ending(row.OccurredAtUs, row.StatedUs, row.StatedExtraMs);
+        sums.StatedUs += (interval.LengthMs + interval.ExtraMs) * 1000L;
+        interval.AppendTo(sums.StatedTimes ??= []);
     }
 
     /// <summary>Completions and deletions that name no object count each.</summary>

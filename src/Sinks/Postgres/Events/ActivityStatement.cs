@@ -41,7 +41,7 @@ static class ActivityStatement
             "first_at",
             "last_at",
             "time_kind",
-            "stated_slots",
+            "stated_times",
         ]
     );
 
@@ -56,7 +56,7 @@ static class ActivityStatement
         UPDATE activity a SET
             {string.Join(", ", SumColumn.Activity.Select(AddSum))},
             {string.Join(", ", Histograms.Select(c => $"{c} = add_bins(a.{c}, b.{c})"))},
-            stated_slots = a.stated_slots | b.stated_slots,
+            stated_times = coalesce(a.stated_times || b.stated_times, a.stated_times, b.stated_times),
             slots = a.slots | b.slots, first_at = least(a.first_at, b.first_at), last_at = greatest(a.last_at, b.last_at)
         FROM b WHERE {string.Join(" AND ", Keys.Select(c => $"a.{c} = b.{c}"))}
             AND a.time_kind IS NOT DISTINCT FROM b.time_kind
@@ -179,9 +179,6 @@ static class ActivityStatement
             buffer.Null();
         else
             buffer.SmallInt((short)kind);
-        if (kind == TimeKind.Stated)
-            buffer.Bits(sums.StatedSlots);
-        else
-            buffer.Null();
+        buffer.Bytea(sums.StatedTimes is { } times ? StatedInterval.Encode(times) : null);
     }
 }

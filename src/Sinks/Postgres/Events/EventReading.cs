@@ -49,8 +49,11 @@ static class EventReading
     /// <summary>A hundred years: more is not believed.</summary>
     const double TotalMsMax = 100.0 * 365 * 24 * 3600 * 1000;
 
-    /// <summary>15 minutes and room for rounding, so that an event's stated time lies in at most two buckets.</summary>
+    /// <summary>15 minutes and room for rounding, so that readers find the time in a nearby bucket.</summary>
     const double StatedMsMax = (15 * 60 * 1000) + 1;
+
+    /// <summary>The longest table row.</summary>
+    const double StatedExtraMsMax = 16 * 3600 * 1000;
 
     /// <param name="value">The event's bytes, which <paramref name="parsed"/> was read from.</param>
     public static EventRow Row(in ParsedEvent parsed, byte[] value, in EventOccasion occasion, TextOf textOf)
@@ -90,6 +93,7 @@ static class EventReading
                 : parsed[DataField.TimeUnknown].Kind == JsonTokenType.True ? TimeKind.DateOnly
                 : TimeKind.Stated,
             StatedUs = statedUs ?? 0,
+            StatedExtraMs = statedUs is null ? 0 : StatedExtraMs(parsed, text),
             Success = parsed[DataField.Success].Kind == JsonTokenType.True,
             Action = EventActions.Of(parsed, text),
             ObjectId =
@@ -158,6 +162,12 @@ static class EventReading
         && JsonNumbers.ToDouble(stated.Raw(text)) is >= 0 and <= StatedMsMax and var ms
             ? (int)Math.Floor((ms * 1000) + 0.5)
             : null;
+
+    static int StatedExtraMs(in ParsedEvent parsed, ReadOnlySpan<byte> text) =>
+        parsed[DataField.StatedExtraMs] is { Kind: JsonTokenType.Number } extra
+        && JsonNumbers.ToDouble(extra.Raw(text)) is >= 0 and <= StatedExtraMsMax and var ms
+            ? (int)Math.Round(ms)
+            : 0;
 
     /// <summary>By the one spelling that is asked for. An id of nothing but spaces has none.</summary>
     static string Id(Token token, ReadOnlySpan<byte> value, TextOf textOf)

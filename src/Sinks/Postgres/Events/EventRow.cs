@@ -55,6 +55,9 @@ sealed class EventRow
     /// <summary>The payable time that ends at this event. 0 for a measured event.</summary>
     public int StatedUs { get; init; }
 
+    /// <summary>Further payable time, which covers no clock time.</summary>
+    public int StatedExtraMs { get; init; }
+
     public bool Success { get; init; }
 
     public EventAction Action { get; init; }

@@ -2,8 +2,9 @@
 LOCK TABLE offsets IN EXCLUSIVE MODE;
 
 -- time_kind is part of a row's key: null for measured events, 1 for events of table rows that state their duration, and
--- 2 for events of rows that have only a date. stated_us is their payable time, of which stated_before_us lies in the
--- previous bucket. stated_slots, laid out like slots, marks the clock time that kind 1 pays for.
-ALTER TABLE activity ADD COLUMN time_kind smallint, ADD COLUMN stated_us bigint, ADD COLUMN stated_before_us bigint,
-    ADD COLUMN stated_slots bit(270);
-CREATE INDEX activity_stated ON activity (tenant, user_id, bucket) WHERE time_kind IS NOT NULL;
+-- 2 for events of rows that have only a date. stated_times lists their intervals (see StatedInterval.cs). stated_us is
+-- their sum, including overlaps.
+ALTER TABLE activity ADD COLUMN time_kind smallint, ADD COLUMN stated_us bigint, ADD COLUMN stated_times bytea;
+
+-- With IS NOT NULL, the planner would expect nearly all rows in this index until the table is analyzed again.
+CREATE INDEX activity_stated ON activity (tenant, user_id, bucket) WHERE time_kind IN (1, 2);
