@@ -24,7 +24,9 @@ sealed record TablePlan(
 
     public IReadOnlyList<ImportWarning> Warnings { get; init; } = [];
 
-    /// <summary>The names of the cells that <see cref="ReadAsync"/> returns. Columns beyond the header have an empty one.</summary>
+    /// <summary>
+    /// The names of the cells that <see cref="ReadAsync"/> returns. Columns beyond the header have an empty one.
+    /// </summary>
     public IReadOnlyList<string> Names { get; init; } = [];
 
     /// <summary>Null unless the table has one column per day.</summary>
@@ -190,7 +192,9 @@ static class TablePlanner
         return (plan with { Warnings = [.. Warnings(plan, scan), .. layout.Notes.Warnings] }, null);
     }
 
-    /// <summary>Suggests a column of dates. It isn't chosen automatically, because it may hold dates of birth or hiring.</summary>
+    /// <summary>
+    /// Suggests a column of dates. It isn't chosen automatically, because it may hold dates of birth or hiring.
+    /// </summary>
     static Problem? UnusedDates(TableRows rows, TableColumns columns)
     {
         bool HasDates(int index) =>

@@ -42,10 +42,7 @@ static partial class ClockText
                 $"{int.Parse(hour.Value, CultureInfo.InvariantCulture) % 24}"
             );
         return clock != text && ParsedTime.Parse(ChineseText.Time(clock)) is { HasDate: false } time
-            ? time with
-            {
-                MayBeAfternoon = false,
-            }
+            ? time.AsMorning()
             : null;
     }
 

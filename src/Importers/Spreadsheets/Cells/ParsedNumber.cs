@@ -46,6 +46,14 @@ readonly partial record struct ParsedNumber(double IfPoint, double IfComma)
 
     public static bool TryParse(string text, out ParsedNumber number)
     {
+        if (
+            text is [.., >= '0' and <= '9']
+            && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var whole)
+        )
+        {
+            number = new ParsedNumber(whole, whole);
+            return true;
+        }
         text = CellText.Ascii(text);
         number = new ParsedNumber(
             Read(PointPattern().Match(text), ',', '.'),

@@ -57,7 +57,9 @@ sealed partial record ParsedTime
     public string? ZoneName { get; private set; }
 
     /// <summary>Whether it is a morning hour without AM, which may mean the afternoon.</summary>
-    public bool MayBeAfternoon { get; set; }
+    public bool MayBeAfternoon { get; private set; }
+
+    public ParsedTime AsMorning() => this with { MayBeAfternoon = false };
 
     /// <summary>Whether the legacy reading rejects this form.</summary>
     public bool IsNewForm { get; private set; }
@@ -72,7 +74,14 @@ sealed partial record ParsedTime
             : DateOf(_parts.Third, _parts.Second, _parts.First)
         );
 
-    public static ParsedTime? Parse(string text)
+    /// <summary>Each reading of a row parses the same cell, one after another.</summary>
+    [ThreadStatic]
+    static (string? Text, ParsedTime? Time) _last;
+
+    public static ParsedTime? Parse(string text) =>
+        text.Length == 0 ? null : (_last.Text == text ? _last : _last = (text, Read(text))).Time;
+
+    static ParsedTime? Read(string text)
     {
         text = CellText.Ascii(text).Trim();
         if (text.Length is 0 or > CharactersMax)

@@ -8,7 +8,9 @@ static class TaskText
 {
     const int KeptCharacters = 100;
 
-    /// <summary>Joins the lines. A text that is still too long ends in a hash, so that different texts stay apart.</summary>
+    /// <summary>
+    /// Joins the lines. A text that is still too long ends in a hash, so that different texts stay apart.
+    /// </summary>
     public static string ToId(string text)
     {
         var spaced = string.Concat(text.Select(c => char.IsControl(c) || char.IsWhiteSpace(c) ? ' ' : c));

@@ -27,7 +27,8 @@ static class HoursTypes
         Contains(TimeOff, CurrentTimeOff, text, reading);
 
     static bool Contains(HashSet<string> words, HashSet<string> current, string text, TableReading reading) =>
-        ColumnNames.Normalize(Cells.ChineseText.Simplify(text)) is var word
+        text.Length > 0
+        && ColumnNames.Normalize(Cells.ChineseText.Simplify(text)) is var word
         && (words.Contains(word) || (reading == TableReading.Current && current.Contains(word)));
 
     static HashSet<string> Words(string words) => [.. words.Split(", ")];

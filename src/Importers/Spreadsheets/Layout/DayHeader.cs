@@ -4,7 +4,9 @@ using Pipeline.Importers.Spreadsheets.Cells;
 
 namespace Pipeline.Importers.Spreadsheets.Layout;
 
-/// <summary>The name of a column that stands for a day: a date, a date without a year, a day's number or a weekday.</summary>
+/// <summary>
+/// The name of a column that stands for a day: a date, a date without a year, a day's number or a weekday.
+/// </summary>
 sealed partial record DayHeader(int Index, string Text)
 {
     const string Weekdays =

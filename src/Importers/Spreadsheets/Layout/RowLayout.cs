@@ -6,7 +6,9 @@ using Pipeline.Importers.Spreadsheets.Rows;
 
 namespace Pipeline.Importers.Spreadsheets.Layout;
 
-/// <summary>Decides which rows describe work, and completes them from the rows above. It takes the rows in order.</summary>
+/// <summary>
+/// Decides which rows describe work, and completes them from the rows above. It takes the rows in order.
+/// </summary>
 sealed partial class RowLayout
 {
     readonly IReadOnlyList<string> _names;

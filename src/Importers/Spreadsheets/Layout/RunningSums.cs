@@ -3,7 +3,9 @@ using Pipeline.Importers.Spreadsheets.Rows;
 
 namespace Pipeline.Importers.Spreadsheets.Layout;
 
-/// <summary>Adds up rows in the ways that a total row might: by person, project and date, and since the last total.</summary>
+/// <summary>
+/// Adds up rows in the ways that a total row might: by person, project and date, and since the last total.
+/// </summary>
 sealed class RunningSums(TableColumns columns, TableMapping mapping)
 {
     /// <summary>Sheets with total rows are far smaller. Later rows aren't compared.</summary>

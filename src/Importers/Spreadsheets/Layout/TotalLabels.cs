@@ -33,7 +33,7 @@ static partial class TotalLabels
 
     public static TotalLabel Of(string cell)
     {
-        if (cell.Length > CharactersMax || NotALabel().IsMatch(cell))
+        if (cell.Length > CharactersMax || !Mention().IsMatch(ChineseText.Simplify(cell)) || NotALabel().IsMatch(cell))
             return TotalLabel.None;
         var text = ColumnNames.Normalize(ChineseText.Simplify(cell).ToLowerInvariant());
         return Whole().IsMatch(text) ? (text.All(char.IsAsciiLetter) ? TotalLabel.Word : TotalLabel.Phrase)
@@ -44,8 +44,12 @@ static partial class TotalLabels
     /// <summary>Words that are also names or ratings, so that they mark a total only in a row without a date.</summary>
     public static bool IsSummary(string cell) => Summary().IsMatch(cell);
 
-    /// <summary>Numbers, email addresses and file names.</summary>
-    [GeneratedRegex(@"^\P{L}*$|@|\.\p{L}")]
+    /// <summary>Rules out most cells quickly.</summary>
+    [GeneratedRegex($"sum|{Total}|[计总]", RegexOptions.IgnoreCase)]
+    private static partial Regex Mention();
+
+    /// <summary>Email addresses and file names.</summary>
+    [GeneratedRegex(@"@|\.\p{L}")]
     private static partial Regex NotALabel();
 
     [GeneratedRegex($"^(sum|(({Filler}) )*({Total})( ({Filler}))*|[本当每]?[日周月]?总?({Chinese})(工时)?( total)?)$")]
