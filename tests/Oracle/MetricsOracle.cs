@@ -57,7 +57,7 @@ public sealed class MetricsOracle
                 .DistinctBy(e => e.Id)
                 .Where(e =>
                     e.Is("task_status", "create", "assign", "complete", "submit", "skip", "mark_valid", "mark_invalid")
-                    || e.Is("task_status", "resubmit", "prefill", "reopen", "delete")
+                    || e.Is("task_status", "resubmit", "prefill", "reopen", "delete", "review_fix")
                     || e.Is("annotation", "create", "complete", "update", "modify", "delete")
                 )
                 .Select(e => e with { User = $"\0{e.Erasure}{e.User}" })

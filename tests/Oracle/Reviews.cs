@@ -10,7 +10,7 @@ sealed class Submission(Occurrence e, Submission? of)
 
     public Occurrence? Verdict { get; set; }
 
-    /// <summary>Whether somebody else submitted the same work between this submission and its verdict.</summary>
+    /// <summary>Whether somebody else submitted or fixed the same work between this submission and its verdict.</summary>
     public bool IsRedone { get; set; }
 }
 
@@ -28,6 +28,7 @@ sealed class Reviews
     readonly Dictionary<string, Occurrence> _verdicts = [];
 
     readonly HashSet<string> _annotators = [];
+    readonly HashSet<Submission> _fixed = [];
 
     /// <summary>Submissions, verdicts and reopenings, with the submitter of the work that each leaves under review.</summary>
     readonly List<(Occurrence Event, string? Submitter)> _handovers = [];
@@ -108,7 +109,7 @@ sealed class Reviews
     {
         switch (e.Action)
         {
-            case "create" or "assign" when state.Length == 0:
+            case "create" or "assign" or "review_fix" when state.Length == 0:
                 return "to do";
             case "pause" when state is "returned" or "skipped":
                 return state;
@@ -116,6 +117,10 @@ sealed class Reviews
                 return Set(NoId, "in work");
             case "prefill" when !IsIn(state):
                 return "submitted";
+            case "review_fix":
+                var id = e.SubmissionId is { } named && StateOf(named) is not null ? named : NoId;
+                _fixed.UnionWith(SubmissionsOf(id).TakeLast(1).Where(s => s.Event.User != e.User));
+                return state;
             case "reopen":
                 _isReopened = true;
                 _states.Remove(NoId);
@@ -144,7 +149,7 @@ sealed class Reviews
             if ((last?.Event.User == e.User ? last.Correction ?? last : last) is { } judged)
             {
                 judged.Verdict = e;
-                judged.IsRedone = judged.Event.User != last!.Event.User;
+                judged.IsRedone = judged.Event.User != last!.Event.User || _fixed.Contains(judged);
                 _handovers.Add((e, last.Event.User));
             }
             if (_states.Any(s => s.Key != id && s.Value == "submitted"))

@@ -78,7 +78,7 @@ public static class TeamQuarter
     public static IReadOnlyList<TraceEvent> WithSubmissionIds(int seed, int days)
     {
         var random = new Random(seed);
-        string[] actions = ["resubmit", "resubmit", "prefill", "reopen", "delete", "create"];
+        string[] actions = ["resubmit", "resubmit", "prefill", "reopen", "delete", "create", "review_fix"];
         return [.. Of(seed, days).Select(Change)];
 
         TraceEvent Change(TraceEvent e)

@@ -75,7 +75,8 @@ public static class EventWords
         new("resubmit", "resubmitted"),
         new("prefill", "prefilled"),
         new("reopen", "reopened"),
-        new("delete", "deleted")
+        new("delete", "deleted"),
+        new("review_fix")
     );
 
     public static readonly WordList Source = new(

@@ -28,6 +28,9 @@ public enum TaskAction : byte
     /// <summary>The task is to do again, whatever its state.</summary>
     Reopen,
     Delete,
+
+    /// <summary>A reviewer corrected the submission, so accepting it counts as a fix.</summary>
+    ReviewFix,
 }
 
 public static class TaskActions
@@ -49,6 +52,7 @@ public static class TaskActions
         ("prefill"u8.ToArray(), TaskAction.Prefill),
         ("reopen"u8.ToArray(), TaskAction.Reopen),
         ("delete"u8.ToArray(), TaskAction.Delete),
+        ("review_fix"u8.ToArray(), TaskAction.ReviewFix),
     ];
 
     public static TaskAction Of(in ParsedEvent parsed, ReadOnlySpan<byte> body)

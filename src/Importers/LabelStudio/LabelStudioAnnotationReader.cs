@@ -30,7 +30,10 @@ static class LabelStudioAnnotationReader
         var updated = annotation.Time("updated_at") ?? created;
         var total = annotation.Milliseconds("lead_time");
         var annotator = annotation.User("completed_by", session);
-        var editor = annotation.User("updated_by", session);
+        var last = annotation.Text("last_action");
+        // Marking an annotation as ground truth overwrites updated_by, but not the author of the last action.
+        var editor = (last is "updated" or "fixed_and_accepted" ? annotation.User("last_created_by", session) : null)
+            ?? annotation.User("updated_by", session);
         var isSkipped = annotation.Flag("was_cancelled") == true;
         var row = factory.Row($"{location}, annotation {id}", annotator, created, total, isSkipped);
         if (annotation.RejectIfInvalid(row, session))
@@ -47,6 +50,7 @@ static class LabelStudioAnnotationReader
                     ? !(isFromModel && total is null) && IsUneditedImport(annotation, delay)
                     : isChanged
                         && !isFromModel
+                        && last != "submitted"
                         && draft is null
                         && IsEditedImport(annotation, delay, total, updated - created)
             );
@@ -59,12 +63,7 @@ static class LabelStudioAnnotationReader
                     + "annotators since version 1.0."
             );
         annotator ??= session.SystemUser;
-        // In the Enterprise edition, a review also updates the annotation. That isn't an edit.
-        var last = annotation.Text("last_action");
-        var isEdited =
-            isChanged
-            && last is not ("accepted" or "rejected" or "deleted_review")
-            && !(isAutomatic && annotation.IsNull("updated_by"));
+        var isEdited = isChanged && MayBeEdit(last, isAutomatic) && !(isAutomatic && annotation.IsNull("updated_by"));
         var read = new LabelStudioAnnotation(factory, id, created)
         {
             Annotator = annotator,
@@ -84,6 +83,20 @@ static class LabelStudioAnnotationReader
             .Concat(annotation.Items("reviews").SelectMany(r => Review(r, read, location, session)))
             .Select(e => e with { Row = row });
     }
+
+    /// <summary>
+    /// A review and a ground truth mark also change <c>updated_at</c>. Only the Enterprise edition records the last
+    /// action, which tells them from an edit.
+    /// </summary>
+    static bool MayBeEdit(string? lastAction, bool isAutomatic) =>
+        lastAction switch
+        {
+            "accepted" or "rejected" or "deleted_review" => false,
+            "imported" or "prediction" or "propagated_annotation" => false,
+            // This was the creation, unless no person created the annotation.
+            "submitted" or "skipped" => isAutomatic,
+            _ => true,
+        };
 
     /// <summary>
     /// An annotation from a file without ids has no <c>import_id</c>, but the editor and the API set <c>updated_by</c>.
@@ -115,14 +128,17 @@ static class LabelStudioAnnotationReader
         var reviewer = review.User("created_by", session) ?? session.SystemUser;
         if (review.RejectIfInvalid($"{location}, review {id}", session))
             return [];
-        var verdict = annotation.Factory.Status(
-            LabelStudioEventFactory.SourceKey("review", id, at),
-            at,
-            reviewer,
-            isAccepted ? "mark_valid" : "mark_invalid"
-        );
-        verdict.Data["submissionId"] = annotation.SubmissionId;
-        return [verdict];
+        var verdict = Status("review", isAccepted ? "mark_valid" : "mark_invalid");
+        var isFixed = review.Has("fixed_annotation_history") || review.Items("fixed_annotation_history_result").Any();
+        // The fix has its own key, so that it also reaches a verdict that is already stored.
+        return isAccepted && isFixed ? [Status("review-fix", "review_fix"), verdict] : [verdict];
+
+        ImportedEvent Status(string kind, string type)
+        {
+            var status = annotation.Factory.Status(LabelStudioEventFactory.SourceKey(kind, id, at), at, reviewer, type);
+            status.Data["submissionId"] = annotation.SubmissionId;
+            return status;
+        }
     }
 
     /// <summary>

@@ -12,7 +12,7 @@ static class LabelStudioTask
     public const string ListedFields =
         "id,project,created_at,updated_at,is_labeled,total_annotations,cancelled_annotations,annotations,"
         + "task,result,completed_by,updated_by,lead_time,draft_created_at,was_cancelled,ground_truth,import_id,"
-        + "parent_prediction,last_action,reviews,accepted,created_by";
+        + "parent_prediction,last_action,last_created_by,reviews,accepted,created_by,fixed_annotation_history";
 
     /// <summary>Maps a task of <c>/api/tasks</c>. An invalid task is rejected in the session.</summary>
     /// <param name="project">The project that was listed, without the source's prefix.</param>

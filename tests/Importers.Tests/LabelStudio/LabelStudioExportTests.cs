@@ -176,6 +176,22 @@ public sealed class LabelStudioExportTests
         Assert.Equal(["create", "submit", "update"], result.Events.Select(e => (string?)e.Data["type"]));
     }
 
+    [Theory]
+    [InlineData("\"submitted\"", "create 61, submit 61")]
+    [InlineData("\"updated\"", "create 61, submit 61, update 61, resubmit 61")]
+    [InlineData("null", "create 61, submit 61, update 62, resubmit 62")]
+    public async Task The_last_action_tells_a_ground_truth_mark_from_an_edit(string lastAction, string expected)
+    {
+        var file = await File.ReadAllTextAsync(Support.TestServers.Fixture("imports/06-ground-truth.json"));
+        var task = JsonNode.Parse(file.Replace("\"submitted\"", lastAction))![0]!;
+        var export = await LabelStudioResult.ReadAsync($"{task}");
+        Assert.Equal(expected, string.Join(", ", export.Events.Select(e => $"{e.Data["type"]} {e.UserId[^2..]}")));
+        var webhook = await LabelStudioResult.ReadAsync(
+            $$"""{"action":"ANNOTATION_UPDATED","annotation":{{task["annotations"]![0]}} }"""
+        );
+        Assert.Equal(export.Events.Select(e => e.SourceKey), webhook.Events.Select(e => e.SourceKey));
+    }
+
     [Fact]
     public async Task An_annotation_from_a_target_storage_has_its_own_task_and_project()
     {

@@ -32,6 +32,7 @@ sealed class AnnotationTaskErasure(NpgsqlConnection session, Guid salt)
         (short)TaskAction.Prefill,
         (short)TaskAction.Reopen,
         (short)TaskAction.Delete,
+        (short)TaskAction.ReviewFix,
     ];
 
     /// <summary>The user's steps in the range, except those received after the tombstone.</summary>

@@ -29,6 +29,13 @@ sealed class SubmissionLine
         return Latest = new TaskEnd(step, others?.Verdict is null ? others : null);
     }
 
+    /// <summary>Correcting one's own submission isn't a fix.</summary>
+    public void Fix(TaskStep step)
+    {
+        if (Latest is { } last && last.Step.Person.Key != step.Person.Key)
+            last.IsFixed = true;
+    }
+
     public void Judge(TaskStep verdict)
     {
         LastVerdict = verdict;
@@ -38,7 +45,7 @@ sealed class SubmissionLine
         judged.Verdict = verdict;
         judged.Outcome =
             verdict.Action == TaskAction.MarkInvalid ? TaskOutcome.Returned
-            : judged != last ? TaskOutcome.Fixed
+            : judged != last || judged.IsFixed ? TaskOutcome.Fixed
             : TaskOutcome.Accepted;
     }
 }

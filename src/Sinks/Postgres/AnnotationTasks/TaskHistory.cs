@@ -120,6 +120,12 @@ sealed class TaskHistory
             case TaskAction.MarkValid or TaskAction.MarkInvalid:
                 Judge(step, LineOf(step));
                 break;
+            case TaskAction.ReviewFix:
+                (step.SubmissionId is { } id ? _byId.GetValueOrDefault(id) ?? _withoutId : _withoutId).Fix(step);
+                // It can arrive before the submission, and every task needs a state.
+                if (State is null)
+                    Move(step, TaskPhase.ToDo);
+                break;
             case TaskAction.Prefill when !IsHandedIn(State):
                 Move(step, TaskPhase.Submitted);
                 break;

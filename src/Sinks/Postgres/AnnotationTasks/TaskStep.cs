@@ -61,6 +61,9 @@ sealed class TaskEnd(TaskStep step, TaskEnd? corrects)
     /// <summary>The submission of somebody else that this one corrects: its verdicts are the other one's.</summary>
     public TaskEnd? Corrects { get; } = corrects;
 
+    /// <summary>Whether a reviewer has reported a correction.</summary>
+    public bool IsFixed { get; internal set; }
+
     /// <summary>Null without a verdict.</summary>
     public TaskOutcome? Outcome { get; internal set; }
 
