@@ -1,3 +1,4 @@
+using Pipeline.Contracts.Events;
 using Pipeline.Importers.Spreadsheets.Rows;
 using Pipeline.Sinks.Postgres.Events;
 
@@ -18,7 +19,7 @@ sealed class ImportAccount(string systemUser)
     const double OverlapMsMin = 60_000;
 
     readonly LeftOutList _leftOut = new();
-    readonly ActiveTimeEstimate _activeTime = new();
+    readonly PayableTimeEstimate _time = new();
     readonly HashSet<string> _people = [];
     readonly HashSet<long> _keys = [];
     readonly Dictionary<ImportedEvent, LeftOutReason> _skipped = new(ReferenceEqualityComparer.Instance);
@@ -29,12 +30,11 @@ sealed class ImportAccount(string systemUser)
     /// <summary>The durations for which active time is paid instead.</summary>
     double _measuredMs;
 
-    public static ImportWarning LargeFile { get; } =
-        new(
-            "large_file",
-            $"The file has more than {PersonPeriods.PeriodsMax} separate periods of work, so rows that are far apart "
-                + "weren't checked for overlaps. Sort it by person or by time."
-        );
+    static readonly ImportWarning LargeFile = new(
+        "large_file",
+        $"The file has more than {PersonPeriods.PeriodsMax} separate periods of work, so rows that are far apart "
+            + "weren't checked for overlaps. The timesheet may show fewer hours than this report."
+    );
 
     /// <summary>The installation's limit for outliers. The default applies while this is null.</summary>
     public TimeSpan? LongestDuration { get; set; }
@@ -55,8 +55,9 @@ sealed class ImportAccount(string systemUser)
     public void Add(ImportedEvent e, WorkTotal work)
     {
         var reason = WhyNotCounted(e);
-        var statedMs = (double?)e.Data["statedMs"];
-        var part = new Tally(0, statedMs ?? work.Hours * TimeSpan.MillisecondsPerHour, work.Objects);
+        var statedMs = (double?)e.Data[DataField.StatedMs.Name()];
+        var extraMs = (double?)e.Data[DataField.StatedExtraMs.Name()] ?? 0;
+        var part = new Tally(0, (statedMs + extraMs) ?? work.Hours * TimeSpan.MillisecondsPerHour, work.Objects);
         var row = e.Row ?? (part.IsEmpty ? null : FileRow.Of(e, part.Milliseconds, work.Objects));
         if (row != _open?.Row)
         {
@@ -65,15 +66,20 @@ sealed class ImportAccount(string systemUser)
         }
         if (reason is not null)
         {
+            // A new row may overlap a stored one.
+            if (statedMs is not null && reason == LeftOutReason.AlreadyImported)
+                _time.AddStated(e, statedMs.Value);
             _open?.Lose(reason, part);
             return;
         }
         if (_people.Count < PeopleMax)
             _people.Add(e.UserId);
-        if (statedMs is not null)
-            _activeTime.AddStated(e, part.Milliseconds);
-        else
-            part = part with { Milliseconds = Measure(e, part.Milliseconds) };
+        part = part with
+        {
+            Milliseconds = statedMs is { } ms
+                ? DeductOverlap(ms, _time.AddStated(e, ms)) + extraMs
+                : Measure(e, part.Milliseconds),
+        };
         part = _open?.Count(part) ?? default;
         _measuredMs += statedMs is null ? part.Milliseconds : 0;
         _counted += part;
@@ -93,7 +99,7 @@ sealed class ImportAccount(string systemUser)
 
     public Reconciliation Reconcile()
     {
-        var difference = new Tally(0, _measuredMs - _activeTime.Milliseconds, 0);
+        var difference = new Tally(0, _measuredMs - _time.ActiveMs, 0);
         List<LeftOutWork> leftOut = [.. _leftOut.Entries];
         var (code, detail, needsAttention) = LeftOutReason.ActiveTime;
         if (difference.Hours != 0)
@@ -108,13 +114,13 @@ sealed class ImportAccount(string systemUser)
                 yield return new("outliers", Describe(entry));
             else if (entry.Reason == LeftOutReason.Overlap.Code)
                 yield return new("overlapping_rows", Describe(entry));
-        if (_activeTime.IsSplit)
+        if (_time.IsSplit)
             yield return LargeFile;
     }
 
     static string Describe(LeftOutWork entry) =>
-        $"{entry.Hours:0.00##} hours in {entry.Rows + entry.PartialRows} of the file's rows or annotations won't count "
-        + $"({entry.Where}). {entry.Detail}";
+        $"{entry.Hours:0.00##} hours in {entry.Rows + entry.PartialRows} of the file's rows or annotations won't count. "
+        + $"{entry.Detail} See {entry.Where}.";
 
     LeftOutReason? WhyNotCounted(ImportedEvent e)
     {
@@ -137,9 +143,12 @@ sealed class ImportAccount(string systemUser)
             _open?.Lose(LeftOutReason.Outlier(limit), new(0, ms, 0));
             ms = 0;
         }
-        var overlap = _activeTime.Add(e, ms);
-        if (overlap < OverlapMsMin)
-            return ms;
+        var overlap = _time.Add(e, ms);
+        return overlap < OverlapMsMin ? ms : DeductOverlap(ms, overlap);
+    }
+
+    double DeductOverlap(double ms, double overlap)
+    {
         _open?.Lose(LeftOutReason.Overlap, new(0, overlap, 0));
         return ms - overlap;
     }

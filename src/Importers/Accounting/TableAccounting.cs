@@ -28,10 +28,7 @@ static class TableAccounting
                 Milliseconds = (row.Time.End - row.Time.Begin).TotalMilliseconds,
                 Objects = work.Objects,
                 Repetition = RepeatedRow,
-                Shortfall =
-                    isKept ? LeftOutReason.AlreadyImported
-                    : row.Time.End - row.Time.Begin > WorkTimeline.DurationMax ? TooLong
-                    : LeftOutReason.Overlap,
+                Shortfall = isKept ? LeftOutReason.AlreadyImported : TooLong,
             };
         // A total repeats the hours and objects of other rows.
         var stated = row.Ignored == IgnoredRows.Totals ? StatedWork.Nothing : row.Stated;

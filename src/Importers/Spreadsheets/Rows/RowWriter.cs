@@ -62,7 +62,8 @@ sealed class RowWriter(TablePlan plan, ImportSession session)
                     + "stays. To replace it, take back that import and send the file again."
             )
         );
-        var events = row.Legacy!.Events(session)
+        var events = (row.Legacy! with { IsStated = false })
+            .Events(session)
             .ToLookup(e => e.Type == EventType.TaskStatus && plan.Fields.Has(TableField.Status));
         session.AlreadyKnown += events[false].Count();
         session.Totals.Add([.. events[false]]);

@@ -3,8 +3,8 @@ using Pipeline.Metrics;
 
 namespace Pipeline.Importers.Accounting;
 
-/// <summary>Computes the active time of docs/metrics.md from the events of one file, as if no others were stored.</summary>
-sealed class ActiveTimeEstimate
+/// <summary>Unites the time of one file's events as the timesheet does, as if no others were stored.</summary>
+sealed class PayableTimeEstimate
 {
     const long SlotTicks = 10 * TimeSpan.TicksPerSecond;
 
@@ -20,7 +20,7 @@ sealed class ActiveTimeEstimate
     public bool IsSplit { get; private set; }
 
     /// <summary>The active time outside the rows that state their time.</summary>
-    public double Milliseconds =>
+    public double ActiveMs =>
         _earlierMs + _slots.All.Sum(p => ToMs(p.End - p.Begin - _stated.TicksWithin(p.UserId, p.Begin, p.End)));
 
     /// <param name="ms">The event's duration, or 0 for an outlier.</param>
@@ -37,13 +37,16 @@ sealed class ActiveTimeEstimate
         return Math.Min(ms, ToMs(overlap));
     }
 
-    /// <summary>Excludes time that is paid as stated.</summary>
-    public void AddStated(ImportedEvent e, double ms)
+    /// <returns>How much of the stated time overlaps earlier rows of the same person.</returns>
+    public double AddStated(ImportedEvent e, double ms)
     {
+        if (e.Data.ContainsKey(DataField.TimeUnknown.Name()))
+            return 0;
         MakeRoom();
         var (begin, end) = PeriodOf(e, ms);
-        if (!e.Data.ContainsKey("timeUnknown"))
-            _stated.Add(e.UserId, begin, end);
+        var overlap = _stated.TicksWithin(e.UserId, begin, end);
+        _stated.Add(e.UserId, begin, end);
+        return ToMs(overlap);
     }
 
     static bool TakesTime(ImportedEvent e) =>
@@ -66,6 +69,6 @@ sealed class ActiveTimeEstimate
         if (_durations.IsFull)
             _durations = new();
         if (_slots.IsFull || _stated.IsFull)
-            (_earlierMs, _slots, _stated, IsSplit) = (Milliseconds, new(PauseMax), new(), true);
+            (_earlierMs, _slots, _stated, IsSplit) = (ActiveMs, new(PauseMax), new(), true);
     }
 }
