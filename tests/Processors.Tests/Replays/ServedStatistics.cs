@@ -4,6 +4,7 @@ using Pipeline.Contracts;
 using Pipeline.Operations.DeadLetters;
 using Pipeline.Reporting.AnnotationTasks;
 using Pipeline.Reporting.Insights;
+using Pipeline.Reporting.Pay;
 using Pipeline.Reporting.People;
 using Pipeline.Reporting.Quality;
 using Pipeline.Reporting.Queries;
@@ -62,6 +63,7 @@ static class ServedStatistics
         {
             var query = new MetricsQuery(Tenant, user, null) { Edges = Weeks };
             Add($"counts of {user}", await new RawCountsReader(database).ReadAsync(query, Stop));
+            Add($"pay of {user}", await new PayableTimeReader(database).ReadAsync(query, Stop));
             Add($"rhythm of {user}", await new WorkPatternReader(database).ReadAsync(query, TimeZoneInfo.Utc, Stop));
             var times = await tasks.ReadActiveTimesAsync(query with { ProjectId = projects[0] }, Stop);
             Add($"task times of {user}", times.Select(t => t.ToString()));

@@ -89,6 +89,8 @@ public sealed class UndoInvariantTests
         {
             data.Remove("objectId");
             data["duration"] = random.Next(35 * 60_000);
+            if (random.Next(2) == 0)
+                (data["statedMs"], data["timeUnknown"]) = (random.Next(15 * 60_000), random.Next(2) == 0);
         }
         return json;
     }

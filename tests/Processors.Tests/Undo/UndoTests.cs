@@ -102,6 +102,36 @@ public sealed class UndoTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_object_goes_to_the_next_person_however_their_event_spells_it()
+    {
+        (string Id, string Fields)[] objects =
+        [
+            ("12s", "\"success\":true,\"objectId\":\"12s\""),
+            ("漢", "\"success\": true,\"objectId\":\"漢\""),
+            ("c", "\"objectId\":\"c\",\"success\":true"),
+            ("d", "\"success\":true, \"objectId\": \"d\""),
+            ("5", "\"success\":true,\"objectId\":5"),
+            ("f", "\"success\":true,\"objectId\":\"\\u0066\""),
+            ("g%", "\"success\":true,\"objectId\":\"g%\""),
+            ("h", "\"success\":true,\"metadata\":{\"a\":1,\"objectId\":\"x\"},\"objectId\":\"h\""),
+        ];
+        var later = objects.Select(o =>
+            $$$"""
+                {"event_type":"annotation","timestamp":"2026-07-09T09:00:00Z","user_id":"bob","project_id":"p",
+                "data":{"type":"create","annotationType":"box","duration":1,{{{o.Fields}}}}}
+                """
+        );
+        _store.Log(later.Select(json => new Oracle.TraceEvent(json, July.AddDays(9))), _ => 0);
+        await _store.UndoAsync(
+            await StoreAsync([.. objects.Select(o => Event("ann", 0, $"\"duration\":1,\"objectId\":\"{o.Id}\""))])
+        );
+        Assert.Equal(
+            objects.Length,
+            await _store.Database.ValueAsync<long>("SELECT sum(completed) FROM pipeline.activity WHERE user_id = 'bob'")
+        );
+    }
+
+    [Fact]
     public async Task The_time_of_an_erased_person_goes_to_nobody_else()
     {
         await StoreAsync([Total("ann", 100)]);

@@ -10,10 +10,10 @@ namespace Pipeline.Operations.Undo.Postgres;
 /// </summary>
 static class TotalsUndo
 {
-    /// <summary>A replay never has a higher total than the live revision, which is updated first.</summary>
+    /// <summary>A replay may have copied the live revision's old total, so the new one is its upper limit.</summary>
     const string UpdateTotals = """
-        UPDATE running_totals t
-        SET total_us = least(n.total_us, (SELECT total_us FROM {0}.running_totals WHERE key = n.key))
+        UPDATE running_totals t SET total_us = least(n.total_us,
+            (SELECT total_us FROM {0}.running_totals WHERE key = n.key AND current_schema() <> '{0}'))
         FROM unnest($1::uuid[], $2::bigint[]) AS n (key, total_us) WHERE t.key = n.key
         """;
 

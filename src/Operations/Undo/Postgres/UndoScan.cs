@@ -23,10 +23,12 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
         """;
 
     /// <summary>Only a packed row has its task as a column, and no row has its object.</summary>
-    const string SelectRelated = $"""
-        {Select} unpacked_events e WHERE e.tenant = $1 AND (e.event_type = 1 AND e.project_id = ANY ($3)
-            OR e.event_type = 2 AND e.project_id = ANY ($4) AND (e.task_id IS NULL OR e.task_id = ANY ($5)))
-            AND e.event_id <> ALL ($2)
+    static readonly string SelectRelated = $"""
+        {Select} (SELECT log_id, "offset", logged_at FROM events WHERE tenant = $1 AND event_id <> ALL ($2)
+            AND (event_type = 1 AND project_id = ANY ($3) AND {EventPacker.MayNameObject("$6")}
+                OR event_type = 2 AND project_id = ANY ($4) AND (task_id IS NULL OR task_id = ANY ($5)))) k
+        CROSS JOIN LATERAL (SELECT * FROM unpacked_events
+            WHERE (log_id, "offset", logged_at) = (k.log_id, k."offset", k.logged_at) OFFSET 0) e
         """;
 
     /// <summary>Rows of table activity are per tool, and marks per task. No event is logged 25 hours early.</summary>
@@ -84,9 +86,14 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
         Guid[] ids = [.. Removed.Select(e => e.Row.EventId)];
         string[] Projects(bool isTask) =>
             [.. _subjects.Where(s => s.IsTask == isTask).Select(s => s.Key.ProjectId).Distinct()];
+        string[] objects = [.. Removed.Select(e => e.Row.ObjectId).OfType<string>().Distinct()];
         if (_subjects.Count > 0)
             await KeepAsync(
-                Query(SelectRelated, [ids, Projects(false), Projects(true), TasksOf(Removed)], cancellationToken)
+                Query(
+                        SelectRelated,
+                        [ids, Projects(false), Projects(true), TasksOf(Removed), objects],
+                        cancellationToken
+                    )
                     .Where(IsRelated)
             );
 

@@ -73,6 +73,17 @@ ref struct EventPacker
         return packer._length;
     }
 
+    /// <summary>
+    /// An SQL condition on column <c>packed</c> that rules out most events of other objects without unpacking them. An
+    /// object's id follows the last placeholder, unless the field's name wasn't replaced or something is escaped.
+    /// </summary>
+    /// <param name="ids">An SQL array of object ids.</param>
+    public static string MayNameObject(string ids) =>
+        $"""
+            (packed IS NULL OR strpos(packed, 'objectId') + strpos(packed, chr(92)) + strpos(packed, '%%') > 0
+                OR substr(ltrim(split_part(split_part(packed, '%', -1), '"', 1), '12$'), 2) = ANY ({ids}))
+            """;
+
     /// <summary>Replaces the next part, if it occurs after the previous one.</summary>
     /// <param name="part">Empty if it didn't fit into its buffer.</param>
     void Replace(scoped ReadOnlySpan<byte> part)
