@@ -17,6 +17,7 @@ test('every page opens without signing in, and the console names the setting for
     await expect(page.getByRole('heading', { level: 1 })).toHaveText(name);
     await loaded(page);
   }
+  await expect(page.getByText('To list, undo or correct imports')).toContainText(SETTING);
   await expect(page.getByRole('button', { name: 'Sign out' })).toHaveCount(0);
   await expect(page.getByRole('navigation')).toContainText(SETTING);
 
@@ -36,7 +37,7 @@ test("a table is read in the browser's time zone, unless a column says UTC", asy
     });
   await page.goto('/console/sources');
   await choose('Timestamp (UTC)');
-  await dialog.locator('[aria-invalid=true]').selectOption('Timestamp (UTC)');
+  await dialog.getByLabel('Use Timestamp (UTC) as').selectOption('Date');
   await expect(dialog).toContainText('Times without an offset are read in UTC.');
   await dialog.getByRole('button', { name: 'Cancel' }).click();
 

@@ -2,6 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { recording, startLabelStudio, TOKEN } from './labelStudio.js';
 import {
   api,
+  button,
   createKey,
   createTenant,
   downloadedText,
@@ -10,13 +11,10 @@ import {
   MARKUP,
   open,
   readTable,
+  setting,
   stat,
   test,
 } from './support.js';
-
-const button = (page, name) => page.getByRole('button', { name, exact: true });
-const setting = (page, label) =>
-  page.locator('.field', { has: page.getByText(label, { exact: true }) }).locator('select, input');
 
 test('an admin connects Label Studio, replaces a revoked token and removes the connector', async ({ page }) => {
   const { tenant, key } = await createTenant();
@@ -80,36 +78,36 @@ test('a team lead corrects how a table is read, and exactly the previewed bytes 
 
   await open(page, key, 'sources');
   await page.getByLabel('Choose a file').setInputFiles(path);
-  await expect(page.getByText('Check the setting “Person” below.')).toBeVisible();
+  await expect(page.getByText('Which column is “Person”?')).toBeVisible();
   await expect(button(page, 'Import')).toBeDisabled();
-  await setting(page, 'Person').selectOption('Wer');
-  await expect(page.getByText('Check the setting “Project” below.')).toBeVisible();
+  await page.getByLabel('Use Wer as').selectOption('Person');
+  await expect(page.getByText('Which column is “Project”?')).toBeVisible();
   await setting(page, 'Project for all rows').fill(MARKUP);
   await page.keyboard.press('Enter');
   await expect(page.getByText('Check the setting “Date order” below.')).toBeVisible();
   await expect(setting(page, 'Project for all rows')).toBeFocused();
   await setting(page, 'Date order').selectOption('Day first');
   await setting(page, 'Time zone').selectOption('Europe/Berlin');
-  await expect(page.getByRole('table', { name: 'Columns' })).toContainText('2024-04-03 00:30:00 in Europe/Berlin');
+  await expect(page.getByRole('table', { name: 'First rows' })).toContainText('2024-04-03 00:30:00 in Europe/Berlin');
 
-  expect(await readTable(page, 'Work in the file')).toEqual([
-    { Person: MARKUP, Hours: '2.00', 'New hours': '2.00', Objects: '20', Submitted: '0' },
-    { Person: 'Zoë', Hours: '0.25', 'New hours': '0.25', Objects: '35', Submitted: '0' },
+  expect(await readTable(page, 'Work by person')).toEqual([
+    { Person: MARKUP, Hours: '2.00', Objects: '20', Submitted: '0' },
+    { Person: 'Zoë', Hours: '0.25', Objects: '35', Submitted: '0' },
   ]);
-  expect(await readTable(page, 'Rejected rows')).toMatchObject([{ Where: 'Row 4' }]);
-  expect(await downloadedText(page, button(page, 'Download Work in the file as CSV'))).toContain(
-    'Zoë,Zoë,0.25,0.25,35,0',
-  );
+  expect((await readTable(page, 'What counts')).at(-1).Part).toContain('(row 4)');
+  expect(await downloadedText(page, button(page, 'Download Work by person as CSV'))).toContain('Zoë,Zoë,0.25,35,0');
   await expectAccessible(page);
   expect((await api(key, 'GET', 'users')).users).toEqual([]);
 
   await writeFile(path, 'Someone saved another table under this name.');
   await button(page, 'Import').click();
   const settings = { user_id: 'Wer', default_project_id: MARKUP, date_order: 'dmy', time_zone: 'Europe/Berlin' };
-  await expect(page.getByText(/^Imported \d+ events from week\.csv\.$/)).toBeVisible();
+  await expect(page.getByText('Imported 2 rows, 2 people, 2.25 hours from week.csv.')).toBeVisible();
   await expect.poll(async () => (await dryRun(key, bytes, settings)).accepted).toBe(0);
   const { already_known } = await dryRun(key, bytes, settings);
-  await expect(page.getByText(`Imported ${already_known} events`)).toBeVisible();
+  expect((await api(key, 'GET', 'imports')).imports).toMatchObject([
+    { file: 'week.csv', totals: { events: already_known } },
+  ]);
   expect(
     await api(key, 'GET', `events/stats/${encodeURIComponent('Zoë')}?from=2024-04-02&to=2024-04-02`),
   ).toMatchObject({ annotations_completed: 35 });
@@ -119,7 +117,7 @@ test("a producer drops a tool's export, which isn't read as a table", async ({ p
   const { tenant, key } = await createTenant();
   const bytes = recording('02-boxes-and-edits/export.csv');
   const settings = { default_project_id: '2' };
-  const { accepted, format, source } = await dryRun(key, bytes, settings);
+  const { accepted, format, source, reconciliation } = await dryRun(key, bytes, settings);
   expect(source).toBe('label-studio');
 
   await open(page, await createKey('producer', { tenant }), 'sources?tz=Europe/Berlin');
@@ -143,10 +141,10 @@ test("a producer drops a tool's export, which isn't read as a table", async ({ p
   await expect(button(page, 'Import')).toBeDisabled();
   await setting(page, 'Project number').fill('2');
   await page.keyboard.press('Enter');
-  await expect(page.getByRole('dialog')).toContainText(`${accepted} events are ready to import.Format: ${format}.`);
-  await expect(page.getByRole('heading', { name: 'Settings' })).toHaveCount(0);
+  await expect(page.getByRole('dialog')).toContainText(`will count. Format: ${format}.`);
+  await expect(setting(page, 'Time zone')).toHaveCount(0);
   await button(page, 'Import').click();
-  await expect(page.getByText(`Imported ${accepted} events from export.csv.`)).toBeVisible();
+  await expect(page.getByText(`Imported ${reconciliation.counted.rows} rows`)).toBeVisible();
 
   await expect.poll(async () => (await dryRun(key, bytes, settings)).already_known).toBe(accepted);
   await drop(bytes);

@@ -81,6 +81,17 @@ export async function readTable(page, name) {
   });
 }
 
+export function button(page, name) {
+  return page.getByRole('button', { name, exact: true });
+}
+
+/** The control of a form field. */
+export function setting(page, label) {
+  return page
+    .locator('.field', { has: page.locator('> span').getByText(label, { exact: true }) })
+    .locator('select, input');
+}
+
 /** The value of a headline number. */
 export function stat(page, label) {
   return page.locator('.stat', { has: page.locator('dt').getByText(label, { exact: true }) }).locator('.stat-value');

@@ -18,7 +18,7 @@ import {
 const day = daysAgo => new Date(Date.now() - daysAgo * 86_400_000).toISOString().slice(0, 10);
 
 const shown = work => ({
-  Hours: number(work.active_hours ?? work.active_time_s / 3600, 2),
+  'Payable hours': number(work.payable_hours ?? work.active_time_s / 3600, 2),
   Submitted: number(work.tasks_submitted),
   Accepted: number(work.tasks_accepted),
   Fixed: number(work.tasks_fixed),
@@ -44,7 +44,7 @@ test("the menu opens last month's timesheet, and its totals equal those of stats
     })),
   );
   await expect(stat(page, 'Amount')).toHaveText(number(pay.total.amount, 2));
-  for (const label of ['Hours', 'Submitted', 'Accepted', 'Reviewed'])
+  for (const label of ['Payable hours', 'Submitted', 'Accepted', 'Reviewed'])
     await expect(stat(page, label)).toHaveText(shown(total)[label]);
   await expectAccessible(page);
 });
@@ -70,7 +70,7 @@ test('a team lead finds out what to pay Ada, and whether that is final', async (
   await expect
     .poll(() => api(key, 'GET', `stats/timesheet/summary?${range}`))
     .toMatchObject({ is_complete: true, total: { active_hours: 0.5, tasks_submitted: 1 } });
-  // The page doesn't refresh itself, and a slow response from Kafka makes completeness unknown.
+  // The page refreshes only every 20 seconds, and a slow response from Kafka makes completeness unknown.
   await expect(async () => {
     await open(page, key, `timesheet?${range}`);
     expect(await page.locator('.banner-title').textContent()).toBe('This timesheet is complete');
@@ -80,7 +80,7 @@ test('a team lead finds out what to pay Ada, and whether that is final', async (
   await expect(page.getByLabel('Rate')).toHaveValue('18.50');
   await expect(stat(page, 'Amount')).toHaveText('9.26');
   const csv = await downloadedText(page, page.getByRole('button', { name: 'Download Totals by person as CSV' }));
-  expect(csv).toContain(`"'${MARKUP.replaceAll('"', '""')}",4.63,0.25,`);
+  expect(csv).toContain(`"'${MARKUP.replaceAll('"', '""')}",0.25,4.63,`);
   for (const [name, file] of [
     ['Download XLSX', 'timesheet'],
     ['XLSX by day', 'timesheet-days'],

@@ -1,6 +1,6 @@
 import { request, type Schema } from './client';
 
-export type Scope = 'events' | 'figures' | 'analyses' | 'metrics' | 'operations' | 'keys';
+export type Scope = 'events' | 'figures' | 'analyses' | 'metrics' | 'operations' | 'keys' | 'team';
 
 /** The signed-in caller. No page is rendered before it is loaded. */
 export let me: Schema<'Identity'>;
@@ -22,6 +22,11 @@ export function canSeeTeam(): boolean {
 /** Whether the operator endpoints are served and the caller may use those of its own tenant. */
 export function canOperate(): boolean {
   return me.operations_api && can('operations');
+}
+
+/** Whether the caller may list, undo and correct imports. */
+export function canCorrect(): boolean {
+  return (can('team') || can('operations')) && (me.requires_key || me.operations_api);
 }
 
 /** Whether only Ingest's settings keep the caller from the operator endpoints. */

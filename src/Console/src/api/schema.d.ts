@@ -97,6 +97,48 @@ export interface paths {
         };
         post: operations["PostSource"];
     };
+    "/api/v1/imports": {
+        parameters: {
+        };
+        get: operations["ListImports"];
+    };
+    "/api/v1/imports/{id}": {
+        parameters: {
+        };
+        get: operations["GetImport"];
+        delete: operations["UndoImport"];
+    };
+    "/api/v1/imports/uncounted": {
+        parameters: {
+        };
+        get: operations["ListUncountedWork"];
+    };
+    "/api/v1/imports/uncounted/{id}": {
+        parameters: {
+        };
+        delete: operations["DismissUncountedWork"];
+    };
+    "/api/v1/imports/{id}/uncounted": {
+        parameters: {
+        };
+        delete: operations["DismissUncountedWorkOfImport"];
+    };
+    "/api/v1/imports/entries": {
+        parameters: {
+        };
+        get: operations["ListEntries"];
+        post: operations["AddEntry"];
+    };
+    "/api/v1/imports/earlier": {
+        parameters: {
+        };
+        get: operations["ListEarlierWork"];
+    };
+    "/api/v1/imports/earlier/undo": {
+        parameters: {
+        };
+        post: operations["UndoEarlierWork"];
+    };
     "/api/v1/connectors": {
         parameters: {
         };
@@ -560,6 +602,32 @@ export interface components {
         DeletedBaseline: {
             deleted: boolean;
         };
+        Dismissal: {
+            dismissed: number;
+        };
+        EarlierDay: {
+            source: string;
+            user_id: string;
+            date: string;
+            hours: number;
+            objects: number;
+            events: number;
+        };
+        EarlierList: {
+            days: components["schemas"]["EarlierDay"][];
+            is_truncated: boolean;
+        };
+        EarlierUndo: {
+            state: string;
+            events_removed: number;
+        };
+        EarlierUndoRequest: {
+            source: null | string;
+            from: null | string;
+            to: null | string;
+            user_id?: null | string;
+            tz?: null | string;
+        };
         EngineQueues: {
             jobs_waiting_here: null | {
                 [key: string]: number;
@@ -605,6 +673,10 @@ export interface components {
             pending: number;
             responses: number;
             error: null | string;
+        };
+        EntryList: {
+            entries: components["schemas"]["ImportEntry"][];
+            is_truncated: boolean;
         };
         EventTrail: {
             event_id: null | string;
@@ -655,6 +727,32 @@ export interface components {
             operations_api: boolean;
             version: string;
         };
+        ImportChanges: {
+            new_rows: number;
+            unchanged_rows: number;
+            changed_rows: number;
+            missing_rows: number;
+            missing_events: null | number;
+            replaces: components["schemas"]["ListedImport"][];
+            rows: components["schemas"]["RowChange"][];
+        };
+        ImportEntry: {
+            id: string;
+            import_id: string;
+            source: string;
+            file: null | string;
+            where: string;
+            reason: null | string;
+            user_id: string;
+            project_id: string;
+            date: string;
+            hours: number;
+            objects: number;
+        };
+        ImportList: {
+            imports: components["schemas"]["ListedImport"][];
+            next_cursor: null | string;
+        };
         ImportRejection: {
             where: string;
             reason: string;
@@ -678,6 +776,11 @@ export interface components {
             warnings: components["schemas"]["ImportWarning"][];
             totals: components["schemas"]["PersonTotal"][];
             header: null | string[];
+            sample: null | string[][];
+            encoding: null | string;
+            reconciliation: components["schemas"]["Reconciliation"];
+            import_id?: null | string;
+            changes?: null | components["schemas"]["ImportChanges"];
         };
         ImportWarning: {
             reason: string;
@@ -784,6 +887,7 @@ export interface components {
             project_name: null | string;
             users: number;
             last_activity: null | string;
+            last_activity_time_unknown: boolean;
         };
         KnownProjects: {
             projects: components["schemas"]["KnownProject"][];
@@ -794,10 +898,39 @@ export interface components {
             user_name: null | string;
             projects: number;
             last_activity: null | string;
+            last_activity_time_unknown: boolean;
         };
         KnownUsers: {
             users: components["schemas"]["KnownUser"][];
             next_cursor: null | string;
+        };
+        LeftOutWork: {
+            reason: string;
+            detail: string;
+            rows: number;
+            partial_rows: number;
+            hours: number;
+            objects: number;
+            where: string;
+            needs_attention: boolean;
+        };
+        ListedImport: {
+            id: string;
+            file: null | string;
+            source: string;
+            format: null | string;
+            imported_at: string;
+            sender: null | string;
+            reason: null | string;
+            state: string;
+            undone_at: null | string;
+            undo_error: null | string;
+            events_removed: null | number;
+            events_kept: null | number;
+            replaced_by: null | string;
+            rejected_rows: number;
+            totals: components["schemas"]["UploadTotals"];
+            uncounted?: null | components["schemas"]["UncountedItem"][];
         };
         MetricChange: {
             metric: string;
@@ -885,6 +1018,17 @@ export interface components {
             review_time_p50_s?: null | number;
             review_time_p90_s?: null | number;
             review_time_mean_s?: null | number;
+        };
+        NewEntry: {
+            user_id: null | string;
+            project_id: null | string;
+            date: null | string;
+            hours: null | number;
+            reason: null | string;
+            objects?: null | number;
+            time_zone?: null | string;
+            replaces?: null | string;
+            resolves?: null | string;
         };
         Objective: {
             name: string;
@@ -1105,6 +1249,12 @@ export interface components {
                 [key: string]: number;
             };
         };
+        Reconciliation: {
+            in_file: components["schemas"]["WorkAmount"];
+            counted: components["schemas"]["WorkAmount"];
+            people: number;
+            left_out: components["schemas"]["LeftOutWork"][];
+        };
         ReplayList: {
             replays: components["schemas"]["ReplayResponse"][];
         };
@@ -1150,6 +1300,17 @@ export interface components {
             changes: components["schemas"]["MetricChange"][];
             differing_tasks: number;
             pending_tasks: number;
+        };
+        RowChange: {
+            change: string;
+            where: string;
+            user_id: string;
+            project_id: string;
+            date: string;
+            hours: null | number;
+            objects: null | number;
+            hours_before: null | number;
+            objects_before: null | number;
         };
         RowDiff: {
             metric: string;
@@ -1294,6 +1455,12 @@ export interface components {
             end: string;
             duration_s: number;
         };
+        TimelinePart: {
+            active_time_s: number;
+            pause_time_s: number;
+            pauses: number;
+            intervals: components["schemas"]["TimelineInterval"][];
+        };
         TimesheetPerson: {
             user_id: string;
             user_name: null | string;
@@ -1305,6 +1472,7 @@ export interface components {
             tasks_reviewed: number;
             annotations_completed: number;
             amount?: null | number;
+            payable_hours: number;
         };
         TimesheetRow: {
             date: string;
@@ -1324,6 +1492,7 @@ export interface components {
             review_hours: number;
             project_id: null | string;
             project_name: null | string;
+            payable_hours: number;
         };
         TimesheetSummary: {
             project_id: null | string;
@@ -1333,6 +1502,9 @@ export interface components {
             is_complete: boolean;
             incomplete_reasons: components["schemas"]["IncompleteReason"][];
             events_not_accepted: null | number;
+            uncounted: components["schemas"]["UncountedTotals"];
+            duration_outliers: number;
+            unpaid_duration_outliers: number;
             total: components["schemas"]["TimesheetTotals"];
             people: components["schemas"]["TimesheetPerson"][];
         };
@@ -1345,6 +1517,7 @@ export interface components {
             tasks_reviewed: number;
             annotations_completed: number;
             amount: null | number;
+            payable_hours: number;
         };
         ToolAccount: {
             name: string;
@@ -1381,10 +1554,39 @@ export interface components {
             after_per_s: null | number;
             at: string;
         };
+        UncountedItem: {
+            id: string;
+            import_id: string;
+            file: null | string;
+            where: string;
+            reason: string;
+            detail: null | string;
+            rows: number;
+            user_id: null | string;
+            project_id: null | string;
+            date: null | string;
+            hours: null | number;
+            objects: null | number;
+        };
+        UncountedList: {
+            uncounted: components["schemas"]["UncountedItem"][];
+            is_truncated: boolean;
+        };
+        UncountedTotals: {
+            rows: number;
+            hours: number;
+        };
         UnknownWord: {
             project_id: string;
             field: string;
             word: string;
+            events: number;
+        };
+        UploadTotals: {
+            rows: number;
+            people: number;
+            hours: number;
+            objects: number;
             events: number;
         };
         UserStatistics: {
@@ -1459,6 +1661,7 @@ export interface components {
             user_name: null | string;
             known: boolean;
             last_event_at: null | string;
+            last_event_time_unknown: boolean;
             today: components["schemas"]["MetricValues"];
             this_week: components["schemas"]["MetricValues"];
             this_month: components["schemas"]["MetricValues"];
@@ -1477,6 +1680,8 @@ export interface components {
             pause_time_s: number;
             pauses: number;
             intervals: components["schemas"]["TimelineInterval"][];
+            time_unknown_s: number;
+            known_times: null | components["schemas"]["TimelinePart"];
         };
         UserTrail: {
             user_id: string;
@@ -1501,6 +1706,11 @@ export interface components {
             waiting: null | number;
             dropped: number;
             dead_lettered: number;
+        };
+        WorkAmount: {
+            rows: number;
+            hours: number;
+            objects: number;
         };
         WorkTotal: {
             events: number;
@@ -1934,6 +2144,9 @@ export interface operations {
             query?: {
                 source?: string;
                 dry_run?: string;
+                encoding?: string;
+                file_name?: string;
+                replace?: string;
                 api_key?: string;
             };
         };
@@ -1941,6 +2154,174 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["ImportReport"];
+                };
+            };
+        };
+    };
+    ListImports: {
+        parameters: {
+            query?: {
+                limit?: number;
+                cursor?: string;
+                source?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ImportList"];
+                };
+            };
+        };
+    };
+    GetImport: {
+        parameters: {
+            path: {
+                id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ListedImport"];
+                };
+            };
+        };
+    };
+    UndoImport: {
+        parameters: {
+            path: {
+                id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ListedImport"];
+                };
+            };
+            202: {
+                content: {
+                    "application/json": components["schemas"]["ListedImport"];
+                };
+            };
+        };
+    };
+    ListUncountedWork: {
+        parameters: {
+            query?: {
+                from?: string;
+                to?: string;
+                tz?: string;
+                user_id?: string;
+                project_id?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["UncountedList"];
+                };
+            };
+        };
+    };
+    DismissUncountedWork: {
+        parameters: {
+            path: {
+                id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["Dismissal"];
+                };
+            };
+        };
+    };
+    DismissUncountedWorkOfImport: {
+        parameters: {
+            path: {
+                id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["Dismissal"];
+                };
+            };
+        };
+    };
+    ListEntries: {
+        parameters: {
+            query?: {
+                from?: string;
+                to?: string;
+                tz?: string;
+                user_id?: string;
+                project_id?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["EntryList"];
+                };
+            };
+        };
+    };
+    AddEntry: {
+        parameters: {
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["NewEntry"];
+            };
+        };
+        responses: {
+            201: {
+                content: {
+                    "application/json": components["schemas"]["ListedImport"];
+                };
+            };
+        };
+    };
+    ListEarlierWork: {
+        parameters: {
+            query?: {
+                from?: string;
+                to?: string;
+                tz?: string;
+                user_id?: string;
+                project_id?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["EarlierList"];
+                };
+            };
+        };
+    };
+    UndoEarlierWork: {
+        parameters: {
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["EarlierUndoRequest"];
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["EarlierUndo"];
+                };
+            };
+            202: {
+                content: {
+                    "application/json": components["schemas"]["EarlierUndo"];
                 };
             };
         };

@@ -1,5 +1,5 @@
 import type { Schema } from '../api/client';
-import { formatCount, formatDateTime, formatDuration, formatNumber, formatPercent } from '../ui/format';
+import { formatCount, formatDate, formatDuration, formatNumber, formatPercent } from '../ui/format';
 import type { Tone } from '../ui/Messages';
 
 type Evidence = Partial<Record<string, number>>;
@@ -31,7 +31,7 @@ export const KINDS: Record<string, Kind> = {
     label: 'Silent source',
     tone: 'bad',
     detail: (e, { since }) =>
-      `Last event: ${formatDateTime(since)}. A working day usually has ${formatNumber(e.usual_events_per_day)} events, from ${people(e)}.`,
+      `Last event: ${formatDate(since)}. A working day usually has ${formatNumber(e.usual_events_per_day)} events, from ${people(e)}.`,
   },
   failing_tool: {
     label: 'Failing tool',

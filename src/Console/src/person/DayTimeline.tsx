@@ -10,13 +10,14 @@ import {
   formatCount,
   formatDate,
   formatDuration,
+  formatHourCount,
   formatHours,
   formatNumber,
   formatTime,
   localDate,
 } from '../ui/format';
 import { Icon } from '../ui/Icon';
-import { Empty, Load } from '../ui/Messages';
+import { Banner, Empty, Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
 import { type Column, Table } from '../ui/Table';
 
@@ -86,7 +87,22 @@ export function DayTimeline({ userId, lastEventAt, refreshMs }: DayProps): VNode
   );
 }
 
+/** Leaves out the times that Pipeline made up for imported rows with only a date. */
 function Day({ timeline }: { timeline: Schema<'UserTimeline'> }): VNode {
+  const { known_times, time_unknown_s } = timeline;
+  if (!known_times) return <MeasuredDay timeline={timeline} />;
+  return (
+    <>
+      <Banner tone="neutral">
+        <strong>{time_unknown_s ? formatHourCount(time_unknown_s / 3600) : 'Work'} without a time of day.</strong> This
+        was imported or entered with only a date, so its start, end and pauses are unknown.
+      </Banner>
+      {known_times.intervals.length > 0 && <MeasuredDay timeline={{ ...timeline, ...known_times }} />}
+    </>
+  );
+}
+
+function MeasuredDay({ timeline }: { timeline: Schema<'UserTimeline'> }): VNode {
   const { intervals, gap_s } = timeline;
   const [first, last] = [intervals[0], intervals.at(-1)];
   if (!first || !last) return <Empty title="No active time on this day">Choose another day with the arrows.</Empty>;

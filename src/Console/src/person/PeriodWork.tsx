@@ -67,7 +67,7 @@ export function PeriodWork({ summary }: { summary: Schema<'UserSummary'> }): VNo
 function HoursChart({ days }: { days: Schema<'BucketStatistics'>[] }): VNode {
   return (
     <Chart
-      description="Hours by day. The timesheet has the same numbers as a table."
+      description="Hours by day. The timesheet has each day's payable hours as a table."
       dates={days.map(day => localDate(day.start))}
       series={[{ label: 'Hours by day', kind: 'bars', values: days.map(day => (day.active_time_s ?? 0) / 3600) }]}
       format={hours => formatNumber(hours, 2)}

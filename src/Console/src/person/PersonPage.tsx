@@ -7,7 +7,7 @@ import { Filters } from '../shell/Filters';
 import { pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import { periodParams, selectedProject, selectedWindow } from '../shell/selection';
-import { formatAgo, formatDateTime, formatHours, formatNumber } from '../ui/format';
+import { formatDateTime, formatHours, formatLatest, formatNumber } from '../ui/format';
 import { Banner, Empty, Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
 import { DayTimeline } from './DayTimeline';
@@ -42,6 +42,7 @@ function Person({ userId, isMe }: { userId: string; isMe: boolean }): VNode {
   const [isDayLinked] = useState(param('day') !== undefined);
   const name = summary.data?.user_name ?? userId;
   const lastEventAt = summary.data?.last_event_at;
+  const isTimeUnknown = !!summary.data?.last_event_time_unknown;
   const openTasks = <Load query={tasks}>{list => <OpenTasks list={list} />}</Load>;
 
   function content(data: Schema<'UserSummary'>): VNode {
@@ -94,8 +95,8 @@ function Person({ userId, isMe }: { userId: string; isMe: boolean }): VNode {
       parent={isMe ? undefined : { label: 'People', href: pageUrl('people') }}
       subtitle={
         lastEventAt && (
-          <span title={formatDateTime(lastEventAt)}>
-            {isMe && <bdi>{`${name} · `}</bdi>}Last event {formatAgo(lastEventAt)}
+          <span title={isTimeUnknown ? undefined : formatDateTime(lastEventAt)}>
+            {isMe && <bdi>{`${name} · `}</bdi>}Last event {formatLatest(lastEventAt, isTimeUnknown)}
           </span>
         )
       }

@@ -16,7 +16,7 @@ const STATES: Record<string, [tone: Tone, title: string, explanation?: string]> 
   passed: [
     'neutral',
     'This offset was processed without storing an event',
-    'It was a duplicate, was erased, or was dropped by a traffic rule.',
+    'It was a duplicate, was erased or undone, or was dropped by a traffic rule.',
   ],
   row_gone: ['neutral', 'This event was stored and later removed', 'It was erased, or its retention period ended.'],
 };

@@ -6,7 +6,15 @@ import { TimeZoneFilter } from '../shell/Filters';
 import { pageUrl, param, setParams } from '../shell/location';
 import { timeZone } from '../shell/selection';
 import { Choice } from '../ui/Form';
-import { formatCount, formatDate, formatDateTime, formatNumber, formatTime, localDate } from '../ui/format';
+import {
+  formatCount,
+  formatDate,
+  formatDateTime,
+  formatNumber,
+  formatTime,
+  localDate,
+  PLACEHOLDER_TIMES,
+} from '../ui/format';
 import { Banner, Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
 import { type Column, Table } from '../ui/Table';
@@ -127,7 +135,7 @@ function Trail({ trail, name }: { trail: Schema<'UserTrail'>; name: string }): V
       {stored.length > 0 && (
         <Table
           title="Stored by day"
-          subtitle="An unexpected day or project suggests a wrong clock or a wrong project id in the tool."
+          subtitle={`An unexpected day or project suggests a wrong clock or a wrong project id in the tool. ${PLACEHOLDER_TIMES}`}
           columns={[
             { label: 'Day', value: e => e.from && localDate(e.from), cell: dayLink },
             { label: 'Project', value: e => e.project_name ?? e.project_id },

@@ -5,7 +5,7 @@ import { canSeeTeam, me } from '../api/identity';
 import { useAsync } from '../api/useQuery';
 import { currentUrl, param, setParams } from '../shell/location';
 import { Page } from '../shell/Page';
-import { formatAgo, personName } from '../ui/format';
+import { formatLatest, personName } from '../ui/format';
 import { Banner, Empty, Load } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 import { EventResult } from './EventResult';
@@ -28,7 +28,11 @@ const COLUMNS: Column<User>[] = [
     ),
   },
   { label: 'Id', value: user => user.user_id },
-  { label: 'Last activity', value: user => user.last_activity, cell: user => formatAgo(user.last_activity) },
+  {
+    label: 'Last activity',
+    value: user => user.last_activity,
+    cell: user => formatLatest(user.last_activity, user.last_activity_time_unknown),
+  },
 ];
 
 export function SearchPage(): VNode {

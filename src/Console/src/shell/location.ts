@@ -44,7 +44,15 @@ export function setParams(params: Params): void {
 export function followLink(event: MouseEvent): void {
   const link = (event.target as Element).closest('a');
   const isPlainClick = !(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey || event.defaultPrevented);
-  if (!link || !isPlainClick || link.target || link.hash || !link.href.startsWith(`${rootUrl}console/`)) return;
+  if (
+    !link ||
+    !isPlainClick ||
+    link.target ||
+    link.download ||
+    link.hash ||
+    !link.href.startsWith(`${rootUrl}console/`)
+  )
+    return;
   event.preventDefault();
   navigate(link.href);
 }

@@ -1,5 +1,5 @@
 import type { FunctionComponent } from 'preact';
-import { can, canOperate, canOperateAllTenants, canSeeTeam, me } from '../api/identity';
+import { can, canCorrect, canOperate, canOperateAllTenants, canSeeTeam, me } from '../api/identity';
 import { DeadLettersPage } from '../deadLetters/DeadLettersPage';
 import { JobsPage } from '../jobs/JobsPage';
 import { PeoplePage } from '../people/PeoplePage';
@@ -32,7 +32,8 @@ const work = (label: string, icon: IconName): PageEntry['menu'] => ({ section: '
 const operations = (label: string, icon: IconName): PageEntry['menu'] => ({ section: 'Operations', label, icon });
 const canRead = (): boolean => can('figures');
 const isAnnotator = (): boolean => canRead() && me.user_id !== null;
-const canSeeSources = (): boolean => can('events') || canOperate() || (canSeeTeam() && me.project_id === null);
+const canSeeSources = (): boolean =>
+  can('events') || canCorrect() || canOperate() || (canSeeTeam() && me.project_id === null);
 
 export const PAGES: PageEntry[] = [
   { name: 'my-work', component: PersonPage, isAllowed: isAnnotator, menu: work('My work', 'person') },

@@ -4,8 +4,7 @@ import { request, type Schema } from '../api/client';
 import { can } from '../api/identity';
 import { useAction } from '../api/useAction';
 import type { Query } from '../api/useQuery';
-import { Dialog } from '../ui/Dialog';
-import { Form } from '../ui/Form';
+import { Confirm } from '../ui/Confirm';
 import { formatAgo, formatCode, formatNumber } from '../ui/format';
 import { Badge, Banner, Empty, ErrorMessage, Load, type Tone } from '../ui/Messages';
 import { Progress } from '../ui/Stat';
@@ -103,16 +102,14 @@ export function Connectors({ query }: { query: Query<Schema<'ConnectorList'>> })
       </Load>
       {editing && <ConnectDialog {...editing} others={query.data?.connectors ?? []} onClose={close} />}
       {removing && (
-        <Dialog title={`Remove ${removing}?`} onClose={close}>
-          <Form
-            submitLabel="Remove"
-            isDestructive
-            onSubmit={() => request('delete', '/api/v1/connectors/{name}', { path: { name: removing } }).then(close)}
-            onCancel={close}
-          >
-            <p>Pipeline stops polling this tool and deletes its token. The work that it has pulled stays.</p>
-          </Form>
-        </Dialog>
+        <Confirm
+          title={`Remove ${removing}?`}
+          label="Remove"
+          onConfirm={() => request('delete', '/api/v1/connectors/{name}', { path: { name: removing } })}
+          onClose={close}
+        >
+          <p>Pipeline stops polling this tool and deletes its token. The work that it has pulled stays.</p>
+        </Confirm>
       )}
     </>
   );

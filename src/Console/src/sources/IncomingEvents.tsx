@@ -3,7 +3,7 @@ import type { Schema } from '../api/client';
 import { type Query, useQuery } from '../api/useQuery';
 import { ProjectLink } from '../shell/links';
 import { timeZone } from '../shell/selection';
-import { formatAgo, formatCode, formatNumber, formatPercent, projectName } from '../ui/format';
+import { formatCode, formatLatest, formatNumber, formatPercent, projectName } from '../ui/format';
 import { Empty, Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
 import { type Column, Table } from '../ui/Table';
@@ -22,7 +22,12 @@ const PROJECTS: Column<Project>[] = [
   { label: 'Project', value: projectName, cell: p => <ProjectLink id={p.project_id} name={p.project_name} /> },
   { label: 'Project id', isDownloadOnly: true, value: p => p.project_id },
   { label: 'People', definition: 'People with events in the project.', isNumber: true, value: p => p.users },
-  { label: 'Latest work', isNumber: true, value: p => p.last_activity, cell: p => formatAgo(p.last_activity) },
+  {
+    label: 'Latest work',
+    isNumber: true,
+    value: p => p.last_activity,
+    cell: p => formatLatest(p.last_activity, p.last_activity_time_unknown),
+  },
 ];
 
 const PROBLEMS: Column<Problem>[] = [
@@ -61,7 +66,11 @@ export function IncomingEvents({ projects }: { projects: Query<Project[]> }): VN
             columns={PROBLEMS}
             rows={listProblems(quality.data, nameOf)}
             pageSize={10}
-            empty={<Empty title="No event was rejected">If work is missing, check the project's latest work.</Empty>}
+            empty={
+              <Empty title="No event was rejected">
+                Rejected rows of files are on the timesheet. If other work is missing, check the project's latest work.
+              </Empty>
+            }
           />
         )}
         <Load query={projects}>
@@ -69,7 +78,7 @@ export function IncomingEvents({ projects }: { projects: Query<Project[]> }): VN
             <Table
               title="Latest work by project"
               columns={PROJECTS}
-              rows={rows.toSorted((a, b) => (b.last_activity ?? '').localeCompare(a.last_activity ?? ''))}
+              rows={rows.toSorted(byLatestWork)}
               pageSize={10}
               empty={<Empty title="No projects yet">A project appears with its first event.</Empty>}
             />
@@ -78,6 +87,10 @@ export function IncomingEvents({ projects }: { projects: Query<Project[]> }): VN
       </div>
     </>
   );
+}
+
+export function byLatestWork(a: Project, b: Project): number {
+  return (b.last_activity ?? '').localeCompare(a.last_activity ?? '');
 }
 
 function listProblems(quality: Schema<'QualityResponse'>, nameOf: (projectId: string) => string): Problem[] {

@@ -1,25 +1,29 @@
 import type { VNode } from 'preact';
-import { can, canOperate, canSeeTeam, lacksOperationsApi, me } from '../api/identity';
-import { useAsync, useQuery } from '../api/useQuery';
+import { useState } from 'preact/hooks';
+import { can, canCorrect, canOperate, canSeeTeam, lacksOperationsApi, me } from '../api/identity';
+import { useLive } from '../api/useLiveQuery';
+import { useQuery } from '../api/useQuery';
+import { CorrectionHint } from '../imports/CorrectionHint';
+import { FileImport } from '../imports/FileImport';
+import { ImportList } from '../imports/ImportList';
 import { listProjects } from '../shell/Filters';
 import { rootUrl } from '../shell/location';
 import { OperationsHint } from '../shell/Navigation';
 import { Page } from '../shell/Page';
 import { Card, Code } from '../ui/Card';
-import { formatAgo, formatCount } from '../ui/format';
+import { formatCount, formatLatest } from '../ui/format';
 import { Banner } from '../ui/Messages';
 import { Connectors, needsAttention } from './Connectors';
-import { FileImport } from './FileImport';
-import { IncomingEvents } from './IncomingEvents';
-import './sources.css';
+import { byLatestWork, IncomingEvents } from './IncomingEvents';
 
-const [CONNECTORS_REFRESH_MS, PROJECTS_REFRESH_MS] = [3000, 10_000];
+const CONNECTORS_REFRESH_MS = 3000;
 
 export function SourcesPage(): VNode {
   const connectors = useQuery('/api/v1/connectors', canOperate() ? {} : null, CONNECTORS_REFRESH_MS);
-  const projects = useAsync(canSeeTeam() ? 'projects' : null, listProjects, PROJECTS_REFRESH_MS);
+  const projects = useLive(canSeeTeam() ? 'projects' : null, listProjects);
   const unhealthy = connectors.data?.connectors.filter(needsAttention).length;
-  const latest = Math.max(0, ...(projects.data ?? []).map(project => Date.parse(project.last_activity ?? '') || 0));
+  const latest = projects.data?.toSorted(byLatestWork)[0];
+  const [undoneId, setUndoneId] = useState<string>();
 
   return (
     <Page title="Sources" subtitle="Where Pipeline gets your team's work from">
@@ -29,12 +33,18 @@ export function SourcesPage(): VNode {
         projects.data && (
           <Banner
             tone="accent"
-            title={latest ? `The latest work was done ${formatAgo(latest)}.` : 'No work has arrived yet.'}
+            title={
+              latest?.last_activity
+                ? `The latest work was done ${formatLatest(latest.last_activity, latest.last_activity_time_unknown)}.`
+                : 'No work has arrived yet.'
+            }
           >
             {!can('events') && "Your key can't add work. An admin can connect a tool or import a file."}
           </Banner>
         )
       )}
+      {can('events') && <FileImport undoneId={undoneId} />}
+      {canCorrect() ? <ImportList onUndo={setUndoneId} /> : <CorrectionHint />}
       {canOperate() && <Connectors query={connectors} />}
       {lacksOperationsApi() && (
         <Card title="Connectors">
@@ -43,13 +53,8 @@ export function SourcesPage(): VNode {
           </p>
         </Card>
       )}
-      {can('events') && (
-        <div class="columns source-cards">
-          <FileImport />
-          <SendEvents />
-        </div>
-      )}
       {canSeeTeam() && <IncomingEvents projects={projects} />}
+      {can('events') && <SendEvents />}
     </Page>
   );
 }

@@ -5,7 +5,15 @@ import { useQuery } from '../api/useQuery';
 import { PersonLink } from '../shell/links';
 import { pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
-import { formatAgo, formatCode, formatDateTime, formatDuration, formatNumber, projectName } from '../ui/format';
+import {
+  formatAgo,
+  formatCode,
+  formatDateTime,
+  formatDuration,
+  formatNumber,
+  PLACEHOLDER_TIMES,
+  projectName,
+} from '../ui/format';
 import { Banner, Empty, Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
 import { type Column, Table } from '../ui/Table';
@@ -112,6 +120,7 @@ function Task({ task, submissions, history, people }: Schema<'AnnotationTaskDeta
           empty={<Empty title="No time yet">Time appears about half a minute after the work. Reload the page.</Empty>}
         />
       </div>
+      <p class="muted small">{PLACEHOLDER_TIMES}</p>
     </>
   );
 }

@@ -1,7 +1,8 @@
 import type { VNode } from 'preact';
 import { download, type Schema } from '../api/client';
-import { canSeeTeam, me } from '../api/identity';
-import { useQuery } from '../api/useQuery';
+import { canCorrect, canSeeTeam, me } from '../api/identity';
+import { useLiveQuery } from '../api/useLiveQuery';
+import { CorrectionHint } from '../imports/CorrectionHint';
 import { matchingPeople, NoPeople, PersonSearch } from '../people/search';
 import { Filters } from '../shell/Filters';
 import { Incomplete } from '../shell/Incomplete';
@@ -9,11 +10,20 @@ import { currentUrl, pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import { selectedProject, selectedWindow, type WindowParams } from '../shell/selection';
 import { ActionButton } from '../ui/Form';
-import { formatCount, formatDate, formatNumber, formatWindow, localDate, personName } from '../ui/format';
+import {
+  formatCount,
+  formatDate,
+  formatHourCount,
+  formatNumber,
+  formatWindow,
+  localDate,
+  personName,
+} from '../ui/format';
 import { Icon } from '../ui/Icon';
 import { Banner, Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
 import { type Column, Table } from '../ui/Table';
+import { AddEntry, Entries, Uncounted, type WorkFilter } from './Corrections';
 import { PayForm, selectedPay } from './PayForm';
 
 type Summary = Schema<'TimesheetSummary'>;
@@ -22,10 +32,19 @@ type Work = Omit<Schema<'TimesheetTotals'>, 'amount'>;
 
 const DEFAULT_PERIOD = 'last_month';
 
+/** With a margin for floating-point error. */
+const HALF_CENT = 0.005001;
+
 const AMOUNT = {
   label: 'Amount',
   definition:
-    "The rate times the unrounded hours or the chosen count, rounded to two decimal places for each person. Accepted tasks include those accepted after a fix. The total is the sum of people's amounts.",
+    "The rate times the payable hours or the chosen count, rounded to two decimal places for each person. Accepted tasks include those accepted after a fix. The total is the sum of people's amounts.",
+};
+
+const PAYABLE_HOURS = {
+  label: 'Payable hours',
+  definition:
+    'The hours that imported rows and entries state, plus the active time of all other work. Other pages show only active time, which can differ.',
 };
 
 const COUNTS = [
@@ -37,18 +56,18 @@ const COUNTS = [
   ['Annotations', 'annotations_completed'],
 ] as const;
 
-const WORK_COLUMNS: Column<Work>[] = [
-  {
-    label: 'Hours',
-    metric: 'active_time_s',
-    isNumber: true,
-    value: row => row.active_hours,
-    cell: row => formatNumber(row.active_hours, 2),
-  },
-  ...COUNTS.map(([label, metric]) => ({ label, metric, isNumber: true, value: (row: Work) => row[metric] })),
-];
+const COUNT_COLUMNS = COUNTS.map(
+  ([label, metric]): Column<Work> => ({ label, metric, isNumber: true, value: row => row[metric] }),
+);
 
-const PERSON_COLUMNS: Column<Schema<'TimesheetPerson'>>[] = [
+const hoursColumn = (digits: number): Column<Work> => ({
+  ...PAYABLE_HOURS,
+  isNumber: true,
+  value: row => row.payable_hours,
+  cell: row => formatNumber(row.payable_hours, digits),
+});
+
+const personColumns = (summary: Summary): Column<Schema<'TimesheetPerson'>>[] => [
   {
     label: 'Person',
     value: personName,
@@ -59,15 +78,17 @@ const PERSON_COLUMNS: Column<Schema<'TimesheetPerson'>>[] = [
     ),
   },
   { label: 'User id', value: p => p.user_id, isDownloadOnly: true },
+  hoursColumn(hourDigits(summary)),
   { ...AMOUNT, isNumber: true, value: p => p.amount, cell: p => <strong>{formatNumber(p.amount, 2)}</strong> },
-  ...WORK_COLUMNS,
+  ...COUNT_COLUMNS,
 ];
 
 export function TimesheetPage(): VNode {
   const user = me.user_id ?? param('user');
   const selection: Selection = { ...selectedWindow(DEFAULT_PERIOD), project_id: selectedProject(), user_id: user };
-  const summary = useQuery('/api/v1/stats/timesheet/summary', { query: { ...selection, ...selectedPay() } });
+  const summary = useLiveQuery('/api/v1/stats/timesheet/summary', { query: { ...selection, ...selectedPay() } });
   const isOther = user !== undefined && canSeeTeam();
+  const filter = summary.data && canCorrect() && filterOf(summary.data, selection);
 
   return (
     <Page
@@ -78,7 +99,10 @@ export function TimesheetPage(): VNode {
     >
       <div class="row spread">
         <PayForm />
-        {summary.data?.people[0] && <Downloads summary={summary.data} selection={selection} />}
+        <div class="row">
+          {summary.data?.people[0] && <Downloads summary={summary.data} selection={selection} />}
+          {filter && <AddEntry filter={filter} />}
+        </div>
       </div>
       <Load query={summary}>
         {data => (
@@ -87,17 +111,23 @@ export function TimesheetPage(): VNode {
               <Completeness summary={data} />
             )}
             {data.people.length > 0 && <Totals summary={data} />}
+            {data.uncounted.rows > 0 && filter && <Uncounted filter={filter} />}
             {user ? (
               <Days selection={selection} />
             ) : (
               <Table
                 title="Totals by person"
+                subtitle={
+                  filter && data.people.length > 0 && 'Choose a person to see their days and correct imported rows.'
+                }
                 actions={data.people.length > 0 && <PersonSearch />}
-                columns={PERSON_COLUMNS.filter(column => column.label !== AMOUNT.label || data.rate !== null)}
+                columns={personColumns(data).filter(column => column.label !== AMOUNT.label || data.rate !== null)}
                 rows={matchingPeople(data.people)}
                 empty={<NoPeople isSearch={data.people.length > 0} />}
               />
             )}
+            {user && filter && <Entries filter={filter} />}
+            {!filter && canSeeTeam() && !me.project_id && <CorrectionHint />}
           </>
         )}
       </Load>
@@ -105,7 +135,31 @@ export function TimesheetPage(): VNode {
   );
 }
 
+function filterOf({ window }: Summary, { tz, user_id, project_id }: Selection): WorkFilter {
+  return { from: localDate(window.from ?? 0), to: localDate(Date.parse(window.to ?? '') - 1), tz, user_id, project_id };
+}
+
+/** Shows more decimal places if two, times the rate, wouldn't give someone's amount. */
+function hourDigits({ people, rate, pay_by }: Summary): number {
+  return rate && pay_by === 'hour' && people.some(person => !givesAmount(person, rate, 2)) ? 4 : 2;
+}
+
+function givesAmount(
+  { payable_hours, amount }: Work & { amount?: number | null },
+  rate: number,
+  digits: number,
+): boolean {
+  return Math.abs(Number(payable_hours.toFixed(digits)) * rate - (amount ?? 0)) < HALF_CENT;
+}
+
 function Completeness({ summary }: { summary: Summary }): VNode {
+  const { uncounted, unpaid_duration_outliers } = summary;
+  const outliers = unpaid_duration_outliers > 0 && (
+    <p>
+      {formatCount(unpaid_duration_outliers, 'duration was', 'durations were')} too long to count. The tool was probably
+      left open.
+    </p>
+  );
   const notAccepted = summary.events_not_accepted ? (
     <p>
       Rejected or dropped on the way in this period: {formatCount(summary.events_not_accepted, 'event')} of the whole
@@ -116,28 +170,41 @@ function Completeness({ summary }: { summary: Summary }): VNode {
     return notAccepted ? (
       <Banner tone="accent" title="This timesheet has all work that arrived">
         {notAccepted}
+        {outliers}
       </Banner>
     ) : (
       <Banner tone="good" title="This timesheet is complete">
         The period is over, and no work is waiting to be stored.
+        {outliers}
       </Banner>
     );
   return (
     <Incomplete title="This timesheet may be incomplete" reasons={summary.incomplete_reasons} isHeadline>
+      {uncounted.rows > 0 && (
+        <p class="strong">
+          Not counted: {formatCount(uncounted.rows, 'row')}
+          {uncounted.hours > 0 && `, with at least ${formatHourCount(uncounted.hours)}`}.
+        </p>
+      )}
+      {outliers}
       {notAccepted}
     </Incomplete>
   );
 }
 
-function Totals({ summary: { total, rate, pay_by } }: { summary: Summary }): VNode {
+function Totals({ summary }: { summary: Summary }): VNode {
+  const { total, rate, pay_by } = summary;
+  const digits = hourDigits(summary);
+  const hours = formatNumber(total.payable_hours, digits);
+  const product = `${hours} × ${rate}${givesAmount(total, rate ?? 0, digits) ? '' : ', rounded for each person'}`;
   return (
     <Stats>
+      <Stat {...PAYABLE_HOURS} value={hours} />
       <Stat
         {...AMOUNT}
         value={formatNumber(total.amount, 2)}
-        note={rate === null ? 'Enter a rate above' : pay_by === 'hour' && 'From unrounded hours'}
+        note={rate === null ? 'Enter a rate above' : pay_by === 'hour' && product}
       />
-      <Stat label="Hours" metric="active_time_s" value={formatNumber(total.active_hours, 2)} />
       <Stat label="Submitted" metric="tasks_submitted" value={formatNumber(total.tasks_submitted)} />
       <Stat
         label="Accepted"
@@ -150,26 +217,27 @@ function Totals({ summary: { total, rate, pay_by } }: { summary: Summary }): VNo
   );
 }
 
-function Downloads({ summary: { window }, selection }: { summary: Summary; selection: Selection }): VNode {
-  const dates = `${localDate(window.from ?? 0)}-to-${localDate(Date.parse(window.to ?? '') - 1)}`;
+function Downloads({ summary, selection }: { summary: Summary; selection: Selection }): VNode {
+  const { from, to } = filterOf(summary, selection);
+  const dates = `${from}-to-${to}`;
   const query = { ...selection, format: 'xlsx' } as const;
   const saveTotals = (): Promise<void> =>
     download('/api/v1/stats/timesheet/summary', { query: { ...query, ...selectedPay() } }, `timesheet-${dates}.xlsx`);
   const saveDays = (): Promise<void> => download('/api/v1/stats/timesheet', { query }, `timesheet-days-${dates}.xlsx`);
   return (
-    <div class="row">
+    <>
       <ActionButton class="primary" onClick={saveTotals}>
         <Icon name="download" /> Download XLSX
       </ActionButton>
       <ActionButton onClick={saveDays}>
         <Icon name="download" /> XLSX by day
       </ActionButton>
-    </div>
+    </>
   );
 }
 
 function Days({ selection }: { selection: Selection }): VNode {
-  const days = useQuery('/api/v1/stats/timesheet', { query: { ...selection, format: 'json' } });
+  const days = useLiveQuery('/api/v1/stats/timesheet', { query: { ...selection, format: 'json' } });
   const columns: Column<Schema<'TimesheetRow'>>[] = [
     {
       label: 'Day',
@@ -179,7 +247,8 @@ function Days({ selection }: { selection: Selection }): VNode {
       ),
     },
     { label: 'User id', value: row => row.user_id, isDownloadOnly: true },
-    ...WORK_COLUMNS,
+    hoursColumn(2),
+    ...COUNT_COLUMNS,
     { label: 'Projects', value: row => row.project_name ?? row.project_id, wraps: true },
   ];
   return (

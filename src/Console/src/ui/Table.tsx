@@ -18,6 +18,8 @@ export interface Column<Row> extends Meaning {
   isNumber?: boolean;
   /** Long text wraps. Other cells stay on one line. */
   wraps?: boolean;
+  /** A last column of buttons, which stays in view while the table scrolls. */
+  isActions?: boolean;
   /** Leaves the column out of the page, for ids and other details that only the file needs. */
   isDownloadOnly?: boolean;
 }
@@ -116,6 +118,7 @@ export function downloadRows<Row>(title: string, allColumns: Column<Row>[], rows
 }
 
 function cellClass<Row>(column: Column<Row>): string | undefined {
+  if (column.isActions) return 'actions';
   return column.isNumber ? 'number' : column.wraps ? 'wraps' : undefined;
 }
 

@@ -8,6 +8,9 @@ type Time = string | number;
 
 export const NONE = '–';
 
+/** For lists in which the API doesn't mark such times. */
+export const PLACEHOLDER_TIMES = 'For imported rows with only a date, the time of day is a placeholder.';
+
 const numberFormats: Intl.NumberFormat[] = [];
 const dateFormats = new Map<string, Intl.DateTimeFormat>();
 
@@ -22,6 +25,11 @@ export function formatNumber(value: Maybe<number>, digits = 0): string {
 /** "1 task" or "1,200 tasks". */
 export function formatCount(count: number, singular: string, plural = `${singular}s`): string {
   return `${formatNumber(count)} ${count === 1 ? singular : plural}`;
+}
+
+/** "1 hour" or "438.7 hours". */
+export function formatHourCount(hours: number): string {
+  return `${formatNumber(hours, 2).replace(/\.00$|0$/, '')} ${hours === 1 ? 'hour' : 'hours'}`;
 }
 
 /** Seconds as hours, without a unit. */
@@ -46,6 +54,11 @@ export function formatAgo(time: Maybe<Time>): string {
   if (time == null) return NONE;
   const seconds = Math.round((Date.now() - new Date(time).getTime()) / 1000);
   return seconds < 5 ? 'just now' : `${formatDuration(seconds).replace(/\.\d/, '')} ago`;
+}
+
+/** "3 h ago", or "on 7 Dec" for imported work that has no time of day. */
+export function formatLatest(time: Maybe<Time>, isTimeUnknown: boolean): string {
+  return isTimeUnknown ? `on ${formatDate(time)}` : formatAgo(time);
 }
 
 /** "7 Dec", with the year unless it is the current one. */

@@ -1,22 +1,27 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { request, type Schema } from '../api/client';
 import { canSeeTeam } from '../api/identity';
 import { useAction } from '../api/useAction';
-import { pageUrl } from '../shell/location';
+import { changeWork } from '../api/useLiveQuery';
+import { pageUrl, rootUrl } from '../shell/location';
 import { Card } from '../ui/Card';
 import { formatCount } from '../ui/format';
 import { Icon } from '../ui/Icon';
 import { Banner, ErrorMessage } from '../ui/Messages';
-import { type ChosenFile, ImportPreview, RejectedRows } from './ImportPreview';
-import type { Settings } from './TableSettings';
+import { ImportPreview } from './ImportPreview';
+import { Reconciliation } from './Reconciliation';
+import type { Settings } from './settings';
+import { type ChosenFile, type Report, sendFile } from './usePreview';
+import { describeWork, reword } from './wording';
+import './imports.css';
 
 /** The browser holds the whole file in memory. */
 const MEGABYTES_MAX = 500;
 
-export function FileImport(): VNode {
+/** @param undoneId The import that was undone last, whose result no longer holds. */
+export function FileImport({ undoneId }: { undoneId?: string }): VNode {
   const [file, setFile] = useState<ChosenFile>();
-  const [sent, setSent] = useState<{ file: ChosenFile; settings: Settings; report?: Schema<'ImportReport'> }>();
+  const [sent, setSent] = useState<{ file: ChosenFile; settings: Settings; report?: Report }>();
   const [isDragging, setIsDragging] = useState(false);
 
   const choose = useAction(async ([first, second]: File[]) => {
@@ -33,7 +38,7 @@ export function FileImport(): VNode {
   const upload = useAction(async (file: ChosenFile, settings: Settings) => {
     setFile(undefined);
     setSent({ file, settings });
-    setSent({ file, settings, report: await request('post', '/api/v1/sources', { query: settings, body: file.body }) });
+    setSent({ file, settings, report: await changeWork(sendFile(file, settings)) });
   });
   const isReady = !file && !upload.isRunning;
 
@@ -55,7 +60,15 @@ export function FileImport(): VNode {
   }, [isReady]);
 
   return (
-    <Card title="Import a file" subtitle="You see how it will be read before anything is stored.">
+    <Card
+      title="Import a file"
+      subtitle="You see how it will be read before anything is stored."
+      actions={
+        <a class="button quiet" href={`${rootUrl}console/template.xlsx`} download="hours.xlsx">
+          <Icon name="download" /> Download template
+        </a>
+      }
+    >
       <label class={`empty drop-zone${isDragging ? ' dragging' : ''}`} aria-busy={upload.isRunning}>
         <span class="button">
           <Icon name="upload" /> Choose a file
@@ -73,8 +86,13 @@ export function FileImport(): VNode {
       </label>
       <ErrorMessage error={choose.error} />
       {upload.isRunning && <Banner tone="accent">{`Importing ${sent?.file.name}. Stay on this page.`}</Banner>}
-      {sent && <ErrorMessage error={upload.error} onRetry={() => upload.run(sent.file, sent.settings)} />}
-      {sent?.report && <Result name={sent.file.name} report={sent.report} />}
+      {sent && upload.error && (
+        <ErrorMessage
+          error={new Error(reword(upload.error.message))}
+          onRetry={() => upload.run(sent.file, sent.settings)}
+        />
+      )}
+      {sent?.report && sent.report.import_id !== undoneId && <Result name={sent.file.name} report={sent.report} />}
       {file && (
         <ImportPreview
           file={file}
@@ -86,16 +104,23 @@ export function FileImport(): VNode {
   );
 }
 
-function Result({ name, report }: { name: string; report: Schema<'ImportReport'> }): VNode {
+function Result({ name, report }: { name: string; report: Report }): VNode {
+  const { counted, people, left_out } = report.reconciliation;
+  const needsAttention = left_out.some(work => work.needs_attention);
   return (
     <>
-      <Banner tone={report.refused ? 'warn' : 'good'}>
-        <strong>{`Imported ${formatCount(report.accepted, 'event')} from ${name}.`}</strong>
+      <Banner tone={needsAttention || !report.import_id ? 'warn' : 'good'}>
+        <strong>{`Imported ${describeWork({ ...counted, people })} from ${name}.`}</strong>
         {report.refused > 0 && ` ${formatCount(report.refused, 'row was', 'rows were')} rejected.`} The work appears{' '}
         {canSeeTeam() ? <a href={pageUrl('projects', { project: null })}>in your projects</a> : 'in the statistics'}{' '}
-        within seconds.
+        within seconds. {!report.import_id && "It couldn't be added to the list of imports."}
       </Banner>
-      <RejectedRows report={report} />
+      {needsAttention && (
+        <details>
+          <summary>Show what was left out</summary>
+          <Reconciliation report={report} />
+        </details>
+      )}
     </>
   );
 }

@@ -1,0 +1,102 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { timeZone } from '../shell/selection';
+import { Card } from '../ui/Card';
+import { Field } from '../ui/Form';
+import { CHOICES, FIELDS, OPTIONS, type Settings } from './settings';
+import type { Sheet } from './usePreview';
+import { reword } from './wording';
+
+/** The value of the option that sends no parameter. */
+const AUTOMATIC = ' ';
+
+interface ImportSettingsProps {
+  /** Undefined if the file isn't a table, or can't be read. */
+  sheet?: Sheet;
+  isWorkbook: boolean;
+  /** The setting that the API asks for. */
+  missing?: string;
+  /** The API's errors and warnings. The settings that they mention are shown at once. */
+  advice: string[];
+  settings: Settings;
+  onChange: (settings: Settings) => void;
+}
+
+export function ImportSettings({ sheet, isWorkbook, missing, advice, settings, onChange }: ImportSettingsProps): VNode {
+  const [showsAll, setShowsAll] = useState(false);
+  const defaults = sheet?.columns?.filter(({ column, read_as }) => column === null && read_as !== 'start') ?? [];
+  const mentioned = [...advice, ...defaults.map(({ how }) => how)].map(reword).join();
+  const isShown = (name: string): boolean =>
+    name === 'sheet' || name === 'encoding'
+      ? isWorkbook === (name === 'sheet')
+      : !!sheet &&
+        (showsAll ||
+          name in settings ||
+          name === 'date_order' ||
+          name === missing ||
+          mentioned.includes(`“${OPTIONS[name]}”`));
+
+  function control(name: string): VNode {
+    const set = (value?: string): void => onChange({ ...settings, [name]: value });
+    const choices = choicesOf(name);
+    return choices ? (
+      <select
+        aria-invalid={name === missing}
+        value={settings[name] ?? AUTOMATIC}
+        onChange={({ currentTarget: { value } }) => set(value === AUTOMATIC ? undefined : value)}
+      >
+        {Object.entries(choices).map(([value, label]) => (
+          <option key={value} value={value}>
+            {label}
+          </option>
+        ))}
+      </select>
+    ) : (
+      <input
+        aria-invalid={name === missing}
+        placeholder={{ month: 'YYYY-MM', sheet: 'Name or number' }[name]}
+        defaultValue={settings[name]}
+        onChange={e => set(e.currentTarget.value.trim() || undefined)}
+      />
+    );
+  }
+
+  function choicesOf(name: string): Record<string, string> | undefined {
+    if (name === 'time_zone') {
+      const zones = ['UTC', timeZone(), settings[name] ?? 'UTC', ...Intl.supportedValuesOf('timeZone')];
+      return Object.fromEntries(zones.map(zone => [zone, zone.replaceAll('_', ' ')]));
+    }
+    if (name !== 'encoding') return CHOICES[name] && { [AUTOMATIC]: 'Automatic', ...CHOICES[name] };
+    // The API knows more encodings than are listed, and may suggest one.
+    const other = / encoding=([\w-]+)/.exec(advice.join())?.[1] ?? settings[name] ?? 'utf-8';
+    const detected = sheet?.encoding && !settings[name] ? `: ${sheet.encoding.toUpperCase()}` : '';
+    return { [AUTOMATIC]: `Automatic${detected}`, [other]: other, ...CHOICES[name] };
+  }
+
+  return (
+    <Card
+      title="Settings"
+      actions={
+        sheet && (
+          <button type="button" class="quiet" onClick={() => setShowsAll(!showsAll)}>
+            {showsAll ? 'Fewer settings' : 'All settings'}
+          </button>
+        )
+      }
+    >
+      <div class="properties import-settings">
+        {Object.entries(OPTIONS).map(
+          ([name, label]) =>
+            isShown(name) && (
+              <Field key={name} label={label}>
+                {control(name)}
+              </Field>
+            ),
+        )}
+      </div>
+      {defaults.map(({ read_as, how }) => (
+        <p key={read_as} class="muted small">{`${FIELDS[read_as ?? '']}: ${reword(how)}.`}</p>
+      ))}
+    </Card>
+  );
+}

@@ -1,0 +1,104 @@
+import type { VNode } from 'preact';
+import { Card } from '../ui/Card';
+import { FIELDS, type Settings } from './settings';
+import type { Sheet } from './usePreview';
+import { reword } from './wording';
+
+interface SheetColumnsProps {
+  sheet: Sheet;
+  /** The setting that the API asks for. */
+  missing?: string;
+  settings: Settings;
+  onChange: (settings: Settings) => void;
+  onReset?: () => void;
+}
+
+const OBVIOUS = /^(text|not used|not read yet|empty)/;
+
+/** The first rows of a table, with a picker above each column. */
+export function SheetColumns({ sheet, missing, settings, onChange, onReset }: SheetColumnsProps): VNode {
+  const { header, sample } = sheet;
+  const columns = header.map((name, index) => {
+    // A column whose name is missing, repeated or shortened can only be chosen by its number.
+    const isNamed = name && header.indexOf(name) === header.lastIndexOf(name) && !name.endsWith('…');
+    const id = isNamed ? name : `${index + 1}`;
+    const occurrence = header.slice(0, index).filter(other => other === name).length;
+    const report = sheet.columns?.filter(({ column }) => column === name)[occurrence];
+    const chosen = Object.keys(FIELDS).filter(field => settings[field] === id);
+    const detected = report?.read_as?.split(', ').filter(field => !(field in settings) && field !== missing) ?? [];
+    const how = report && !OBVIOUS.test(report.how) && reword(report.how);
+    return { id, label: isNamed ? name : `${name} (column ${id})`, fields: [...chosen, ...detected], how };
+  });
+
+  // In a sheet with one column per day, one setting says what all those columns hold.
+  const isDay = (field = ''): boolean =>
+    ['duration', 'count'].includes(field) && columns.filter(({ fields }) => fields[0] === field).length > 1;
+
+  function pick({ id, fields }: (typeof columns)[number], field: string): void {
+    onChange({ ...settings, ...Object.fromEntries(fields.map(old => [old, ''])), ...(field && { [field]: id }) });
+  }
+
+  return (
+    <Card
+      title="First rows"
+      subtitle={
+        onReset
+          ? 'Settings are remembered from your last file with these columns.'
+          : 'Check what each column is used as.'
+      }
+      actions={
+        onReset && (
+          <button type="button" class="quiet" onClick={onReset}>
+            Reset
+          </button>
+        )
+      }
+    >
+      <div class="table-scroll sheet">
+        <table aria-label="First rows">
+          <thead>
+            <tr>
+              {columns.map((column, index) => (
+                <th key={index} scope="col">
+                  <select
+                    aria-label={`Use ${column.label} as`}
+                    class={column.fields[0] && 'used'}
+                    disabled={isDay(column.fields[0])}
+                    value={column.fields[0] ?? ''}
+                    onChange={event => pick(column, event.currentTarget.value)}
+                  >
+                    <option value="">Not used</option>
+                    {Object.entries(FIELDS).map(([value, label]) => (
+                      <option key={value} value={value}>
+                        {label}
+                      </option>
+                    ))}
+                  </select>
+                  <bdi>{column.label}</bdi>
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {sample?.map((cells, row) => (
+              <tr key={row}>
+                {columns.map(({ fields }, index) => (
+                  <td key={index} class={fields[0] ? undefined : 'muted'}>
+                    <bdi>{cells[index]}</bdi>
+                  </td>
+                ))}
+              </tr>
+            ))}
+            {columns.some(({ how }) => how) && (
+              <tr class="muted small">
+                {columns.map(({ how }, index) => (
+                  <td key={index}>{how && `First value: ${how}`}</td>
+                ))}
+              </tr>
+            )}
+          </tbody>
+        </table>
+      </div>
+    </Card>
+  );
+}

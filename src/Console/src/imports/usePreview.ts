@@ -1,0 +1,63 @@
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { type ApiError, request, type Schema } from '../api/client';
+import { type Query, useAsync } from '../api/useQuery';
+import { timeZone } from '../shell/selection';
+import { recallSettings, type Settings } from './settings';
+
+export interface ChosenFile {
+  name: string;
+  body: Blob;
+}
+
+export type Report = Schema<'ImportReport'>;
+
+/** What the API returns about a table, even if it can't import it. */
+export type Sheet = Pick<Report, 'sample' | 'columns' | 'encoding'> & { header: string[] };
+
+interface Preview extends Query<Report> {
+  /** It stays while the next dry run loads or fails. */
+  sheet?: Sheet;
+  settings: Settings;
+  setSettings: (settings: Settings) => void;
+  /** Goes back to what is detected. Only set while remembered settings are in use. */
+  reset?: () => void;
+}
+
+const NAMES_UTC = /(^|[^a-z])(utc|gmt)($|[^a-z])/i;
+
+export function sendFile({ name, body }: ChosenFile, settings: Settings, signal?: AbortSignal): Promise<Report> {
+  return request('post', '/api/v1/sources', { query: { ...settings, file_name: name }, body }, signal);
+}
+
+export function useDryRun(file: ChosenFile, settings: Settings | null): Query<Report> {
+  return useAsync(settings && JSON.stringify(settings), signal =>
+    sendFile(file, { ...settings, dry_run: 'true' }, signal),
+  );
+}
+
+/** A dry run that is repeated whenever a setting changes. */
+export function usePreview(file: ChosenFile): Preview {
+  // The first dry run has no settings, because a table setting makes the API read a tool's export as a table.
+  const [settings, setSettings] = useState<Settings>({});
+  const [isRecalled, setIsRecalled] = useState(false);
+  const query = useDryRun(file, settings);
+  const response = query.data ?? (query.error as ApiError | undefined)?.problem;
+  const reading = { sheet: settings.sheet, encoding: settings.encoding };
+  const latest = useRef<{ sheet: Sheet; reading: string }>(undefined);
+  const previousHeader = latest.current?.sheet.header;
+  if (response?.header) latest.current = { sheet: response as Sheet, reading: JSON.stringify(reading) };
+  const sheet = latest.current?.sheet;
+
+  function startWith(recalled: Settings | null): void {
+    const time_zone = sheet?.header.some(column => NAMES_UTC.test(column)) ? 'UTC' : timeZone();
+    setSettings({ ...reading, time_zone, ...recalled });
+    setIsRecalled(!!recalled);
+  }
+
+  // Another sheet or encoding can have other columns, which the settings so far don't fit.
+  useLayoutEffect(() => {
+    if (sheet && `${sheet.header}` !== `${previousHeader}`) startWith(recallSettings(sheet.header));
+  }, [latest.current?.reading]);
+
+  return { ...query, sheet, settings, setSettings, reset: isRecalled ? () => startWith(null) : undefined };
+}
