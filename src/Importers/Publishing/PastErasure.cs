@@ -32,10 +32,11 @@ sealed record PastErasure(
             SELECT s.key, e.user_hash, e.requested_at, e.occurred_from, e.occurred_to
             FROM control.erasures e, control.tombstone_state s WHERE e.tenant = $1
             """;
-        var erasures = await database.Command(Sql, tenant).ToListAsync<PastErasure>(cancellationToken);
+        string[] ids = [.. userIds.Distinct()];
+        var erasures = ids is [] ? [] : await database.Command(Sql, tenant).ToListAsync<PastErasure>(cancellationToken);
         var byHash = erasures.ToLookup(e => Convert.ToHexString(e.UserHash));
         return (
-            from id in erasures.Count == 0 ? [] : userIds.Distinct()
+            from id in erasures.Count == 0 ? [] : ids
             from stored in pseudonyms.StoredIds(tenant, id)
             from erasure in byHash[Convert.ToHexString(Tombstones.Hash(erasures[0].Key, tenant, stored))]
             select (id, erasure)

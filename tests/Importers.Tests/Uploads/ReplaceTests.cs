@@ -129,6 +129,41 @@ public sealed class ReplaceTests
     }
 
     [Fact]
+    public async Task An_upload_whose_events_have_expired_stays_as_it_is()
+    {
+        var team = await CreateAsync();
+        var id = await team.ImportAsync(Hours + Twelve + "bob,streets,2025-11-03,80");
+        // Retention leaves the ledger and the aggregates.
+        await team.Stores.Database.RowsAsync("DELETE FROM rev_1.events WHERE tenant = $1", _ => 0, team.Tenant);
+
+        (await team.SendAsync("DELETE", $"imports/{id}")).IsProblem(409, "rows_expired");
+        (await team.SendAsync("POST", $"sources?replace={id}", Hours + Bob)).IsProblem(409, "rows_expired");
+
+        var upload = await team.OkAsync("GET", $"imports/{id}");
+        Assert.NotNull(upload["undo_error"]);
+        Assert.Equal(
+            ("imported", 1, 12),
+            (Fields(upload, "state"), upload["uncounted"]!.AsArray().Count, await team.HoursAsync())
+        );
+    }
+
+    [Fact]
+    public async Task An_upload_that_breaks_off_is_unfinished_and_can_be_undone()
+    {
+        var team = await CreateAsync();
+        var tasks = Enumerable
+            .Range(1, ImportSession.ChunkEventsMax + 500)
+            .Select(id =>
+                $$"""{"id":{{id}},"project":1,"data":{},"annotations":[],"created_at":"2025-11-01T10:00:00Z"}"""
+            );
+        Assert.Equal(400, (await team.SendAsync("POST", "sources", $"[{string.Join(',', tasks)}, oops")).Status);
+        await team.Stores.StoredToTheEndAsync();
+        var upload = Assert.Single(await team.ListAsync("imports"));
+        Assert.Equal("unfinished", Fields(upload, "state"));
+        Assert.Equal(ImportSession.ChunkEventsMax, (int)(await team.UndoAsync($"{upload["id"]}"))["events_removed"]!);
+    }
+
+    [Fact]
     public async Task A_Label_Studio_export_replaces_another_and_keeps_its_outlier_open()
     {
         var team = await CreateAsync();

@@ -37,7 +37,8 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         _sharing = [],
         _outdated = [],
         _corrected = [];
-    readonly HashSet<string> _people = [];
+    readonly HashSet<string> _people = [],
+        _projects = [];
     readonly Dictionary<(string UserId, DateOnly Day), List<UploadRow>> _added = [];
     readonly List<RowChange> _changes = [];
     (DateTime First, DateTime Last) _span = (DateTime.MaxValue, DateTime.MinValue);
@@ -67,6 +68,7 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         );
         _days = (Math.Min(_days.First, row.Day.DayNumber), Math.Max(_days.Last, row.Day.DayNumber));
         _people.Add(row.UserId);
+        _projects.Add(row.ProjectId);
         Guid[] uploads = [.. earlier.SelectMany(version => version.Uploads)];
         _sharing.UnionWith(uploads);
         if (row.IsChanged)
@@ -203,7 +205,7 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
                 && lacking.Day.DayNumber <= _days.Last;
             return neighbors.GetValueOrDefault(id)
                 ? isCovered || _sharing.Contains(id)
-                : isCovered && _sharing.Contains(id);
+                : isCovered && _projects.Contains(lacking.ProjectId) && _sharing.Contains(id);
         }
     }
 
