@@ -7,6 +7,7 @@ static partial class DeclaredTables
         {
             Users = [UserColumn.InArray("user_ids")],
             PersonalData = ["file", "reason", "sender"],
+            NotPersonal = ["replaced_by"],
             Erasure = ErasureRule.Update(
                 "The id, the file name and the reason are removed. The sender stays, as in the audit log",
                 "user_ids = array_remove(user_ids, $2), file = NULL, reason = NULL"
