@@ -29,14 +29,31 @@ sealed class TableColumns
         foreach (var field in TableFields.All)
             if (mapping.ColumnOf(field) is { Length: > 0 } name)
                 Assign(field, IndexesOf(name), name);
+        var earlier = _isCurrent ? new TableColumns(names, mapping.For(TableReading.Second)) : null;
+        // If release 0.2.0 accepted the table, its new rows must go to the same people and projects as before.
+        bool WouldMoveWork(string name) =>
+            earlier is { Problem: null }
+            && mapping.DayCells is null
+            && ColumnNames
+                .Of(TableField.UserId)
+                .Concat(ColumnNames.Of(TableField.ProjectId))
+                .Any(n => n.Contains(name));
         if (_isCurrent)
-            _normalized = [.. names.Select(ChineseNames.Normalize)];
+            _normalized =
+            [
+                .. names.Select(ChineseNames.Normalize).Select((n, i) => WouldMoveWork(n) ? _normalized[i] : n),
+            ];
         JoinNames();
         foreach (var field in TableFields.All)
             if (mapping.ColumnOf(field) is null)
                 Detect(field);
         if (!_isLegacy)
             Guess(mapping);
+        HasDailyIds =
+            earlier is not null
+            && Has(TableField.Id)
+            && mapping.ColumnOf(TableField.Id) is null
+            && (!earlier.Has(TableField.Id) || NormalizedName(TableField.UserId) == ColumnNames.Name);
         StatusIndex = IndexOf(TableField.Status);
         if (!Has(TableField.TaskId) && mapping.DefaultOf(TableField.TaskId) is null)
             DropStatus(mapping);
@@ -70,6 +87,12 @@ sealed class TableColumns
 
     /// <summary>The status column, even if it isn't used because the table has no tasks.</summary>
     public int? StatusIndex { get; }
+
+    /// <summary>
+    /// Whether an id only tells apart one person's rows of one day. Release 0.2.0 didn't use such a column, so its ids
+    /// may start again in each file.
+    /// </summary>
+    public bool HasDailyIds { get; }
 
     /// <summary>The field that holds the day of a row.</summary>
     public TableField DateField => Has(TableField.StartDate) ? TableField.StartDate : TableField.Timestamp;

@@ -116,6 +116,7 @@ static class TablePlanner
                 null,
                 problem with
                 {
+                    Detail = mapping.IsCurrent && days is null ? Explain(problem, rows, mapping) : problem.Detail,
                     Extensions = [("header", PlanText.Header(rows)), ("sample", sample), ("columns", recognized)],
                 }
             );
@@ -124,6 +125,20 @@ static class TablePlanner
         {
             return (null, TableProblems.Invalid(e.Message));
         }
+    }
+
+    /// <summary>Names a layout that can't be read, because the problem's parameter wouldn't help with it.</summary>
+    static string Explain(Problem problem, TableRows rows, TableMapping mapping)
+    {
+        if (DayColumns.HasSplitDays(rows))
+            return "The table has several columns under each day. Send one row per day, or one column per day.";
+        var columns = new TableColumns(rows.Columns, mapping);
+        if (columns.DurationMayBeTimeOfDay)
+            columns = new(rows.Columns, mapping.With(("duration", "")));
+        var punches = new ClockPunches(rows.Columns, columns, mapping);
+        foreach (var row in rows.Head.Where(r => r.Number > rows.Header))
+            punches.Add(row);
+        return $"{punches.Resolve()?.Detail} {problem.Detail}".TrimStart();
     }
 
     static async Task<(TablePlan? Plan, Problem? Problem)> ScanAsync(
@@ -152,6 +167,26 @@ static class TablePlanner
                 : invalid is { Code: "missing_column", Parameter: "timestamp" } ? UnusedDates(rows, columns) ?? invalid
                 : invalid
             );
+        if (
+            mapping is { IsCurrent: true, Month: null }
+            && rows
+                .Head.Where(r => r.Number > rows.Header)
+                .Select(r => columns.Cell(columns.DateField, r.Cells))
+                .FirstOrDefault(date => date.Any(char.IsDigit))
+                is { } first
+            && Shorthand.WithoutYear(first) is not null
+        )
+        {
+            if (DayHeader.MonthOf(DayColumns.TitlesOf(rows, mapping)) is not { } month)
+                return (
+                    null,
+                    TableProblems.Ambiguous(
+                        "month",
+                        $"The date {first} has no year. Add a parameter such as month=2026-11 with its year and month."
+                    )
+                );
+            mapping = mapping.With(("month", $"{month.Year}-{month.Month:00}"));
+        }
         // JSON numbers always use a decimal point, and so do the known tools.
         var sign = rows.Header is null || preset is not null ? DecimalSign.Point : DecimalSign.Unknown;
         var scan = new TableScan(columns, mapping, sign);

@@ -39,7 +39,44 @@ public sealed class TableLayoutTests
         "filled_down"
     )]
     [InlineData("Name,Date,Hours\nada,2026-11-16,2\nbo,,1", "", "ada 16 2h 0", "missing_value")]
+    [InlineData("姓名,日期,工时\nada,2026-11-16,4\n同上,〃,两小时\n制表：王五,审核：赵六,", "", "ada 16 6h 0", "")]
+    [InlineData(
+        "Name,Date,Note,Hours\nada,2026-11-16,a,4\nbo,2026-11-16,b,5\n,,Remaining,3",
+        "",
+        "ada 16 4h 0, bo 16 5h 0",
+        "missing_date"
+    )]
+    [InlineData(
+        "Name,Date,Hours\nada,2026-11-16,1\nada,,2\nada,,4\n\nada,,7",
+        "",
+        "ada 16 7h 0",
+        "filled_down missing_value"
+    )]
     // Totals
+    [InlineData(
+        "姓名,日期,工时\nada,2026-11-16,4\n当日合计（1人）,2026-11-16,4\n平均,2026-11-16,4\n出勤人数,2026-11-16,1",
+        "",
+        "ada 16 4h 0",
+        "total_rows"
+    )]
+    [InlineData(
+        "Name,Project,Date,Hours\nada,p,2026-11-16,2\nada,q,2026-11-16,3\nada,All projects,2026-11-16,5",
+        "",
+        "ada 16 5h 0",
+        "total_rows"
+    )]
+    [InlineData(
+        "Name,Date,Hours\nteam,2026-11-16,2\nteam,2026-11-16,2\nteam,2026-11-17,4",
+        "",
+        "team 16 4h 0, team 17 4h 0",
+        ""
+    )]
+    [InlineData(
+        "Name,Project,Date,Hours\nada,p,2026-11-16,8\nbo,Total,2026-11-16,8",
+        "",
+        "ada 16 8h 0, bo 16 8h 0",
+        "possible_total"
+    )]
     [InlineData(
         "Name,Timestamp,Label,Seconds\nada,2026-11-16 10:00,tax,18\nada,2026-11-16 10:01,total,18",
         "",
@@ -153,6 +190,14 @@ public sealed class TableLayoutTests
     [InlineData("Name,30,31\nada,8,8", "month=2026-11", "ada 30 8h 0", "day_columns unreadable_time")]
     [InlineData("Name,1,2\nada,8,\nName,1,2\nada,7,", "month=2026-11", "ada 1 8h 0", "day_columns unreadable_row")]
     // Chinese
+    [InlineData("2026年11月工时\n姓名,日期,工时\nada,11月16日,8\nada,5月16日,8", "", "ada 16 8h 0", "unreadable_time")]
+    [InlineData(
+        "姓名,日期,上班,下班\nada,2026-11-16,9:00,12:00\nada,2026-11-17,休,休\nada,2026-11-18,/,/",
+        "",
+        "ada 16 3h 0",
+        ""
+    )]
+    [InlineData("工号,Name,Date,Hours\nA1,ada,2026-11-16,8", "", "ada 16 8h 0", "")]
     [InlineData("Name,Date,Start,End,Break(分钟)\nada,2026-11-16,9:00,12:00,30", "", "ada 16 2.5h 0", "")]
     [InlineData("姓名,项目,日期,标注数量,工时\n王五,车道线,2026年11月16日,120,6小时", "", "王五 16 6h 120", "")]
     [InlineData(
@@ -203,6 +248,7 @@ public sealed class TableLayoutTests
         "ada 16 2h 7",
         "missing_duration"
     )]
+    [InlineData("Name,Timestamp,Label,Direction\nada,2026-11-16 08:00,car,in", "", "ada 16 0h 1", "")]
     public async Task Each_person_gets_the_work_of_each_day(string table, string query, string work, string reasons)
     {
         var result = await ImportAsync(table, Streets + query);
@@ -283,6 +329,15 @@ public sealed class TableLayoutTests
     [InlineData("姓名,日期,时长\n王五,2026-11-16,90", "", "duration_unit", "时长")]
     [InlineData("Name,Date,Hours\n", "month=2026-13", "month", "2026-11")]
     [InlineData("Name,Date,Hours\n", "fill_down=count", "fill_down", "user_id")]
+    [InlineData("姓名,日期,工时\nada,11月16日,8", "", "month", "no year")]
+    [InlineData("姓名,打卡时间\nada,2026-11-16 08:00", "", "timestamp", "time clock")]
+    [InlineData(
+        "Name,2026-11-16,,2026-11-17,\n,Boxes,Hours,Boxes,Hours\nada,9,8,9,8",
+        "",
+        "duration",
+        "under each day"
+    )]
+    [InlineData("a,b\n1,2", "", "timestamp", "timestamp=")]
     public async Task An_unclear_table_names_the_parameter_to_set(
         string table,
         string query,
@@ -314,6 +369,27 @@ public sealed class TableLayoutTests
         Assert.Equal(
             field,
             (await ImportAsync($"{column},Name,Date,Hours\n7,ada,2026-11-16,8", Streets)).Columns[0].ReadAs
+        );
+
+    [Theory]
+    [InlineData("1,ada,2026-11-16,6", 0)]
+    [InlineData("1,bo,2026-11-16,6", 6)]
+    [InlineData("1,ada,2026-12-16,6", 6)]
+    [InlineData("1,ada,2026-11-16,8\n1,ada,2026-11-16,2\n1,bo,2026-11-17,3", 5)]
+    public async Task Next_to_a_name_a_row_id_may_be_reused(string rows, double hoursAdded)
+    {
+        const string Header = "Row id,Name,Date,Hours\n";
+        var first = await ImportAsync(Header + "1,ada,2026-11-16,8", Streets);
+        var second = await ImportAsync(Header + rows, Streets);
+        var added = second.Events.ExceptBy(first.Events.Select(e => e.SourceKey), e => e.SourceKey);
+        Assert.Equal(hoursAdded, Imported.HoursOf(second with { Events = [.. added] }));
+    }
+
+    [Fact]
+    public async Task Rows_of_counts_under_days_are_not_read_as_hours() =>
+        Assert.Equal(
+            "invalid_table",
+            (await ImportAsync("姓名,指标,2026-11-16,2026-11-17\nada,工时,8,7\n,数量,5,6", Streets)).Problem?.Code
         );
 
     [Fact]

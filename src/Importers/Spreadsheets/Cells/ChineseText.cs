@@ -25,13 +25,15 @@ static partial class ChineseText
     /// <summary><c>2小时30分</c> becomes <c>2h30min</c>.</summary>
     public static string Duration(string text) =>
         Unit()
-            .Replace(HalfHour().Replace(Simplify(text), m => m.Index == 0 ? "30min" : "h30min"), m => m.Value switch
+            .Replace(HalfHour().Replace(Digits(Simplify(text)), m => m.Index == 0 ? "30min" : "h30min"), m =>
+                m.Value switch
                 {
                     "毫秒" => "ms",
                     ['秒', ..] => "s",
                     ['分', ..] => "min",
                     _ => "h",
-                });
+                }
+            );
 
     /// <summary><c>2026年11月3号 周二 下午2点半</c> becomes <c>2026年11月3日 14:30:00</c>.</summary>
     public static string Time(string text)
@@ -54,6 +56,10 @@ static partial class ChineseText
             "跳过" => "skipped",
             _ => text,
         };
+
+    static string Digits(string text) =>
+        Numeral()
+            .Replace(text, m => m.Value is "两" or "兩" ? "2" : $"{"一二三四五六七八九十".IndexOf(m.Value[0]) + 1}");
 
     static string To24Hours(Match clock)
     {
@@ -84,6 +90,9 @@ static partial class ChineseText
 
     [GeneratedRegex(@"\s(?=[年月日])")]
     private static partial Regex SpaceInDate();
+
+    [GeneratedRegex("^[一二两兩三四五六七八九十](?=个|小时)")]
+    private static partial Regex Numeral();
 
     [GeneratedRegex("个?半个?小时|个?小时半")]
     private static partial Regex HalfHour();

@@ -76,7 +76,14 @@ sealed partial record ParsedDuration
         return milliseconds <= LongestMilliseconds ? milliseconds : null;
     }
 
-    public static ParsedDuration? Parse(string text)
+    /// <summary>Each reading of a row parses the same cell, one after another.</summary>
+    [ThreadStatic]
+    static (string? Text, ParsedDuration? Duration) _last;
+
+    public static ParsedDuration? Parse(string text) =>
+        text.Length == 0 ? null : (_last.Text == text ? _last : _last = (text, Read(text))).Duration;
+
+    static ParsedDuration? Read(string text)
     {
         var duration = new ParsedDuration();
         text = CellText.Ascii(text);

@@ -7,7 +7,7 @@ namespace Pipeline.Importers.Spreadsheets.Columns;
 static partial class ChineseNames
 {
     const string Person = "(标注|标记|作业|操作|工作)(员|人员?|者|师)|员工|人员|用户|成员|使用者|执行人",
-        Work = "(总|合计|当日|每日|日)?(实际|有效)?(工作|标注|标记|作业|出勤|上班|已?完成)?总?",
+        Work = "(总|合计|[当每今本]?日|当天)?(实际|有效)?(工作|标注|标记|作业|出勤|上班|已?完成)?总?",
         Id = "(id|编号|编码|号)";
 
     /// <summary>The first pattern that matches the whole name applies.</summary>

@@ -17,7 +17,7 @@ static class HoursTypes
     static readonly HashSet<string> CurrentWork = Words("正常, 加班, 出勤, 白班, 夜班, 标注, 审核, 质检, 培训, 会议"),
         CurrentTimeOff = Words(
             "off, absent, on leave, bank holiday, rest day, weekend, 休, 假, 休息, 午休, 休假, 请假, 病假, 事假, 年假, 调休, "
-                + "特休, 节假日, 缺勤, 旷工"
+                + "特休, 公休, 轮休, 放假, 婚假, 产假, 丧假, 休息日, 节假日, 缺勤, 旷工"
         );
 
     public static bool IsKnown(string text, TableReading reading) =>

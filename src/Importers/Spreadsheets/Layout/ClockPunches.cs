@@ -28,9 +28,11 @@ sealed partial class ClockPunches(IReadOnlyList<string> names, TableColumns colu
         TableField[] ofWork = [TableField.Duration, TableField.Start, TableField.Count, TableField.TaskId];
         if (!mapping.IsCurrent || ofWork.Any(columns.Has) || mapping.DefaultOf(TableField.Count) is not (null or "0"))
             return null;
+        // In a list of labeled objects, "in" and "out" describe the objects.
+        if (columns.NormalizedName(TableField.AnnotationType) is not ("" or "type" or "category"))
+            return null;
         bool HoldsPunches(string name, int index) =>
-            PunchColumn().IsMatch(Normalize(name))
-            || (_punches[index] * 2 > _rows && Normalize(name) is not ("label" or "class"));
+            PunchColumn().IsMatch(Normalize(name)) || _punches[index] * 2 > _rows;
         return names.Where(HoldsPunches).FirstOrDefault() is { } column
             ? new(
                 "clock_punches",

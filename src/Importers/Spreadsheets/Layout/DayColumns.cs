@@ -42,16 +42,13 @@ sealed partial class DayColumns
                 .Range(0, Math.Max(rows.Columns.Count, dayRow.Cells.Count))
                 .Select(i => _removed.Contains(i) ? "" : rows.Columns.ElementAtOrDefault(i) ?? ""),
         ];
-        _titles = [mapping.Sheet ?? "", .. rows.Head.Where(r => r.Number <= rows.Header).SelectMany(r => r.Cells)];
+        _titles = TitlesOf(rows, mapping);
         _period = Array.FindIndex(_labels, name =>
             days[0].IsWeekday ? Week().IsMatch(ColumnNames.Normalize(name)) : ChineseNames.Normalize(name) == "month"
         );
         // A title doesn't say whether a period from the 26th to the 25th starts or ends in its month.
         var spansMonths = days.Any(d => d.Number < days[0].Number);
-        _month = mapping.Month
-            ?? (
-                !spansMonths && _titles.SelectMany(DayHeader.MonthsIn).Distinct().ToList() is [var month] ? month : null
-            );
+        _month = mapping.Month ?? (spansMonths ? null : DayHeader.MonthOf(_titles));
     }
 
     /// <summary>The columns of the rows that <see cref="ExpandAsync"/> returns.</summary>
@@ -74,7 +71,8 @@ sealed partial class DayColumns
         bool IsHeaderRow(TableRow row, List<DayHeader> days) =>
             row.Number == rows.Header
             || (
-                days.Skip(1).All(IsFree)
+                days[0].Index > 0
+                && days.Skip(1).All(IsFree)
                 && (
                     row.Number < rows.Header
                     || row.Cells.Take(days[0].Index).Zip(rows.Columns).All(c => c.First == "" || c.First == c.Second)
@@ -92,6 +90,22 @@ sealed partial class DayColumns
             select table
         ).FirstOrDefault();
     }
+
+    /// <summary>The sheet's name, the header and the rows above it.</summary>
+    public static string[] TitlesOf(TableRows rows, TableMapping mapping) =>
+        [mapping.Sheet ?? "", .. rows.Head.Where(r => r.Number <= rows.Header).SelectMany(r => r.Cells)];
+
+    /// <summary>Whether a row names days, and the next one repeats a column name under each of them.</summary>
+    public static bool HasSplitDays(TableRows rows) =>
+        rows
+            .Head.Zip(rows.Head.Skip(1))
+            .Any(pair =>
+                pair.First.Number <= rows.Header
+                && pair.First.Cells.Select(DayHeader.Parse).OfType<DayHeader>().ToList() is [var first, var second, ..]
+                && second.Index > first.Index + 1
+                && pair.Second.At(first.Index).Any(char.IsLetter)
+                && pair.Second.At(first.Index) == pair.Second.At(second.Index)
+            );
 
     /// <returns>Empty unless the row names different days in one style, of which some are next to each other.</returns>
     static List<DayHeader> DaysIn(TableRow row)
@@ -125,6 +139,8 @@ sealed partial class DayColumns
             ("break", "")
         );
         var layout = $"The table has one column per day ({Range})";
+        if (Enumerable.Range(0, _days[0].Index).Any(NamesHoursAndCounts))
+            return TableProblems.Invalid($"{layout}, with rows of hours and rows of counts. Send one row per day.");
         if (_days[0].IsWeekday && _period < 0)
             return TableProblems.Invalid(
                 $"{layout}, but no dates. Use dates as column names, or add a column named Week starting."
@@ -178,6 +194,11 @@ sealed partial class DayColumns
                             : new ColumnReport(NearNames.Shown(_rows.Columns[index]), null, null, "not used")
                     )
             );
+
+    bool NamesHoursAndCounts(int index) =>
+        new TableColumns([.. _rows.Head.Select(row => row.At(index))], new TableMapping()) is var named
+        && named.Has(TableField.Duration)
+        && named.Has(TableField.Count);
 
     bool HoldsHours()
     {
@@ -253,7 +274,7 @@ sealed partial class DayColumns
         if (_period < 0)
             return _month;
         if (!_days[0].IsWeekday)
-            return DayHeader.MonthsIn(row.At(_period)).ToList() is [var month] ? month : null;
+            return DayHeader.MonthOf([row.At(_period)]);
         if (DayHeader.ParseDate(row.At(_period)) is not { } time)
             return null;
         var orders = new DateOrderDetector();

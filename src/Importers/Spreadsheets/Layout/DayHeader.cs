@@ -12,6 +12,9 @@ sealed partial record DayHeader(int Index, string Text)
     const string Weekdays =
         @"\b(mon?|tue?s?|wed?|wednes|thu?|thurs?|fri?|sat?|satur|sun?)(day)?\b\.?|(星期|周)?[一二三四五六]|(星期|周|^)[日天]";
 
+    /// <summary>The year of a date that is further from the table's month would be a guess.</summary>
+    const int DistanceDaysMax = 150;
+
     /// <summary>The text without its weekday.</summary>
     string _day = "";
 
@@ -20,6 +23,9 @@ sealed partial record DayHeader(int Index, string Text)
     public int? Number { get; private init; }
 
     public bool IsWeekday => _day.Length == 0;
+
+    /// <summary>Whether it has no year, and a month that can't be taken for the day.</summary>
+    public bool NamesMonth => !IsFullDate && Number is null && _day.Any(char.IsLetter);
 
     /// <returns>Null if the text doesn't name a day.</returns>
     public static DayHeader? Parse(string text, int index)
@@ -39,7 +45,7 @@ sealed partial record DayHeader(int Index, string Text)
     }
 
     /// <summary>Finds a month in a title, such as <c>Hours for November 2026</c> or <c>2026年11月工时</c>.</summary>
-    public static IEnumerable<DateOnly> MonthsIn(string text) =>
+    static IEnumerable<DateOnly> MonthsIn(string text) =>
         Month()
             .Matches(CellText.Ascii(text))
             .Select(m =>
@@ -49,6 +55,10 @@ sealed partial record DayHeader(int Index, string Text)
             )
             .Select(date => ParseDate(date)?.Date(DateOrder.YearFirst))
             .OfType<DateOnly>();
+
+    /// <returns>Null unless the titles name exactly one month.</returns>
+    public static DateOnly? MonthOf(IEnumerable<string> titles) =>
+        titles.SelectMany(MonthsIn).Distinct().ToList() is [var month] ? month : null;
 
     public static ParsedTime? ParseDate(string text) =>
         ClockText.Parse(TableField.Timestamp, text, TableReading.Current, false) is { HasDate: true } time
@@ -65,6 +75,7 @@ sealed partial record DayHeader(int Index, string Text)
             return _day;
         if (Number is { } number)
             return FormattableString.Invariant($"{start.AddMonths(number < first.Number ? 1 : 0):yyyy-MM}-{number:00}");
+        int Distance(DateOnly date) => Math.Abs(date.DayNumber - start.AddDays(15).DayNumber);
         var dates = IsWeekday
             ? Enumerable.Range(0, 7).Select(start.AddDays).Where(IsOnWeekday)
             : Enumerable
@@ -72,7 +83,8 @@ sealed partial record DayHeader(int Index, string Text)
                 .Select(InYear)
                 .SelectMany(time => new[] { time?.Date(DateOrder.DayFirst), time?.Date(DateOrder.MonthFirst) })
                 .OfType<DateOnly>()
-                .OrderBy(date => Math.Abs(date.DayNumber - start.AddDays(15).DayNumber));
+                .Where(date => Distance(date) <= DistanceDaysMax)
+                .OrderBy(Distance);
         return dates.Select(date => date.ToString("O", CultureInfo.InvariantCulture)).FirstOrDefault(Text);
     }
 

@@ -20,7 +20,8 @@ sealed class FillDown(TableColumns columns, TableMapping mapping, RowNotes notes
             .Select(f => new Column(f)),
     ];
 
-    int _previousRow;
+    int _previousRow,
+        _datedRows;
 
     sealed record Column(TableField Field)
     {
@@ -36,6 +37,9 @@ sealed class FillDown(TableColumns columns, TableMapping mapping, RowNotes notes
 
         /// <summary>Empty cells. They count twice in a row that has details, but no person and no date.</summary>
         public int Gaps { get; set; }
+
+        /// <summary>False while all gaps are at the end of the table, where they may be a footer or a summary.</summary>
+        public bool HasGapInWork { get; set; }
     }
 
     /// <summary>
@@ -51,13 +55,17 @@ sealed class FillDown(TableColumns columns, TableMapping mapping, RowNotes notes
                 .Select(c => c.Field)
                 .Where(f => f != TableField.Timestamp || !columns.DateIsEndDate),
         ];
-        return fields is [TableField.ProjectId] ? [] : fields;
+        var mayBeFooter = _datedRows > 1 && !_columns.Any(c => c.HasGapInWork);
+        return mayBeFooter || fields is [TableField.ProjectId] ? [] : fields;
     }
 
     /// <summary>Whether the row holds nothing but a value for the rows below it.</summary>
     public bool IsHeading(TableRow row) =>
         mapping.FillDown is { Count: > 0 } fields
         && row.Cells.Count(c => c.Length > 0) == fields.Count(f => columns.Cell(f, row.Cells).Length > 0);
+
+    /// <summary>Keeps the last date from applying to what follows, such as a summary by person.</summary>
+    public void EndDay() => Array.Find(_columns, c => c.Field.IsTime())?.Above = "";
 
     /// <summary>Call it in order for each row except totals.</summary>
     public TableRow Fill(TableRow row, RowShape shape)
@@ -66,6 +74,8 @@ sealed class FillDown(TableColumns columns, TableMapping mapping, RowNotes notes
         if (shape.LacksPersonAndDate && row.Number > _previousRow + 1)
             return row;
         _previousRow = row.Number;
+        if (shape is { HasAmount: true, HasDate: true })
+            _datedRows++;
         foreach (var column in _columns)
             if (columns.Cell(column.Field, row.Cells) is { Length: > 0 } text)
             {
@@ -76,6 +86,7 @@ sealed class FillDown(TableColumns columns, TableMapping mapping, RowNotes notes
                         column.Repeats + (text == column.Above ? 1 : 0)
                     );
                 (column.Above, column.Row) = (text, row.Number);
+                column.HasGapInWork |= column.Gaps > 0 && shape.HasDate;
             }
             else if (shape.HasAmount && CanFill(column, shape))
             {
@@ -83,6 +94,7 @@ sealed class FillDown(TableColumns columns, TableMapping mapping, RowNotes notes
                     column.Gaps +=
                         shape.HasDetails && (shape.LacksPersonAndDate || mapping.DayCells is not null) ? 2 : 1;
                 column.Row = row.Number;
+                column.HasGapInWork |= shape.HasDate || columns.Cell(TableField.Start, row.Cells).Any(char.IsDigit);
                 if (mapping.FillDown is not null)
                     row = Fill(row, column);
             }

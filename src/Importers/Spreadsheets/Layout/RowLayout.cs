@@ -11,16 +11,20 @@ namespace Pipeline.Importers.Spreadsheets.Layout;
 /// </summary>
 sealed partial class RowLayout
 {
+    static readonly TableField[] Amounts = [TableField.Duration, TableField.Count, TableField.Start];
+
     readonly IReadOnlyList<string> _names;
     readonly TableColumns _columns;
     readonly TableMapping _mapping;
     readonly TotalRows _totals;
-    bool _isFirst = true;
+    readonly Shorthand _shorthand;
+    TableRow? _above;
 
     public RowLayout(IReadOnlyList<string> names, TableColumns columns, TableMapping mapping)
     {
         (_names, _columns, _mapping) = (names, columns, mapping);
         _totals = new(columns, mapping, Notes);
+        _shorthand = new(columns, mapping);
         FillDown = new(columns, mapping, Notes);
     }
 
@@ -37,11 +41,21 @@ sealed partial class RowLayout
         if (!_mapping.IsCurrent)
             return (
                 row,
-                _columns.IsTotal(row.Cells) ? IgnoredRows.Totals
-                : _columns.IsWork(row.Cells) ? WhyNoWork(row)
+                _columns.IsWork(row.Cells) ? WhyNoWork(row)
+                : _columns.IsTotal(row.Cells) ? IgnoredRows.Totals
                 : IgnoredRows.WithoutPersonAndTime
             );
-        if (IsHeader(row))
+        // Empty rows are skipped, so they show as a jump in the numbers.
+        if (_above is { } above && row.Number > above.Number + 1 && HasNumbers(above))
+            FillDown.EndDay();
+        var read = Classify(_shorthand.Expand(row, _above));
+        _above = read.Row;
+        return read;
+    }
+
+    (TableRow Row, string? Ignored) Classify(TableRow row)
+    {
+        if (IsHeader(row) || IsRemark(row))
             return (row, IgnoredRows.Headings);
         var shape = RowShape.Of(row, _columns);
         if (_totals.IsTotal(row, shape))
@@ -67,18 +81,27 @@ sealed partial class RowLayout
 
     bool HasDigits(TableField field, TableRow row) => Cell(field, row).Any(char.IsDigit);
 
+    bool HasNumbers(TableRow row) => Amounts.Any(field => HasDigits(field, row));
+
+    /// <summary>A line such as <c>Approved by: Kim</c>, in a table whose rows of work have numbers.</summary>
+    bool IsRemark(TableRow row) =>
+        !HasDigits(_columns.DateField, row)
+        && !HasNumbers(row)
+        && Amounts.Any(_columns.Has)
+        && Remark().IsMatch(row.Cells.FirstOrDefault(c => c.Length > 0, ""));
+
     bool HasTime(TableRow row) => Cell(TableField.Timestamp, row).Length + Cell(TableField.Start, row).Length > 0;
 
     string? WhyNoWork(TableRow row) =>
         HoursTypes.IsTimeOff(Cell(TableField.HoursType, row), _mapping.Reading)
-        || (_mapping.IsCurrent && HoursTypes.IsTimeOff(Cell(TableField.Duration, row) + Cell(TableField.Count, row)))
+        || (_mapping.IsCurrent && !HasNumbers(row) && Amounts.Any(f => HoursTypes.IsTimeOff(Cell(f, row))))
             ? IgnoredRows.TimeOff
             : null;
 
     /// <summary>Whether the row repeats the header. A second header row that splits a column gets a warning.</summary>
     bool IsHeader(TableRow row)
     {
-        if (_isFirst && !HasDigits(_columns.DateField, row) && !HasDigits(TableField.Start, row))
+        if (_above is null && !HasDigits(_columns.DateField, row) && !HasDigits(TableField.Start, row))
             foreach (var field in (TableField[])[TableField.Duration, TableField.Count])
                 if (_columns.IndexOf(field) is { } index && PartsBelow(index, row) is { Count: > 1 } parts)
                     Notes.Add(
@@ -88,7 +111,6 @@ sealed partial class RowLayout
                             + $"Only {parts[0]} counts. To count all parts, add a column with their sum, and choose it "
                             + $"with the parameter {field.Parameter()}=COLUMN."
                     );
-        _isFirst = false;
         return !HasDigits(_columns.DateField, row)
             && ChineseNames.Normalize(Cell(_columns.DateField, row)) is { Length: > 0 } name
             && name == _columns.NormalizedName(_columns.DateField);
@@ -138,6 +160,9 @@ sealed partial class RowLayout
             );
         return ignored;
     }
+
+    [GeneratedRegex(@"^[\p{L} ]+(：|: |:$)")]
+    private static partial Regex Remark();
 
     [GeneratedRegex("^(returned|timed out|abandoned|expired|cancell?ed|已?放弃|已?取消)$")]
     private static partial Regex Abandoned();

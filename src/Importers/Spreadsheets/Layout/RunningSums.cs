@@ -16,6 +16,9 @@ sealed class RunningSums(TableColumns columns, TableMapping mapping)
 
     readonly DurationUnit _unit = mapping.Unit ?? columns.Unit ?? DurationUnit.Hours;
     readonly Dictionary<Group, Sum> _sums = [];
+
+    /// <summary>Most tables have no totals, so rows are grouped only when a sum is needed.</summary>
+    readonly Queue<(Group Key, double? Hours, double? Count)> _ungrouped = [];
     Group _last = new("", "", "");
     Sum _section;
     int _rows;
@@ -37,25 +40,30 @@ sealed class RunningSums(TableColumns columns, TableMapping mapping)
         if (hours is null && count is null)
             return;
         _section = _section.Plus(hours, count);
-        foreach (var group in Containing(_last))
-            _sums[group] = _sums.GetValueOrDefault(group).Plus(hours, count);
+        _ungrouped.Enqueue((_last, hours, count));
     }
 
     public void EndSection() => _section = default;
 
+    /// <param name="isOwn">Whether the row names a person, so that it can't be the sum of other people's rows.</param>
     /// <returns>How many rows add up to this one, 0 if no group does, or null if there is nothing to compare.</returns>
-    public int? RowsSummedBy(TableRow row)
+    public int? RowsSummedBy(TableRow row, bool isOwn = false)
     {
+        while (_ungrouped.TryDequeue(out var added))
+            foreach (var group in Containing(added.Key))
+                _sums[group] = _sums.GetValueOrDefault(group).Plus(added.Hours, added.Count);
         var (hours, count) = AmountsOf(row);
         if (_sums.Count == 0 || _rows > RowsMax || !(hours > 0 || count > 0))
             return null;
         bool Matches(Sum sum) =>
             Math.Abs((hours ?? sum.Hours) - sum.Hours) <= RoundingHours * (sum.Rows + 1)
             && (count ?? sum.Count) == sum.Count;
-        return Containing(GroupOf(row))
+        var key = GroupOf(row);
+        return Containing(key)
             .Concat(Containing(_last))
+            .Where(group => !isOwn || group.User == key.User)
             .Select(group => _sums.GetValueOrDefault(group))
-            .Append(_section)
+            .Append(!isOwn || _last.User == key.User ? _section : default)
             .Max(sum => Matches(sum) ? sum.Rows : 0);
     }
 

@@ -33,7 +33,12 @@ static partial class TotalLabels
 
     public static TotalLabel Of(string cell)
     {
-        if (cell.Length > CharactersMax || !Mention().IsMatch(ChineseText.Simplify(cell)) || NotALabel().IsMatch(cell))
+        if (
+            cell.Length > CharactersMax
+            || !cell.Any(char.IsLetter)
+            || !Mention().IsMatch(ChineseText.Simplify(cell))
+            || NotALabel().IsMatch(cell)
+        )
             return TotalLabel.None;
         var text = ColumnNames.Normalize(ChineseText.Simplify(cell).ToLowerInvariant());
         return Whole().IsMatch(text) ? (text.All(char.IsAsciiLetter) ? TotalLabel.Word : TotalLabel.Phrase)
@@ -43,6 +48,24 @@ static partial class TotalLabels
 
     /// <summary>Words that are also names or ratings, so that they mark a total only in a row without a date.</summary>
     public static bool IsSummary(string cell) => Summary().IsMatch(cell);
+
+    /// <summary>An average or a number of people, which can't be a person's name.</summary>
+    public static bool IsStatistic(string cell) => Statistic().IsMatch(cell);
+
+    /// <summary>Such as <c>All projects</c> or <c>Week 47</c>, which marks a total only if the numbers add up.</summary>
+    public static bool IsGroup(string cell) => Group().IsMatch(ChineseText.Simplify(cell));
+
+    [GeneratedRegex(
+        "^(每?[日周月]?平均|[日人]均)|人[数數]$|^(head ?count|(daily|team) average)$",
+        RegexOptions.IgnoreCase
+    )]
+    private static partial Regex Statistic();
+
+    [GeneratedRegex(
+        @"^((all( (staff|people|users|annotators|employees|projects|tasks))?|everyone|overall|summary|team|week ?\d+|第.{1,2}周)|(全[部组员体天]|所有)(人员?|项目)?)$",
+        RegexOptions.IgnoreCase
+    )]
+    private static partial Regex Group();
 
     /// <summary>Rules out most cells quickly.</summary>
     [GeneratedRegex($"sum|{Total}|[计总]", RegexOptions.IgnoreCase)]
@@ -55,7 +78,7 @@ static partial class TotalLabels
     [GeneratedRegex($"^(sum|(({Filler}) )*({Total})( ({Filler}))*|[本当每]?[日周月]?总?({Chinese})(工时)?( total)?)$")]
     private static partial Regex Whole();
 
-    [GeneratedRegex($"^({Total}) | ({Total})$|^({Chinese})|({Chinese})$")]
+    [GeneratedRegex($"^({Total}) | ({Total})$|^({Chinese})|({Chinese})( |$)")]
     private static partial Regex Partial();
 
     [GeneratedRegex("^(average|avg|mean|summ?a|somm?a|somme|сумма|平均值?):?$", RegexOptions.IgnoreCase)]

@@ -28,7 +28,7 @@ sealed class TotalRows(TableColumns columns, TableMapping mapping, RowNotes note
         if (!isCertain && (mapping.KeepsTotals || !IsLikely(row, shape, label)))
         {
             // The second of two equal days in a project named Total isn't the sum of the first.
-            if (label < TotalLabel.Word || mapping.KeepsTotals)
+            if ((label < TotalLabel.Word && !NamesGroup(row, shape)) || mapping.KeepsTotals)
                 _sums.Add(row);
             _previousHasDetails = shape.HasDetails;
             return false;
@@ -53,7 +53,15 @@ sealed class TotalRows(TableColumns columns, TableMapping mapping, RowNotes note
     }
 
     bool HasLabelAsPerson(TableRow row) =>
-        columns.IsTotal(row.Cells) || LabelIn(TableField.UserId, row) != TotalLabel.None;
+        columns.IsTotal(row.Cells)
+        || TotalLabels.IsStatistic(columns.Cell(TableField.UserId, row.Cells))
+        || LabelIn(TableField.UserId, row) != TotalLabel.None;
+
+    bool NamesGroup(TableRow row, RowShape shape) =>
+        shape.LacksPersonAndDate
+            ? row.Cells.Any(TotalLabels.IsGroup)
+            : TotalLabels.IsGroup(columns.Cell(TableField.UserId, row.Cells))
+                || TotalLabels.IsGroup(columns.Cell(TableField.ProjectId, row.Cells));
 
     TotalLabel LabelIn(TableField field, TableRow row) => TotalLabels.Of(columns.Cell(field, row.Cells));
 
@@ -61,18 +69,21 @@ sealed class TotalRows(TableColumns columns, TableMapping mapping, RowNotes note
     {
         if (HasLabelAsPerson(row) || LabelIn(TableField.ProjectId, row) == TotalLabel.Phrase)
             return true;
-        if (label == TotalLabel.None)
+        string Cell(TableField field) => columns.Cell(field, row.Cells);
+        if (label == TotalLabel.None && !NamesGroup(row, shape))
             return !shape.HasPerson
                 && !shape.HasDetails
                 && (!shape.HasDate || mapping.DayCells is not null)
                 && _sums.RowsSummedBy(row) >= (_previousHasDetails ? 1 : 2);
         // A row with its own id or time is work, for example a box of the class "total" on a receipt.
-        string Cell(TableField field) => columns.Cell(field, row.Cells);
         if (
             (Cell(TableField.Id) + Cell(TableField.Start)).Any(char.IsDigit)
             || ParsedTime.Parse(Cell(TableField.Timestamp))?.TimeOfDay > TimeSpan.Zero
         )
             return false;
+        var isOwn = shape.HasPerson && !TotalLabels.IsGroup(Cell(TableField.UserId));
+        if (label == TotalLabel.None)
+            return _sums.RowsSummedBy(row, isOwn) >= 2;
         // A note such as "120 boxes in total" doesn't make its row a total.
         var isWeak = label == TotalLabel.Partial && !shape.LacksPersonAndDate;
         if (
@@ -82,7 +93,7 @@ sealed class TotalRows(TableColumns columns, TableMapping mapping, RowNotes note
             && LabelIn(TableField.AnnotationType, row) != label
         )
             return false;
-        if (_sums.RowsSummedBy(row) >= (isWeak ? 2 : 1))
+        if (_sums.RowsSummedBy(row, isOwn) >= (isWeak ? 2 : 1))
             return true;
         if (shape.HasAmount)
             notes.Add(
