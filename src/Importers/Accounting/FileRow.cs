@@ -26,6 +26,9 @@ sealed class FileRow(string where)
 
     public int? Objects { get; init; }
 
+    /// <summary>A hash of the cells of a rejected row, which tells it from others that state the same.</summary>
+    public UInt128? Digest { get; init; }
+
     /// <summary>Why the row's events carry less than the row states, if they do.</summary>
     public LeftOutReason Shortfall { get; init; } = LeftOutReason.Duplicate;
 

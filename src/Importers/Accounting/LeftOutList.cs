@@ -51,7 +51,8 @@ sealed class LeftOutList
                     ValidId(row.ProjectId),
                     row.At?.ToUniversalTime(),
                     row.Milliseconds is null ? null : part.Hours,
-                    row.Objects is null ? null : (int)part.Objects
+                    row.Objects is null ? null : (int)part.Objects,
+                    row.UserId is null ? row.Digest : null
                 )
             );
 

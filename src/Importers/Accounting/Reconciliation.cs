@@ -30,6 +30,7 @@ sealed record LeftOutWork(
 
 /// <summary>A row, or part of one, that won't count and needs attention. Unknown values are null.</summary>
 /// <param name="UserId">As in the file, so it is never a pseudonym.</param>
+/// <param name="Digest">Identifies a row without a person.</param>
 sealed record UncountedWork(
     string Where,
     string Reason,
@@ -38,5 +39,6 @@ sealed record UncountedWork(
     string? ProjectId,
     DateTimeOffset? At,
     double? Hours,
-    int? Objects
+    int? Objects,
+    UInt128? Digest = null
 );

@@ -41,6 +41,7 @@ static class TableAccounting
                 : null,
             Milliseconds = stated.Hours * TimeSpan.MillisecondsPerHour,
             Objects = stated.Objects,
+            Digest = RowKeys.Digest(string.Join('\n', row.Source.Cells).TrimEnd()),
             Shortfall = LeftOutReason.AlreadyImported,
         };
     }

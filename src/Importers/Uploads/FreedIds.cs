@@ -11,13 +11,20 @@ sealed class FreedIds
     const int IdsMax = 1_000_000;
 
     static readonly string Select = $"""
-        WITH own (id) AS (
-            SELECT unnest(event_ids) FROM control.import_events WHERE import_id = ANY ($2)
-            EXCEPT
-            SELECT id FROM control.imports i JOIN control.import_events USING (import_id), unnest(event_ids) AS id
-            WHERE i.tenant = $1 AND i.import_id <> ALL ($2) AND {UploadSql.Remains("i.import_id")}
-                AND NOT {UndoneEvents.Covers("$1", "id", "i.received_at")}
-        )
+        WITH replaced (id) AS (SELECT unnest(event_ids) FROM control.import_events WHERE import_id = ANY ($2)),
+        shared AS MATERIALIZED (
+            SELECT id, max(received_at) AS received_at FROM (
+                SELECT id, NULL::timestamptz AS received_at FROM replaced
+                UNION ALL
+                SELECT unnest(event_ids), received_at FROM control.imports i JOIN control.import_events USING (import_id)
+                WHERE i.tenant = $1 AND i.import_id <> ALL ($2) AND {UploadSql.Remains("i.import_id")}
+            ) copies GROUP BY id HAVING bool_or(received_at IS NULL)
+        ),
+        own AS (SELECT id FROM shared s WHERE received_at IS NULL OR {UndoneEvents.Covers(
+            "$1",
+            "s.id",
+            "s.received_at"
+        )})
         SELECT id, l.event_id IS NOT NULL FROM own
         LEFT JOIN LATERAL (SELECT * FROM pipeline.event_ledger WHERE event_id = id AND tenant = $1 OFFSET 0) l ON true
         WHERE l.event_id IS NULL OR (SELECT NOT {UndoRequests.IsUnlisted} FROM pipeline.events e

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Npgsql;
 using Pipeline.Contracts.Ids;
-using Pipeline.Contracts.Tls;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Importers.Accounting;
@@ -14,38 +13,6 @@ using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Importers.Uploads;
 
-/// <summary>Who sends a file or a manual entry, and what it replaces.</summary>
-sealed record UploadRequest(string Tenant, string Source)
-{
-    /// <summary>False for webhooks and streams, which can't be undone one by one.</summary>
-    public bool IsListed { get; init; } = true;
-
-    /// <summary>The name of the API key. Empty if authentication is off.</summary>
-    public string Sender { get; init; } = "";
-
-    public string? File { get; init; }
-
-    /// <summary>Set only for a manual entry.</summary>
-    public string? Reason { get; init; }
-
-    /// <summary>
-    /// Whether the replaced uploads are undone after the import, not before. A tool's events must stay stored, or a
-    /// later event with a running total would take over their time.
-    /// </summary>
-    public bool KeepsSharedEvents { get; init; }
-
-    /// <summary>The uploads whose place it takes.</summary>
-    public Guid[] Replaces { get; init; } = [];
-
-    /// <summary>The row or the uncounted work whose place a manual entry takes.</summary>
-    public Guid? Corrects { get; init; }
-
-    /// <summary>What a preview treats as taken back.</summary>
-    public FreedIds Freed { get; init; } = new();
-
-    public CancellationToken ClientDisconnected { get; init; }
-}
-
 /// <summary>An upload in progress, or its preview, which writes nothing.</summary>
 sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms pseudonyms)
 {
@@ -53,8 +20,9 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
     const int UserIdsMax = 1000;
 
     const string Insert = """
-        INSERT INTO control.imports (import_id, received_at, tenant, source, file, sender, reason, corrects, active_at)
-        VALUES ($1, $2, $3, $4, $5, nullif($6, ''), $7, $8, clock_timestamp()) ON CONFLICT DO NOTHING
+        INSERT INTO control.imports
+            (import_id, received_at, tenant, source, file, sender, reason, corrects, original, active_at)
+        VALUES ($1, $2, $3, $4, $5, nullif($6, ''), $7, $8, $9, clock_timestamp()) ON CONFLICT DO NOTHING
         """;
 
     const string Progress = """
@@ -66,8 +34,20 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
     const string Finish = """
         WITH replaced AS (UPDATE control.imports SET replaced_by = $1 WHERE import_id = ANY ($5))
         UPDATE control.imports SET active_at = NULL, finished_at = clock_timestamp(), format = $2,
-            totals = $3::text::json, rejected_rows = $4
+            totals = $3::text::json, rejected_rows = $4, replaced_by = NULL
         WHERE import_id = $1
+        """;
+
+    /// <summary>An unfinished upload has been sent again if this one has all its people, days and events.</summary>
+    const string CompleteEarlier = """
+        UPDATE control.imports SET replaced_by = $1 WHERE import_id IN (
+            SELECT i.import_id FROM control.imports i JOIN control.imports own USING (tenant, source)
+            WHERE own.import_id = $1 AND i.finished_at IS NULL AND i.received_at < own.received_at
+                AND i.corrects IS NOT DISTINCT FROM own.corrects AND i.user_ids <@ own.user_ids
+                AND i.first_at > own.first_at - interval '1 day' AND i.last_at < own.last_at + interval '1 day'
+                AND NOT EXISTS (SELECT unnest(event_ids) FROM control.import_events WHERE import_id = i.import_id
+                    EXCEPT SELECT unnest(event_ids) FROM control.import_events WHERE import_id = $1)
+            FOR UPDATE OF i SKIP LOCKED)
         """;
 
     readonly HashSet<string> _people = [],
@@ -119,7 +99,8 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
                     file,
                     request.Sender,
                     request.Reason,
-                    request.Corrects
+                    request.Corrects,
+                    request.Original
                 )
                 .RunAsync(cancellationToken) == 0
         )
@@ -128,12 +109,20 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
         return at;
     }
 
+    /// <summary>Lists a checked upload without its events, so that timesheets show that its work is still missing.</summary>
+    public async Task AnnounceAsync(DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        await StartAsync(now, cancellationToken);
+        if (Span is var (first, _))
+            await AddPeopleAsync([.. _people.Select(id => (id, new DateTimeOffset(first)))], cancellationToken);
+    }
+
     /// <summary>Records that the upload contains these events. Call it before looking them up in the ledger.</summary>
     public async Task AddEventsAsync(IReadOnlyList<ImportedEvent> events, CancellationToken cancellationToken)
     {
         Guid[] ids = [.. events.SelectMany(e => ImportBatchWriter.IdsOf(request.Source, e))];
         LostEvents.ExceptWith(ids);
-        _people.UnionWith(events.Select(e => e.UserId).Where(id => !SourceIds.IsNobody(id)));
+
         await AddPeopleAsync([.. events.Select(e => (e.UserId, e.At))], cancellationToken);
         await AddIdsAsync(ids, events.Select(e => e.At), cancellationToken);
     }
@@ -150,6 +139,7 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
     /// <summary>Records whose work the upload has, and from when. An erased person doesn't come back.</summary>
     public async Task AddPeopleAsync(List<(string UserId, DateTimeOffset At)> work, CancellationToken cancellationToken)
     {
+        _people.UnionWith(work.Select(w => w.UserId).Where(id => !SourceIds.IsNobody(id)));
         foreach (var at in work.Select(w => Clamp(w.At)))
             Span = Span is var (first, last) ? (at < first ? at : first, at > last ? at : last) : (at, at);
         if (Id is null || work.Count == 0)
@@ -174,7 +164,7 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
     public static DateTime Clamp(DateTimeOffset time) =>
         new(Math.Clamp(time.UtcTicks, TimeLimits.Beginning.Ticks, TimeLimits.End.AddDays(-1).Ticks), DateTimeKind.Utc);
 
-    public Task FinishAsync(ImportReport report, CancellationToken cancellationToken)
+    public async Task FinishAsync(ImportReport report, CancellationToken cancellationToken)
     {
         var (rows, hours, objects) = report.Reconciliation.Counted;
         foreach (var known in report.Reconciliation.LeftOut.Where(w => w.Reason == LeftOutReason.AlreadyImported.Code))
@@ -188,7 +178,7 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
         );
         // The name of a sheet may be that of a person.
         var format = report.Format?.Split(", sheet ", 2) is [var kind, _] ? $"{kind})" : report.Format;
-        return database
+        await database
             .Command(
                 Finish,
                 Id,
@@ -198,12 +188,14 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
                 request.Replaces
             )
             .RunAsync(cancellationToken);
+        await database.Command(CompleteEarlier, Id).RunAsync(cancellationToken);
     }
 
     /// <summary>Marks the upload as unfinished, or removes it from the list if it had no effect.</summary>
-    public async Task StopAsync()
+    public async Task StopAsync(bool staysListed = false)
     {
-        var change = _hasContents ? "UPDATE control.imports SET active_at = NULL" : "DELETE FROM control.imports";
+        var change =
+            _hasContents || staysListed ? "UPDATE control.imports SET active_at = NULL" : "DELETE FROM control.imports";
         try
         {
             await database.Command($"{change} WHERE import_id = $1", Id).RunAsync(CancellationToken.None);

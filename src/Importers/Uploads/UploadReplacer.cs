@@ -81,10 +81,20 @@ sealed class UploadReplacer(
             return Fail(new(409, held.Reason, held.Detail));
         // 2. Take back earlier rows, so that their ids are free for the new versions.
         var undoesFirst = undo is not null && !request.KeepsSharedEvents;
-        if (undoesFirst && await undo!() is { IsDone: false } before)
-            return Fail(NotUndone(before, "The new work isn't imported."));
-        // 3. Import.
+        var announced = undoesFirst ? check.Session.Upload : null;
+        if (announced is not null)
+        {
+            await announced.AnnounceAsync(check.Session.ReceivedAt, cancellationToken);
+            if (await undo!() is { IsDone: false } before)
+            {
+                await announced.StopAsync(staysListed: !before.IsRejected || request.Replaces.Length > 1);
+                return Fail(NotUndone(before, "The new work isn't imported."));
+            }
+        }
+        // 3. Import. It needs a time of receipt after the undo, so it takes the place of the announced upload.
         var result = await runner.RunAsync(request with { Freed = new() }, UploadMode.Import, read, cancellationToken);
+        if (announced is not null)
+            await announced.StopAsync(staysListed: result.Problem is not null);
         if (result.Problem is { } problem)
             return undoesFirst
                 ? Fail(problem with { Detail = $"The earlier work has been taken back. {problem.Detail}" })

@@ -1,5 +1,4 @@
 using Npgsql;
-using Pipeline.Contracts.Tls;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Importers.Notes;

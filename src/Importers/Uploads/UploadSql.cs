@@ -24,7 +24,7 @@ static class UploadSql
     /// <param name="ignored">An array of the entries that don't count.</param>
     public static string IsCorrected(string rowId, string ignored = "'{}'") =>
         $"""
-            EXISTS (SELECT FROM control.imports c WHERE c.corrects = {rowId} AND c.tenant = $1
+            EXISTS (SELECT FROM control.imports c WHERE {rowId} IN (c.corrects, c.original) AND c.tenant = $1
                 AND c.finished_at IS NOT NULL AND c.import_id <> ALL ({ignored}) AND {Remains("c.import_id")})
             """;
 }

@@ -59,6 +59,11 @@ sealed class CompletenessCheck(
         )
             reasons.Add(IncompleteReason.UncountedWork with { Count = uncounted.Rows });
         if (
+            scope is { IsPeriodTotal: true, Query: not null }
+            && await imports.FindUnfinishedAsync(scope.Query, cancellationToken) is { } unfinished
+        )
+            reasons.Add(unfinished);
+        if (
             scope is { NeedsVerdicts: true, Query: { } query }
             && await missingWork.CountAwaitingReviewAsync(query, cancellationToken) is > 0 and var submissions
         )

@@ -18,6 +18,15 @@ sealed class ImportGapReader(NpgsqlDataSource database)
             AND NOT EXISTS (SELECT FROM control.undos u WHERE u.import_id = w.import_id AND u.state <> 'rejected')
         """;
 
+    /// <summary>An upload that was sent again is incomplete once more if only its own part remains.</summary>
+    const string UnfinishedSql = """
+        WITH undone AS (SELECT import_id FROM control.undos WHERE import_id IS NOT NULL AND state <> 'rejected')
+        SELECT count(*) FROM control.imports i
+        WHERE tenant = $1 AND finished_at IS NULL AND last_at >= $2 AND first_at < $3
+            AND import_id NOT IN (TABLE undone) AND (replaced_by IS NULL OR replaced_by IN (TABLE undone)
+                AND EXISTS (SELECT FROM control.import_events WHERE import_id = i.import_id))
+        """;
+
     const string UndoErrorSql = """
         SELECT coalesce(error, '') FROM control.undos WHERE state = 'pending' AND (tenant = $1::text) IS NOT FALSE
         ORDER BY error IS NULL, requested_at LIMIT 1
@@ -28,6 +37,14 @@ sealed class ImportGapReader(NpgsqlDataSource database)
         database
             .Command(UncountedSql, query.Tenant, query.Edges[0], query.Edges[^1], query.UserIds, query.ProjectId)
             .SingleAsync<UncountedTotals>(cancellationToken);
+
+    /// <summary>The part of an upload that is missing may be anyone's.</summary>
+    public async Task<IncompleteReason?> FindUnfinishedAsync(MetricsQuery query, CancellationToken cancellationToken) =>
+        await database
+            .Command(UnfinishedSql, query.Tenant, query.Edges[0], query.Edges[^1])
+            .SingleAsync<long>(cancellationToken) > 0
+            ? IncompleteReason.ImportUnfinished
+            : null;
 
     /// <summary>An undo can move objects and tasks to other people and days, so it concerns the whole tenant.</summary>
     public async Task<IncompleteReason?> FindUndoAsync(CompletenessScope scope, CancellationToken cancellationToken)

@@ -64,6 +64,10 @@ sealed record IncompleteReason(string Code, string Detail, long? Count = null)
             "uncounted_work",
             "Some imported rows that may belong here don't count. A team lead can correct or dismiss them."
         ),
+        ImportUnfinished = Define(
+            "import_unfinished",
+            "An import or a correction hasn't finished. If it has stopped, a team lead can send it again or undo it."
+        ),
         UndoInProgress = Define(
             "undo_in_progress",
             "An import is being undone, so some of its work may still be counted. Check again in a few minutes."

@@ -75,4 +75,35 @@ public sealed class EntryTests
             );
         Assert.Equal((14, 1), (await team.HoursAsync(), (await team.ListAsync("imports")).Length));
     }
+
+    [Fact]
+    public async Task A_corrected_shift_still_overlaps_other_work()
+    {
+        var team = await CreateAsync();
+        await team.ImportAsync(
+            Shifts + "ada,streets,2025-11-03 09:00,2025-11-03 17:00,9\nada,parks,2025-11-03 10:00,2025-11-03 16:00,9",
+            "time_zone=Asia/Shanghai"
+        );
+        await team.OkAsync("POST", Entries, Entry(7, await ReplacesAsync(team)));
+        Assert.Equal(7, await team.HoursAsync());
+    }
+
+    [Fact]
+    public async Task Undoing_the_last_correction_leaves_the_row_uncounted_until_the_file_is_sent_again()
+    {
+        var team = await CreateAsync();
+        await team.ImportAsync(Sheet);
+        var first = await team.OkAsync("POST", Entries, Entry(3, await ReplacesAsync(team)));
+        var second = await team.OkAsync("POST", Entries, Entry(2, await ReplacesAsync(team)));
+        Assert.Equal("undone", Fields(await team.OkAsync("GET", $"imports/{first["id"]}"), "state"));
+        await team.ImportAsync(Sheet);
+        Assert.Equal((4, 0), (await team.HoursAsync(), (await team.ListAsync("imports/uncounted")).Length));
+        await team.UndoAsync($"{second["id"]}");
+        Assert.Equal(
+            "correction_undone 12",
+            Fields(Assert.Single(await team.ListAsync($"imports/uncounted?{Day}")), "reason hours")
+        );
+        await team.ImportAsync(Sheet);
+        Assert.Equal((14, 0), (await team.HoursAsync(), (await team.ListAsync("imports/uncounted")).Length));
+    }
 }

@@ -66,7 +66,7 @@ public sealed class ReplaceTests
     )]
     [InlineData(
         "user,project,start,end,objects\nada,p,2025-11-03 09:00,2025-11-03 12:00,9",
-        "user,project,start,end,objects\nada,p,2025-11-03 13:00,2025-11-03 15:00,9",
+        "user,project,start,end,objects\nada,p,2025-11-03 11:10,2025-11-03 15:00,9",
         "0 0 1 0",
         "adds_to_earlier_rows"
     )]
@@ -160,7 +160,13 @@ public sealed class ReplaceTests
         await team.Stores.StoredToTheEndAsync();
         var upload = Assert.Single(await team.ListAsync("imports"));
         Assert.Equal("unfinished", Fields(upload, "state"));
+        Assert.True(await team.HasUnfinishedAsync());
+        var again = await team.ImportAsync($"[{string.Join(',', tasks)}]");
+        Assert.False(await team.HasUnfinishedAsync());
+        await team.UndoAsync(again);
+        Assert.True(await team.HasUnfinishedAsync());
         Assert.Equal(ImportSession.ChunkEventsMax, (int)(await team.UndoAsync($"{upload["id"]}"))["events_removed"]!);
+        Assert.False(await team.HasUnfinishedAsync());
     }
 
     [Fact]
@@ -185,7 +191,52 @@ public sealed class ReplaceTests
             (int)report["changes"]!["missing_events"]!,
             (int)(await team.OkAsync("GET", $"imports/{id}"))["events_removed"]!
         );
+        Assert.Contains("shared_work_kept", Warnings(report), StringComparison.Ordinal);
         Assert.Equal(1 / 3.0, before - await team.HoursAsync(), 0.01);
         Assert.Equal("outlier", Fields(Assert.Single(await team.ListAsync("imports/uncounted")), "reason"));
+    }
+
+    [Fact]
+    public async Task Only_a_later_version_of_a_file_is_proposed_as_its_replacement()
+    {
+        var team = await CreateAsync();
+        static string Shift(string user, string day, string from = "09", string to = "17") =>
+            $"{user},p,2025-{day} {from}:00,2025-{day} {to}:00,40\n";
+        var rest = Shift("bob", "11-03") + Shift("bob", "11-04") + Shift("bob", "11-05");
+        var id = await team.ImportAsync(Shifts + Shift("anna", "10-06") + rest);
+        (string Rows, string Warning, string Proposal)[] files =
+        [
+            (Shift("ana", "10-06") + rest, "missing_rows", id),
+            (Shift("anna", "11-06") + rest, "missing_rows", id),
+            // A rolling export, overtime, and one corrected row.
+            (rest + Shift("bob", "11-06"), "", ""),
+            (Shift("bob", "11-03", "18", "20"), "", ""),
+            (Shift("bob", "11-03", "10", "15"), "adds_to_earlier_rows", ""),
+        ];
+        foreach (var file in files)
+        {
+            var preview = await team.PreviewAsync(Shifts + file.Rows);
+            Assert.Equal(file, (file.Rows, Warnings(preview), Proposed(preview)));
+        }
+        await team.ImportAsync(Shifts + rest);
+        Assert.Equal(
+            40,
+            (int)(await team.PreviewAsync(Shifts + Shift("anna", "10-06") + rest, $"replace={id}"))["accepted"]!
+        );
+    }
+
+    [Fact]
+    public async Task A_replacement_that_fails_after_its_undo_marks_the_month_until_it_is_repeated()
+    {
+        var team = await CreateAsync();
+        var id = await team.ImportAsync(Hours + Twelve);
+        Task AlterAsync(string change) =>
+            team.Stores.Database.RowsAsync($"ALTER TABLE control.upload_rows {change}", _ => 0);
+        await AlterAsync($"ADD CONSTRAINT fails CHECK (tenant <> '{team.Tenant}') NOT VALID");
+        (await team.SendAsync("POST", $"sources?replace={id}", Hours + Eight)).IsProblem(503, "not_taken");
+        await AlterAsync("DROP CONSTRAINT fails");
+        Assert.Equal((0, true), (await team.HoursAsync(), await team.HasUnfinishedAsync()));
+        await team.ImportAsync(Hours + Eight, $"replace={id}");
+        Assert.Equal((8, false), (await team.HoursAsync(), await team.HasUnfinishedAsync()));
     }
 }

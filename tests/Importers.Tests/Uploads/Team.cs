@@ -43,6 +43,7 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
 {
     public const string Hours = "Name,Project,Date,Hours\n",
         WithIds = "id,user,project,date,hours,objects\n",
+        Shifts = "user,project,start,end,objects\n",
         November = "from=2025-11-01&to=2025-11-30";
 
     public static async Task<Team> CreateAsync()
@@ -104,6 +105,11 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
 
     public async Task<double> HoursAsync(string window = November) =>
         (double)(await OkAsync("GET", $"stats/timesheet/summary?{window}"))["total"]!["payable_hours"]!;
+
+    public async Task<bool> HasUnfinishedAsync() =>
+        (await OkAsync("GET", $"stats/timesheet/summary?{November}"))["incomplete_reasons"]!
+            .AsArray()
+            .Any(reason => (string?)reason!["code"] == "import_unfinished");
 
     public static JsonObject Entry(double hours, params (string Field, JsonNode? Value)[] fields)
     {

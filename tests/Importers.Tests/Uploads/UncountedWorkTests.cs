@@ -46,6 +46,7 @@ public sealed class UncountedWorkTests
     [Theory]
     [InlineData("ada,streets,2025-11-03,lots")]
     [InlineData("ada,streets,someday,8")]
+    [InlineData("ada,streets,2062-11-03,8")]
     public async Task The_fixed_row_or_an_entry_closes_it_until_that_is_undone(string rejected)
     {
         var team = await CreateAsync();
@@ -63,5 +64,32 @@ public sealed class UncountedWorkTests
         await team.ImportAsync(Good + rejected);
         Assert.Empty(await OpenAsync(team));
         Assert.Equal("adds_to_earlier_rows", Warnings(await team.PreviewAsync(Good + "ada,streets,2025-11-03,8")));
+    }
+
+    [Fact]
+    public async Task Other_work_of_the_same_day_closes_nothing()
+    {
+        var team = await CreateAsync();
+        const string Morning = Hours + "cy,streets,2025-11-03,4";
+        await team.ImportAsync(Morning);
+        await team.ImportAsync(Sheet + "cy,streets,2025-11-03,lots");
+        await team.ImportAsync(Morning);
+        await team.ImportAsync(Hours + "ada,streets,2025-11-03,0.5");
+        Assert.Equal(2, (await OpenAsync(team)).Length);
+    }
+
+    [Fact]
+    public async Task Rows_without_a_person_stay_apart_and_an_undo_ends_their_dismissal()
+    {
+        var team = await CreateAsync();
+        static string File(string note) =>
+            $"Name,Project,Date,Hours,Note\n,streets,2025-11-03,8,{note}\nbob,streets,2025-11-03,2,";
+        var id = await team.ImportAsync(File("north"));
+        await team.ImportAsync(File("south"));
+        await team.OkAsync("DELETE", $"imports/{id}/uncounted");
+        Assert.Single(await OpenAsync(team));
+        await team.UndoAsync(id);
+        await team.ImportAsync(File("north"));
+        Assert.Equal(2, (await OpenAsync(team)).Length);
     }
 }

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Pipeline.Contracts.Tls;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Http.Queries;
 using Pipeline.Importers.Uploads.Uncounted;

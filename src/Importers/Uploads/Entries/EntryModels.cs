@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Tls;
 using Pipeline.Hosting.Http;
 using Pipeline.Importers.Spreadsheets.Rows;
 using Pipeline.Importers.Uploads.Api;

@@ -5,8 +5,12 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Importers.Uploads.Entries;
 
 /// <param name="EventIds">Those of all its versions.</param>
+/// <param name="Start">Null if the row has only a date.</param>
 sealed record CorrectedRow(
-    Guid ImportId,
+    Guid[] Uploads,
+    Guid? Original,
+    DateOnly Day,
+    DateTime? Start,
     string Source,
     int Objects,
     string TimeZone,
@@ -41,7 +45,9 @@ sealed class EntryStore(NpgsqlDataSource database)
             SELECT * FROM control.upload_rows r
             WHERE row_id = $2 AND tenant = $1 AND {UploadSql.Remains("r.import_id")}
         )
-        SELECT import_id, source, objects, time_zone, {UploadSql.IsCorrected("$2")} AS is_corrected,
+        SELECT ARRAY(SELECT import_id FROM versions) AS uploads, original, day,
+            CASE WHEN has_times THEN begins_at END AS start,
+            source, objects, time_zone, {UploadSql.IsCorrected("$2")} AS is_corrected,
             ARRAY(SELECT DISTINCT unnest(event_ids) FROM versions) AS event_ids
         FROM versions r JOIN control.imports USING (import_id) WHERE {IsCorrectable} ORDER BY r.received_at LIMIT 1
         """;

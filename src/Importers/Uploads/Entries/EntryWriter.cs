@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Pipeline.Contracts.Ids;
-using Pipeline.Contracts.Tls;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Privacy;
@@ -72,6 +71,11 @@ sealed class EntryWriter(
         )
         {
             Id = key,
+            // Clock times stay, so that other work at the same time is still paid once.
+            Start =
+                old is { Start: { } start } && old.Day == entry.Date
+                    ? new WallTime(DateOnly.FromDateTime(start), start.TimeOfDay, TimeSpan.Zero)
+                    : null,
         };
         var ids = old?.EventIds ?? [];
         var request = new UploadRequest(tenant, Source)
@@ -81,7 +85,8 @@ sealed class EntryWriter(
                 ? Regex.Replace(entry.Reason!.Trim(), $"(?i)(?<![a-z0-9]){Regex.Escape(user)}(?![a-z0-9])", "…")
                 : entry.Reason!.Trim(),
             Corrects = corrects,
-            Replaces = old?.Source == Source ? [old.ImportId] : [],
+            Original = old?.Source == Source ? old.Original : corrects,
+            Replaces = old?.Source == Source ? old.Uploads : [],
             Freed = new() { All = [.. ids] },
         };
         var result = await replacer.ReplaceAsync(
@@ -90,9 +95,15 @@ sealed class EntryWriter(
             old is null ? null : UndoAsync,
             cancellationToken
         );
-        if (result.Report?.ImportId is { } importId && entry.Resolves is { } resolved)
-            await uncounted.ResolveAsync(resolved, importId, cancellationToken);
-        return (result.Report?.ImportId, result.Problem);
+        if (result.Report?.ImportId is not { } importId)
+            return (null, result.Problem);
+        if (old is { Source: not Source })
+            await uncounted.AddCorrectedAsync(tenant, entry.Replaces!.Value, old.Uploads, importId, cancellationToken);
+        await uncounted.ResolveAsync(tenant, entry.Resolves, request.Replaces, importId, cancellationToken);
+        // The earlier entry's events are gone already. This shows it as undone.
+        if (request.Replaces is not [])
+            await replacer.UndoAsync(tenant, request.Replaces, cancellationToken);
+        return (importId, null);
 
         async Task<UndoStatus> UndoAsync() =>
             await undos.WaitAsync(

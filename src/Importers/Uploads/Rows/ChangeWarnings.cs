@@ -16,7 +16,8 @@ sealed class ChangeWarnings(UploadRequest request)
         "If this is a correction, take back the earlier work by source, person and day, and send the file again.";
 
     const string ReplaceAdvice =
-        "If this is a correction, replace the earlier import. To do that, add replace=ID, or --replace ID.";
+        "If this is a correction, correct the earlier row by hand, or replace its import with the whole corrected "
+        + "file. To replace it, add replace=ID, or --replace ID.";
 
     readonly Dictionary<(bool IsAdded, bool IsUnlisted), (UploadRow First, int Rows)> _changes = [];
 

@@ -15,9 +15,11 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
 
     /// <summary>Earlier uploads from the same time, and entries for rows that the file no longer has.</summary>
     static readonly string SelectNeighbors = $"""
-        SELECT import_id, coalesce(file = $6 AND first_at <= $4 AND last_at >= $3, false) FROM control.imports i
-        WHERE tenant = $1 AND (source = $2 OR corrects IS NOT NULL AND corrects <> ALL ($7))
-            AND first_at <= $4 + interval '1 day' AND last_at >= $3 - interval '1 day'
+        SELECT import_id, coalesce(file = $6 AND first_at <= $4 AND last_at >= $3, false) AS has_same_name, r.*
+        FROM control.imports i CROSS JOIN LATERAL (
+            SELECT count(*)::int AS rows, max(day) AS last_day FROM control.upload_rows WHERE import_id = i.import_id) r
+        WHERE tenant = $1 AND (source = $2 OR original IS NOT NULL AND original <> ALL ($7))
+            AND (first_at <= $4 + interval '1 day' AND last_at >= $3 - interval '1 day' OR import_id = ANY ($8))
             AND import_id IS DISTINCT FROM $5 AND {UploadSql.Remains("i.import_id")}
         """;
 
@@ -34,11 +36,14 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         """;
 
     readonly HashSet<Guid> _rowIds = [],
-        _sharing = [],
+        _withChangedIds = [],
+        _withPairs = [],
         _outdated = [],
         _corrected = [];
-    readonly HashSet<string> _people = [],
-        _projects = [];
+    readonly HashSet<string> _people = [];
+
+    /// <summary>For each upload, the number of its rows that the file has, changed or not.</summary>
+    readonly Dictionary<Guid, int> _matched = [];
     readonly Dictionary<(string UserId, DateOnly Day), List<UploadRow>> _added = [];
     readonly List<RowChange> _changes = [];
     (DateTime First, DateTime Last) _span = (DateTime.MaxValue, DateTime.MinValue);
@@ -68,9 +73,8 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         );
         _days = (Math.Min(_days.First, row.Day.DayNumber), Math.Max(_days.Last, row.Day.DayNumber));
         _people.Add(row.UserId);
-        _projects.Add(row.ProjectId);
         Guid[] uploads = [.. earlier.SelectMany(version => version.Uploads)];
-        _sharing.UnionWith(uploads);
+        CountMatch(uploads);
         if (row.IsChanged)
             AddChange(row, earlier.FirstOrDefault(v => v.Digest != row.Digest), uploads, isAdded: false);
         else if (row.IsUnlisted || earlier.Length > 0)
@@ -84,6 +88,12 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         return true;
     }
 
+    void CountMatch(Guid[] uploads)
+    {
+        foreach (var id in uploads)
+            _matched[id] = _matched.GetValueOrDefault(id) + 1;
+    }
+
     void AddChange(UploadRow row, UploadRow? before, Guid[] uploads, bool isAdded)
     {
         if (_changed++ < ShownMax)
@@ -91,7 +101,7 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         // Undoing an upload doesn't take back what an earlier release stored.
         var isUnlisted = row.IsUnlisted || before?.IsUnlisted == true;
         if (!isUnlisted)
-            _outdated.UnionWith(uploads);
+            (isAdded ? _withPairs : _withChangedIds).UnionWith(uploads);
         if (isUnlisted || uploads.Except(Replaces).Any())
             Warnings.Add(row, isAdded, isUnlisted);
         Warnings.CheckHolders(row with { Uploads = uploads, IsUnlisted = isUnlisted });
@@ -104,15 +114,22 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         if (upload.Request.Reason is not null)
             return null;
         var neighbors = await FindNeighborsAsync(cancellationToken);
+        var lacking = 0;
         if (upload.Rows.Zone is not null)
-            await MatchAsync(neighbors, cancellationToken);
+            lacking = await MatchAsync(neighbors, cancellationToken);
         else
         {
             var account = session.Account.Reconcile();
             _new = account.Counted.Rows;
             _unchanged = account.LeftOut.Where(w => w.Reason == LeftOutReason.AlreadyImported.Code).Sum(w => w.Rows);
             // The exports of different projects may have the same name, but share no events.
-            _outdated.UnionWith(neighbors.Keys.Where(id => neighbors[id] && session.AlreadyKnown > 0));
+            _outdated.UnionWith(neighbors.Keys.Where(id => neighbors[id].HasSameName && session.AlreadyKnown > 0));
+            if (_unchanged > 0 && Replaces.Length + _outdated.Count > 0)
+                session.Warn(
+                    "shared_work_kept",
+                    "Work that an earlier import also has keeps its person, project and time, even if this file "
+                        + "replaces that import. To change them, undo the import first, and then send the file."
+                );
         }
         var (replaced, missing) = await FindMissingAsync(cancellationToken);
         if (_changes.Count > 0)
@@ -121,7 +138,7 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
             );
         Warnings.Report(
             session,
-            missing,
+            Math.Max(missing, lacking),
             isPartial: (IsPartial && neighbors.Count + Replaces.Length > 0) || upload.Request.Freed.IsPartial
         );
         return new(
@@ -154,8 +171,7 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         }
     }
 
-    /// <returns>For each upload, whether it has the file's name and overlaps it in time.</returns>
-    async Task<Dictionary<Guid, bool>> FindNeighborsAsync(CancellationToken cancellationToken)
+    async Task<Dictionary<Guid, NeighborUpload>> FindNeighborsAsync(CancellationToken cancellationToken)
     {
         if ((_people.Count > 0 ? _span : upload.Span) is not var (first, last))
             return [];
@@ -168,45 +184,65 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
             last,
             upload.Id,
             request.File,
-            _rowIds.ToArray()
+            _rowIds.ToArray(),
+            _matched.Keys.ToArray()
         );
-        return (await select.ToListAsync<(Guid, bool)>(cancellationToken)).ToDictionary();
+        return (await select.ToListAsync<NeighborUpload>(cancellationToken)).ToDictionary(n => n.ImportId);
     }
 
     /// <summary>Pairs new rows with the earlier rows that they may correct, and finds earlier versions of the file.</summary>
-    async Task MatchAsync(Dictionary<Guid, bool> neighbors, CancellationToken cancellationToken)
+    /// <returns>The largest number of rows that one of these versions has and the file lacks.</returns>
+    async Task<int> MatchAsync(Dictionary<Guid, NeighborUpload> neighbors, CancellationToken cancellationToken)
     {
-        HashSet<(string, string, DateOnly)> changedDays = [];
+        var added = _added.Values.SelectMany(rows => rows).ToLookup(row => row.Location);
         await foreach (var old in LackingAsync([.. neighbors.Keys, .. Replaces], cancellationToken))
         {
-            var day = (old.UserId, old.ProjectId, old.Day);
-            if (
-                _added.TryGetValue((old.UserId, old.Day), out var rows)
-                && rows.FindIndex(row => row.MayCorrect(old)) is >= 0 and var index
-            )
-            {
-                AddChange(rows[index], old, old.Uploads, isAdded: true);
-                if (rows[index] is { IsMoment: false, IdDigest: null })
-                    changedDays.Add(day);
-                rows.RemoveAt(index);
-                _corrected.Add(old.RowId);
-                _new--;
-            }
-            else if (!old.IsUnlisted && (changedDays.Contains(day) || old.Uploads.Any(id => IsEarlierVersion(id, old))))
-                _outdated.UnionWith(old.Uploads);
+            if (TryPair(old))
+                continue;
+            var day = old.Day.DayNumber;
+            foreach (var neighbor in old.Uploads.Select(neighbors.GetValueOrDefault).OfType<NeighborUpload>())
+                if (
+                    day < _days.First
+                    && neighbor.LastDay?.DayNumber < _days.Last
+                    && !added[old.Location].Any(row => row.UserId == old.UserId)
+                )
+                    neighbor.IsRolling = true;
+                else
+                {
+                    neighbor.Lacking++;
+                    neighbor.Edited += added[old.Location]
+                        .Any(row => (row.Hours, row.Objects) == (old.Hours, old.Objects))
+                        ? 1
+                        : 0;
+                    neighbor.Covered += _people.Contains(old.UserId) && day >= _days.First && day <= _days.Last ? 1 : 0;
+                }
         }
+        bool HasChanges(NeighborUpload n) => _withPairs.Contains(n.ImportId) || _withChangedIds.Contains(n.ImportId);
+        var versions = neighbors
+            .Values.Where(n => n.IsEarlierVersion(_matched.GetValueOrDefault(n.ImportId), HasChanges(n)))
+            .ToList();
+        _outdated.UnionWith(
+            from n in versions
+            where !n.IsRolling && (n.Lacking > 0 || HasChanges(n))
+            select n.ImportId
+        );
+        if (_outdated.Overlaps(_withChangedIds))
+            _outdated.UnionWith(_withChangedIds);
+        return versions.Max(n => (int?)n.Lacking) ?? 0;
+    }
 
-        // Two signs are needed: everyone's own sheet may have the same name, and an extract shares rows with its source.
-        bool IsEarlierVersion(Guid id, UploadRow lacking)
-        {
-            var isCovered =
-                _people.Contains(lacking.UserId)
-                && lacking.Day.DayNumber >= _days.First
-                && lacking.Day.DayNumber <= _days.Last;
-            return neighbors.GetValueOrDefault(id)
-                ? isCovered || _sharing.Contains(id)
-                : isCovered && _projects.Contains(lacking.ProjectId) && _sharing.Contains(id);
-        }
+    bool TryPair(UploadRow old)
+    {
+        if (
+            !_added.TryGetValue((old.UserId, old.Day), out var rows) || rows.Find(r => r.MayCorrect(old)) is not { } row
+        )
+            return false;
+        AddChange(row, old, old.Uploads, isAdded: true);
+        CountMatch(old.Uploads);
+        rows.Remove(row);
+        _corrected.Add(old.RowId);
+        _new--;
+        return true;
     }
 
     IAsyncEnumerable<UploadRow> LackingAsync(Guid[] uploads, CancellationToken cancellationToken) =>

@@ -25,7 +25,8 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
 
     const string Copy = """
         COPY control.upload_rows (import_id, row_id, digest, id_digest, received_at, begins_at, ends_at, day, objects,
-            is_changed, is_unlisted, tenant, user_id, project_id, location, time_zone, event_ids) FROM STDIN (FORMAT BINARY)
+            has_times, is_changed, is_unlisted, tenant, user_id, project_id, location, time_zone, event_ids)
+        FROM STDIN (FORMAT BINARY)
         """;
 
     /// <summary>The table's time zone. Null if the upload isn't a table.</summary>
@@ -52,7 +53,11 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
             .Where(i => Counted(i).Work is not null)
             .ToDictionary(i => i, i => UploadRow.Of(Counted(i), zone, session));
         Guid[] ids = [.. own.Values.Select(row => row.RowId)];
-        await upload.AddIdsAsync([.. own.Keys.Select(i => RowStates.IdOf(Counted(i), session))], own.Keys.Select(i => Counted(i).Time.End), cancellationToken);
+        await upload.AddIdsAsync(
+            [.. own.Keys.Select(i => RowStates.IdOf(Counted(i), session))],
+            own.Keys.Select(i => Counted(i).Time.End),
+            cancellationToken
+        );
         var kept = own
             .Keys.Where(i => states[i] == RowState.StoredByLegacy)
             .SelectMany(i => WorkEvents(Counted(i), session));
@@ -165,6 +170,7 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
                 placed.Time.End.UtcDateTime,
                 row.Day,
                 row.Objects,
+                row.HasTimes,
                 row.IsChanged,
                 row.IsUnlisted,
                 session.Tenant,
@@ -172,7 +178,10 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
                 row.ProjectId,
                 row.Location,
                 Zone!.Id,
-                WorkEvents(placed, session).SelectMany(e => ImportBatchWriter.IdsOf(session.Source, e)).Append(RowStates.IdOf(placed, session)).ToArray()
+                WorkEvents(placed, session)
+                    .SelectMany(e => ImportBatchWriter.IdsOf(session.Source, e))
+                    .Append(RowStates.IdOf(placed, session))
+                    .ToArray()
             );
         await copy.CompleteAsync(cancellationToken);
     }

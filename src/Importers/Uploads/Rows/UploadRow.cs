@@ -21,7 +21,7 @@ sealed record UploadRow(
     /// <summary>The columns that describe a version of the row <c>r</c>, except for its location.</summary>
     public const string Columns =
         "r.row_id, r.digest, r.id_digest, r.begins_at, r.ends_at, r.day, r.objects, r.user_id, r.project_id, "
-        + "r.is_changed, r.is_unlisted";
+        + "r.has_times, r.is_changed, r.is_unlisted";
 
     /// <summary>The upload found another version stored, so the stored events may differ from this one.</summary>
     public bool IsChanged { get; init; }
@@ -32,8 +32,8 @@ sealed record UploadRow(
     /// <summary>The earlier uploads that have the row.</summary>
     public Guid[] Uploads { get; init; } = [];
 
-    /// <summary>A short piece of work with a time of day, such as one object. Known only for the file's rows.</summary>
-    public bool IsMoment { get; init; }
+    /// <summary>False if the row has only a date.</summary>
+    public bool HasTimes { get; init; }
 
     public double Hours => Math.Round((EndsAt - BeginsAt).TotalHours, 6);
 
@@ -67,7 +67,7 @@ sealed record UploadRow(
             row.Source.Location
         )
         {
-            IsMoment = !work.HasOnlyDate && work.Objects <= 1 && end - begin < RowEvents.HeartbeatInterval,
+            HasTimes = !work.HasOnlyDate,
         };
     }
 
@@ -84,5 +84,10 @@ sealed record UploadRow(
         IdDigest is not null && earlier.IdDigest is not null
             ? IdDigest == earlier.IdDigest
             : ProjectId == earlier.ProjectId
-                && (!IsMoment || EndsAt == earlier.EndsAt || (BeginsAt < earlier.EndsAt && earlier.BeginsAt < EndsAt));
+                && (
+                    !HasTimes
+                    || !earlier.HasTimes
+                    || EndsAt == earlier.EndsAt
+                    || (BeginsAt < earlier.EndsAt && earlier.BeginsAt < EndsAt)
+                );
 }

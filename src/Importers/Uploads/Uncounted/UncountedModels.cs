@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Tls;
-
 namespace Pipeline.Importers.Uploads.Uncounted;
 
 /// <param name="IsTruncated">Whether there is more. Choose a shorter time to see it.</param>

@@ -14,6 +14,9 @@ sealed class UncountedStore(NpgsqlDataSource database)
         "No uncounted work has this id. GET imports/uncounted lists the ids."
     );
 
+    /// <summary>The id of the item for a corrected row of <c>upload_rows</c>.</summary>
+    public const string IdOfRow = "left(encode(sha256(convert_to(tenant || row_id, 'UTF8')), 'hex'), 32)::uuid";
+
     const int ListedMax = 1000;
 
     static readonly string IsOpen = $"w.closed_at IS NULL AND {UploadSql.Remains("w.import_id")}";
@@ -86,11 +89,51 @@ sealed class UncountedStore(NpgsqlDataSource database)
             )
             .RunAsync(cancellationToken);
 
-    public Task ResolveAsync(Guid id, Guid importId, CancellationToken cancellationToken) =>
+    /// <summary>Lets an entry resolve an item, and whatever the entries that it corrects have resolved.</summary>
+    public Task ResolveAsync(
+        string tenant,
+        Guid? id,
+        Guid[] earlierEntries,
+        Guid importId,
+        CancellationToken cancellationToken
+    ) =>
         database
             .Command(
-                "UPDATE control.uncounted_work SET closed_at = now(), resolved_in = resolved_in || $2 WHERE uncounted_id = $1",
+                """
+                UPDATE control.uncounted_work SET closed_at = now(), resolved_in = resolved_in || $4
+                WHERE tenant = $1 AND (uncounted_id = $2 OR resolved_in && $3)
+                """,
+                tenant,
                 id,
+                earlierEntries,
+                importId
+            )
+            .RunAsync(cancellationToken);
+
+    /// <summary>Keeps a corrected row as a resolved item, which opens if the correction is undone.</summary>
+    public Task AddCorrectedAsync(
+        string tenant,
+        Guid rowId,
+        Guid[] uploads,
+        Guid importId,
+        CancellationToken cancellationToken
+    ) =>
+        database
+            .Command(
+                $"""
+                INSERT INTO control.uncounted_work (uncounted_id, import_id, found_in, resolved_in, closed_at, from_at,
+                    until_at, day, hours, objects, tenant, user_id, project_id, location, reason, detail)
+                SELECT {IdOfRow}, import_id, $3, ARRAY[$4], now(), begins_at, begins_at, day,
+                    extract(epoch FROM ends_at - begins_at) / 3600, objects, tenant, user_id, project_id, location,
+                    'correction_undone', 'The correction of this row was undone. Send the file again, or enter the hours.'
+                FROM control.upload_rows WHERE tenant = $1 AND row_id = $2 AND import_id = ANY ($3)
+                ORDER BY received_at LIMIT 1
+                ON CONFLICT (uncounted_id) DO UPDATE
+                    SET import_id = excluded.import_id, found_in = $3, resolved_in = ARRAY[$4], closed_at = now()
+                """,
+                tenant,
+                rowId,
+                uploads,
                 importId
             )
             .RunAsync(cancellationToken);

@@ -13,20 +13,22 @@ namespace Pipeline.Importers.Uploads.Uncounted;
 /// <summary>Stores the uncounted work of an upload, and closes what the upload has fixed.</summary>
 sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
 {
-    /// <summary>Work that an earlier upload also had stays open or closed as it is. The order avoids deadlocks.</summary>
-    const string Insert = """
+    /// <summary>Dismissed work stays closed unless all its uploads were undone. The order avoids deadlocks.</summary>
+    static readonly string Insert = $"""
         INSERT INTO control.uncounted_work AS w (tenant, import_id, received_at, found_in, uncounted_id, from_at,
             until_at, day, hours, objects, user_id, project_id, location, reason, detail)
         SELECT $1, $2, $3, ARRAY[$2], uncounted_id, from_at, until_at, day, hours, objects, user_id, project_id,
             location, reason, detail
         FROM json_populate_recordset(NULL::control.uncounted_work, $4::text::json) ORDER BY uncounted_id
         ON CONFLICT (uncounted_id) DO UPDATE SET import_id = $2, found_in = $2 || w.found_in,
-            location = excluded.location
+            location = excluded.location, closed_at = CASE WHEN cardinality(w.resolved_in) > 0 OR w.found_in && $5
+                OR EXISTS (SELECT FROM unnest(w.found_in) AS id WHERE {UploadSql.Remains("id")}) THEN w.closed_at END
         """;
 
     /// <summary>
     /// A row fixes an item if it is newer and agrees with all that is known about it. Without a person or a day, it must
-    /// also be at the same place in a later version of the file. One row fixes one item.
+    /// also be at the same place in a later version of the file. Only such a version may change the hours. One row
+    /// fixes one item.
     /// </summary>
     static readonly string CloseFixed = $"""
         UPDATE control.uncounted_work SET closed_at = coalesce(closed_at, now()), resolved_in = resolved_in || $2
@@ -38,20 +40,38 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
                 AND (r.user_id = w.user_id AND r.day = w.day AND r.project_id = w.project_id) IS NOT FALSE
             WHERE w.tenant = $1 AND $2 <> ALL (w.found_in) AND (w.closed_at IS NULL OR cardinality(w.resolved_in) > 0)
                 AND {UploadSql.Remains("w.import_id")} AND NOT EXISTS (SELECT FROM control.upload_rows o
-                    WHERE o.row_id = r.row_id AND o.import_id = ANY (w.found_in))
+                    WHERE o.row_id = r.row_id AND o.tenant = $1
+                        AND (o.import_id = ANY (w.found_in) OR o.received_at <= w.received_at))
+                AND NOT r.is_unlisted
             GROUP BY w.uncounted_id
         ) matched WHERE number <= fixes)
+        """;
+
+    /// <summary>The upload has most rows of the item's upload.</summary>
+    const string IsLaterVersion = """
+        w.import_id IN (SELECT o.import_id FROM control.upload_rows n JOIN control.upload_rows o USING (row_id, tenant)
+            WHERE n.import_id = $2 GROUP BY 1
+            HAVING count(*) * 2 > (SELECT count(*) FROM control.upload_rows WHERE import_id = o.import_id))
+        """;
+
+    /// <summary>A row whose correction was undone counts again.</summary>
+    const string CloseRestored = $"""
+        UPDATE control.uncounted_work SET closed_at = coalesce(closed_at, now()), resolved_in = resolved_in || $1
+        WHERE uncounted_id IN (SELECT {UncountedStore.IdOfRow} FROM control.upload_rows WHERE import_id = $1
+            AND row_id IN (SELECT original FROM control.imports))
         """;
 
     /// <summary>The conditions for <see cref="CloseFixed"/>. Joined with OR, they would compare all pairs.</summary>
     static readonly string[] Matches =
     [
-        "r.user_id = w.user_id AND r.day = w.day",
-        """
+        $"""
+            r.user_id = w.user_id AND r.day = w.day AND (w.hours IS NULL OR {IsLaterVersion}
+                OR abs(extract(epoch FROM r.ends_at - r.begins_at) / 3600 - w.hours) < 0.01)
+            """,
+        $"""
             r.location = w.location AND (w.user_id IS NULL OR w.day IS NULL)
                 AND r.ends_at >= w.from_at - interval '7 days' AND r.begins_at <= w.until_at + interval '7 days'
-                AND w.import_id IN (SELECT o.import_id FROM control.upload_rows n JOIN control.upload_rows o USING (row_id)
-                    WHERE n.import_id = $2)
+                AND {IsLaterVersion}
             """,
     ];
 
@@ -73,6 +93,7 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
         var upload = session.Upload!;
         if (session.Uncounted is { Count: > 0 } items)
             await InsertAsync(session, items, cancellationToken);
+        await database.Command(CloseRestored, upload.Id).RunAsync(cancellationToken);
         if (upload.Rows.Zone is not null)
             foreach (var match in Matches)
                 await database
@@ -96,6 +117,13 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
     )
     {
         var upload = session.Upload!;
+        // An impossible date doesn't say which timesheet lacks the work.
+        items =
+        [
+            .. items.Select(w =>
+                w.At > session.ReceivedAt.AddDays(1) || w.At < Metrics.TimeLimits.Beginning ? w with { At = null } : w
+            ),
+        ];
         var (first, last) = upload.Span
             ?? (
                 Upload.Clamp(items.Min(w => w.At) ?? session.ReceivedAt),
@@ -135,7 +163,8 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
                 session.Tenant,
                 upload.Id,
                 session.ReceivedAt.UtcDateTime,
-                JsonSerializer.Serialize(rows, ApiJson.Options)
+                JsonSerializer.Serialize(rows, ApiJson.Options),
+                upload.Request.Replaces
             )
             .RunAsync(cancellationToken);
 
@@ -154,6 +183,7 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
                 DayOf(w)?.DayNumber,
                 w.Hours,
                 w.Objects,
+                w.Digest,
                 w.At is null ? $"{fileKey}\n{w.Detail}" : ""
             );
     }

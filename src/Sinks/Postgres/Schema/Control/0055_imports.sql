@@ -18,11 +18,15 @@ CREATE TABLE imports (
     totals        json,
     rejected_rows integer NOT NULL DEFAULT 0,
     replaced_by   uuid,
-    -- For a manual entry: the row or the uncounted work whose place it takes.
+    -- For a manual entry: the row or the uncounted work whose place it takes. If that row is itself a
+    -- correction, original is what the first one corrected.
     corrects      uuid,
+    original      uuid,
     UNIQUE (tenant, received_at)
 );
 CREATE INDEX imports_corrects ON imports (corrects) WHERE corrects IS NOT NULL;
+CREATE INDEX imports_original ON imports (original) WHERE original IS NOT NULL;
+CREATE INDEX imports_unfinished ON imports (tenant) WHERE finished_at IS NULL;
 
 -- The ids that an upload contains, whether it stored them or found them stored. days has their times as UTC days.
 CREATE TABLE import_events (
@@ -45,6 +49,7 @@ CREATE TABLE upload_rows (
     ends_at     timestamptz NOT NULL,
     day         date NOT NULL,
     objects     integer NOT NULL,
+    has_times   boolean NOT NULL,
     -- The upload found another version of the row stored, so the events may differ from this one.
     is_changed  boolean NOT NULL,
     -- The events were stored before uploads were listed.
