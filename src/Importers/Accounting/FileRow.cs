@@ -35,6 +35,9 @@ sealed class FileRow(string where)
     /// <summary>The reason for events that an earlier row of the file also has.</summary>
     public LeftOutReason Repetition { get; init; } = LeftOutReason.Duplicate;
 
+    /// <summary>Set if the row fails to state a part of its work, whose amount is therefore unknown.</summary>
+    public LeftOutReason? Omission { get; init; }
+
     /// <summary>A row with the event's location, user, project and time.</summary>
     public static FileRow Of(ImportedEvent e, double milliseconds, int objects) =>
         new(e.Location ?? e.SourceKey)

@@ -94,6 +94,8 @@ sealed class ImportAccount(string systemUser)
         _counted += new Tally(_open.IsCounted ? 1 : 0, 0, 0);
         foreach (var (reason, part) in _open.Close())
             _leftOut.Add(_open.Row, reason, part);
+        if (_open.Row.Omission is { } omission)
+            _leftOut.Add(_open.Row, omission, default);
         _open = null;
     }
 

@@ -1,4 +1,5 @@
 using Pipeline.Contracts.Events;
+using Pipeline.Importers.Spreadsheets.Rows;
 using Pipeline.Metrics;
 
 namespace Pipeline.Importers.Accounting;
@@ -13,7 +14,8 @@ sealed class PayableTimeEstimate
 
     PersonPeriods _slots = new(PauseMax),
         _durations = new(),
-        _stated = new();
+        _stated = new(),
+        _dateOnly = new();
     double _earlierMs;
 
     /// <summary>Whether the file was so large that its parts were measured separately.</summary>
@@ -40,13 +42,14 @@ sealed class PayableTimeEstimate
     /// <returns>How much of the stated time overlaps earlier rows of the same person.</returns>
     public double AddStated(ImportedEvent e, double ms)
     {
-        if (e.Data.ContainsKey(DataField.TimeUnknown.Name()))
-            return 0;
         MakeRoom();
         var (begin, end) = PeriodOf(e, ms);
-        var overlap = _stated.TicksWithin(e.UserId, begin, end);
-        _stated.Add(e.UserId, begin, end);
-        return ToMs(overlap);
+        // Invented times overlap only each other, as those of two rows with the same id do.
+        var periods = e.Data.ContainsKey(DataField.TimeUnknown.Name()) ? _dateOnly : _stated;
+        var overlap = periods.TicksWithin(e.UserId, begin, end);
+        periods.Add(e.UserId, begin, end);
+        // An event that was moved before midnight loses no pay.
+        return overlap < 2 * DayEnd.Margin.Ticks ? 0 : ToMs(overlap);
     }
 
     static bool TakesTime(ImportedEvent e) =>
@@ -68,6 +71,8 @@ sealed class PayableTimeEstimate
         // The durations only explain the result, so it stays exact without them.
         if (_durations.IsFull)
             _durations = new();
+        if (_dateOnly.IsFull)
+            (_dateOnly, IsSplit) = (new(), true);
         if (_slots.IsFull || _stated.IsFull)
             (_earlierMs, _slots, _stated, IsSplit) = (ActiveMs, new(PauseMax), new(), true);
     }

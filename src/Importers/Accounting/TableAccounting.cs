@@ -16,6 +16,12 @@ static class TableAccounting
         $"A time of more than {WorkTimeline.DurationMax.TotalHours} hours isn't paid. Check the row's dates and times."
     );
 
+    static readonly LeftOutReason MissingTime = new(
+        "missing_time",
+        "The row pays no hours, because its start, end or duration is empty. Fill in the cell and replace the import, "
+            + "or add the hours as an entry."
+    );
+
     /// <param name="isKept">Whether the row stays as an earlier release stored it.</param>
     public static FileRow Describe(ReadRow row, TimeZoneInfo zone, bool isKept = false)
     {
@@ -25,8 +31,9 @@ static class TableAccounting
                 UserId = work.UserId,
                 ProjectId = work.ProjectId,
                 At = row.Time.Begin,
-                Milliseconds = (row.Time.End - row.Time.Begin).TotalMilliseconds,
+                Milliseconds = row.LacksTime ? null : (row.Time.End - row.Time.Begin).TotalMilliseconds,
                 Objects = work.Objects,
+                Omission = row.LacksTime ? MissingTime : null,
                 Repetition = RepeatedRow,
                 Shortfall = isKept ? LeftOutReason.AlreadyImported : TooLong,
             };

@@ -15,6 +15,10 @@ static partial class GarbledText
     public static double InLatin(string word, Encoding _) =>
         Misspelled().IsMatch(word) || TooManyAccents().IsMatch(word) ? 1 : 0;
 
+    /// <summary>Also accepts units and footnotes such as <c>£ph</c> and <c>ft³</c>, which resemble garbled Polish.</summary>
+    public static bool MayBeWestern(string word, Encoding encoding) =>
+        InLatin(word, encoding) == 0 || WordWithSymbol().IsMatch(word);
+
     public static double InOtherAlphabet(string word, Encoding _) =>
         Misspelled().IsMatch(word) || MixedAlphabets().IsMatch(word) ? 1
         : word.Count(char.IsUpper) > 1 ? (word.Any(char.IsLower) ? 1 : Unusual)
@@ -51,6 +55,11 @@ static partial class GarbledText
         RegexOptions.IgnorePatternWhitespace
     )]
     private static partial Regex Misspelled();
+
+    [GeneratedRegex(
+        @"^[\x00-\x7F-[A-Za-z]]*[£¥¢±¹²³¼¾][\x00-\x7F]+$|^[\x00-\x7F]+[£¥¢§±¹³¼½¾‰•][\x00-\x7F-[A-Za-z]]*$"
+    )]
+    private static partial Regex WordWithSymbol();
 
     /// <summary>Four characters in a row that aren't ASCII, or three in a word without any ASCII letter.</summary>
     [GeneratedRegex(@"[^\x00-\x7F\u00A0…–—]{4}|^(?=[^A-Za-z]*$)(?=.*\p{L})(.*?[^\x00-\x7F\u00A0«»]){3}")]

@@ -84,7 +84,10 @@ static class LegacyEncodings
         var detected = CharsetDetector.DetectFromBytes(words.SelectMany(w => w.Append((byte)' ')).ToArray()).Detected;
         var readings = Candidates.Select(c => Read(c, words, detected)).OrderBy(r => r.Score).ToList();
         var western = readings.Single(r => r.Encoding == Windows1252);
-        var isWestern = western.Garbled <= WesternGarbledMax || western.Garbled <= readings[0].Garbled;
+        var isWestern =
+            western.Garbled <= WesternGarbledMax
+            || western.Garbled <= readings[0].Garbled
+            || western.Words.All(word => GarbledText.MayBeWestern(word, Windows1252));
         var best = isWestern ? western : readings[0];
         var next = readings.First(r => !r.Words.SequenceEqual(best.Words));
         // Most Western names are also well-formed in other Latin encodings, so that alone is no reason for doubt.

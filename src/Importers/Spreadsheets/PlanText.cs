@@ -81,7 +81,9 @@ static class PlanText
         )
             yield return All(
                 TableField.Start,
-                $"each day starts at {WorkTimeline.DayStart:hh\\:mm}, and a person's rows follow one after another"
+                $"each day starts at {WorkTimeline.DayStart:hh\\:mm} in {formats.Zone.Id}, and a person's rows "
+                    + "follow one after another; a timesheet in another time zone can show hours on another day or in "
+                    + "another month"
             );
         if (!fields.Has(TableField.Count))
             yield return All(

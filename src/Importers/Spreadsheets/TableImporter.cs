@@ -52,7 +52,7 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
             file,
             new WorkTimeline(plan.Formats.Zone, session.ReceivedAt, today)
         );
-        var writer = new RowWriter(plan, session);
+        var writer = new RowWriter(plan, legacy, session);
         await foreach (var row in plan.ReadAsync(file, cancellationToken))
             await writer.AddAsync(reader.Read(row), cancellationToken);
         await writer.CompleteAsync(cancellationToken);

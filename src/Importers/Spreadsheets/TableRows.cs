@@ -12,6 +12,9 @@ namespace Pipeline.Importers.Spreadsheets;
 /// <param name="Error">Why the item isn't a valid row.</param>
 readonly record struct TableRow(int Number, string Location, IReadOnlyList<string> Cells, string? Error = null)
 {
+    /// <summary>The cells before cleaning. Null unless they differ and earlier releases garbled the file.</summary>
+    public IReadOnlyList<string>? Uncleaned { get; init; }
+
     /// <returns>Empty if there is no such cell.</returns>
     public string At(int? index) => index < Cells.Count ? Cells[index.Value] : "";
 }
@@ -49,11 +52,17 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
         using var text = new StreamReader(file.Open());
         var head = CsvText.Rows(text).Take(HeadRows).ToList();
         var header = head.DefaultIfEmpty(new CsvRow(0, [])).MaxBy(r => fieldsIn(CheckCount(r.Cells)));
-        return Create(header.Cells, header.Number) with { Head = [.. head.Select(Clean)] };
+        return Create(header.Cells, header.Number) with { Head = [.. head.Select(row => Clean(row, file))] };
     }
 
-    static TableRow Clean(CsvRow row) =>
-        new(row.Number, $"row {row.Number}", Array.ConvertAll(row.Cells, CellText.Clean));
+    static TableRow Clean(CsvRow row, ImportFile file) => Clean(row.Number, $"row {row.Number}", row.Cells, file);
+
+    static TableRow Clean(int number, string location, string[] written, ImportFile file)
+    {
+        var cells = Array.ConvertAll(written, CellText.Clean);
+        var isNeeded = file.TextEncoding?.Garble is not null && !cells.SequenceEqual(written);
+        return new(number, location, cells) { Uncleaned = isNeeded ? written : null };
+    }
 
     static TableRows Create(IReadOnlyList<string> columns, int? header) =>
         columns.FirstOrDefault(c => c.Length > NameCharactersMax) is { } name
@@ -75,7 +84,7 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (row.Number > header)
-                yield return Clean(row);
+                yield return Clean(row, file);
         }
     }
 
@@ -90,8 +99,11 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
             var cells = new string[indexes.Count];
             Array.Fill(cells, "");
             foreach (var (column, text) in row.Cells)
-                cells[indexes[column]] = CellText.Clean(text);
-            yield return new TableRow(row.Number, row.Location, cells, row.Error);
+                cells[indexes[column]] = text;
+            yield return Clean(row.Number, row.Location, cells, file) with
+            {
+                Error = row.Error,
+            };
         }
     }
 

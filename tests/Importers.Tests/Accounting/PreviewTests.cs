@@ -62,6 +62,50 @@ public sealed class PreviewTests : IAsyncLifetime
             "rounded-"
         );
 
+    [Fact]
+    public async Task A_log_of_start_times_is_paid_by_active_time()
+    {
+        var rows = Enumerable.Range(0, 31).Select(i => $"\nlog-ada,log,t{i},2026-11-02 09:{i:00}:00");
+        var result = await CheckAsync(
+            $"user,project,task,started_at{string.Concat(rows)}",
+            "default_status=submit",
+            "log-"
+        );
+        Assert.Equal(1810 / 3600.0, result.Counted.Hours, 1e-6);
+        Assert.DoesNotContain(result.LeftOut, e => e.NeedsAttention);
+    }
+
+    [Fact]
+    public async Task Two_rows_with_the_same_id_and_only_a_date_share_their_time()
+    {
+        const string Row = "\n7,twice-ada,twice,2026-11-02,2";
+        var result = await CheckAsync($"Id,Name,Project,Date,Hours,Boxes{Row},10{Row},20", "id=Id", "twice-");
+        Assert.Equal(2, result.Counted.Hours);
+    }
+
+    [Fact]
+    public async Task Work_that_ends_at_midnight_stays_in_its_month()
+    {
+        var result = await CheckAsync(
+            """
+            Name,Project,Task,Date,Start,End,Hours,Boxes
+            late-ada,late,t1,2026-11-30,,,16,97
+            late-bob,late,t2,2026-11-30,16:00,00:00,,3
+            late-cy,late,t3,2026-11-30,,,4.1,7
+            late-cy,late,t4,2026-11-30,,,11.9,7
+            late-cy,late,t5,2026-11-30,,,0,5
+            late-di,late,t6,2026-11-30,23:45,00:00,0.5,1
+            """,
+            "time_zone=Asia/Shanghai&default_status=submit",
+            "late-"
+        );
+        Assert.Empty(result.LeftOut);
+        const string November = "from=2026-11-01&to=2026-11-30&tz=Asia/Shanghai&project_id=late";
+        var total = (await _pipeline.GetAsync($"stats/timesheet/summary?{November}")).GetProperty("total");
+        double Sum(string name) => total.GetProperty(name).GetDouble();
+        Assert.Equal((40.5, 120, 6), (Sum("payable_hours"), Sum("annotations_completed"), Sum("tasks_submitted")));
+    }
+
     [Theory]
     [InlineData("01-stream")]
     [InlineData("02-boxes-and-edits")]

@@ -93,6 +93,41 @@ public sealed class ReconciliationTests
         Assert.Equal(hours, Balanced(import.Session.Account.Reconcile()).Counted.Hours);
     }
 
+    [Theory]
+    [InlineData("Date,Start,End", "2026-11-16,09:00,", true)]
+    [InlineData("Date,Start,End", "2026-11-16,,17:00", true)]
+    [InlineData("Date,Start,End,Boxes", "2026-11-16,09:00,,5", true)]
+    [InlineData("Date,Start,End,Boxes", "2026-11-16,,,5", true)]
+    [InlineData("Start,End", "2026-11-16 09:00,", true)]
+    [InlineData("Date,Start,Hours", "2026-11-16,09:00,", true)]
+    [InlineData("Date,Hours,Boxes", "2026-11-16,,5", true)]
+    [InlineData("Date,Hours,Boxes", "2026-11-16,n/a,5", true)]
+    [InlineData("Date,Hours,Boxes", "2026-11-16,0,5", false)]
+    [InlineData("Date,Hours,Boxes", "2026-11-16,,", false)]
+    [InlineData("Date,Start,End", "2026-11-16,,", false)]
+    [InlineData("Date,Boxes", "2026-11-16,5", false)]
+    [InlineData("Task,Status,Started at,Finished at", "t1,in progress,2026-11-16 09:00,", false)]
+    public async Task Work_without_its_time_needs_attention(string header, string row, bool isMissing)
+    {
+        var import = await ImportAsync($"{header}\n{row}", Ada);
+        Assert.Null(import.Problem);
+        var result = Balanced(import.Session.Account.Reconcile());
+        Assert.Equal(result.InFile.Objects, result.Counted.Objects);
+        Assert.Equal(
+            isMissing ? ["missing_time ada 2026-11-16"] : [],
+            import.Session.Uncounted.Select(u => $"{u.Reason} {u.UserId} {u.At:yyyy-MM-dd}")
+        );
+        Assert.All(import.Session.Uncounted, u => Assert.Equal((null, 0), (u.Hours, result.Counted.Hours)));
+    }
+
+    [Fact]
+    public async Task Rows_with_only_a_date_name_their_time_zone_without_a_warning()
+    {
+        var import = await ImportAsync("Date,Hours\n2026-11-30,9", Ada);
+        Assert.Contains("08:00 in UTC", import.Column("start").ToString(), StringComparison.Ordinal);
+        Assert.Empty(import.Warnings);
+    }
+
     [Fact]
     public void A_long_list_of_rejected_rows_ends_with_their_sum()
     {

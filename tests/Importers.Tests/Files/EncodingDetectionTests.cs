@@ -66,6 +66,7 @@ public sealed class EncodingDetectionTests
 
     [Theory]
     [InlineData("windows-1250", "Jiří Dvořák")]
+    [InlineData("windows-1250", "Michał,Łukasz")]
     [InlineData("windows-1254", "Ayşe Yılmaz,Çağrı")]
     public async Task Names_that_may_be_Western_get_a_warning_with_the_parameter(string encoding, string names)
     {
@@ -78,6 +79,17 @@ public sealed class EncodingDetectionTests
         );
         var (text, chosen) = await ReadAsync(bytes, encoding);
         Assert.Equal((table, null), (text, chosen.Warning));
+    }
+
+    [Theory]
+    [InlineData("Muñoz,Søren,£ph")]
+    [InlineData("Muñoz,Søren,ft³")]
+    [InlineData("£PH")]
+    [InlineData("Zoë,Rate£,Hours¹,[yd³],1¼hrs")]
+    public async Task Units_and_footnotes_stay_Western(string words)
+    {
+        var table = Table(words.Split(','));
+        Assert.Equal(table, (await ReadAsync(LegacyEncodings.Windows1252.GetBytes(table))).Text);
     }
 
     [Fact]

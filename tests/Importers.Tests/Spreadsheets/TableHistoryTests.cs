@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Npgsql;
 using Pipeline.Contracts.Events;
 using Pipeline.Hosting.Privacy;
+using Pipeline.Importers.Files;
 using Pipeline.Importers.Publishing;
 using Pipeline.Importers.Spreadsheets.History;
 using Pipeline.Operations.Erasure;
@@ -136,7 +137,8 @@ public sealed class TableHistoryTests
                 Ids("recorded_rows"),
                 "default"
             );
-            var result = await ImportAsync(table, (string)pinned["query"]!, history: History(store.Pool));
+            var bytes = EncodingNames.Find((string?)pinned["encoding"] ?? "utf-8")!.GetBytes(table);
+            var result = await ImportAsync(bytes, (string)pinned["query"]!, history: History(store.Pool));
             var added = result with
             {
                 Events = [.. result.Events.Where(e => !ImportBatchWriter.IdsOf("table", e).Any(ids.Contains))],

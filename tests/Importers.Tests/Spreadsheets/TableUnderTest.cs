@@ -78,6 +78,7 @@ static class TableUnderTest
         if (new TableImporter().Configure(QueryHelpers.ParseQuery(query), out var importer) is { } invalid)
             return new Imported(invalid, [], [], session);
         var (file, problem) = await ImportFile.ReadAsync(new MemoryStream(table), 100_000_000, default);
+        session.Encoding = file?.TextEncoding;
         await using (file)
             problem ??= await importer.ReadAsync(file!, session, default);
         await session.FlushAsync(default);

@@ -9,19 +9,19 @@ public sealed class TimesheetTests
 
     [Theory]
     // Columns of midnights
-    [InlineData("Date,Start,End,Boxes\n2026-12-01,16:00,00:00,40", 8, 40, "12-02 00:00")]
+    [InlineData("Date,Start,End,Boxes\n2026-12-01,16:00,00:00,40", 8, 40, "12-01 23:59")]
     [InlineData("Date,Start,End\n2026-12-01,00:00,08:00", 8, 0, "12-01 08:00")]
     [InlineData(
         "Start date,Start time,End date,End time,Duration\n2026-12-01,16:00:00,2026-12-02,00:00:00,08:00:00",
         8,
         0,
-        "12-02 00:00"
+        "12-01 23:59"
     )]
-    [InlineData("Start,End,Boxes\n2026-12-01 18:00,2026-12-02 00:00,30", 6, 30, "12-02 00:00")]
+    [InlineData("Start,End,Boxes\n2026-12-01 18:00,2026-12-02 00:00,30", 6, 30, "12-01 23:59")]
     [InlineData("Date,Start,End,Hours\n2026-12-01,00:00,00:00,3", 3, 0, "12-01 11:00")]
     [InlineData("Date,Start,Hours\n2026-12-01 00:00:00,09:00,3", 3, 0, "12-01 12:00")]
     // Times of day
-    [InlineData("Date,Start,End\n2026-12-01,16:00,24:00", 8, 0, "12-02 00:00")]
+    [InlineData("Date,Start,End\n2026-12-01,16:00,24:00", 8, 0, "12-01 23:59")]
     [InlineData("Date,Start,End\n2026-12-01,9.00,17.30", 8.5, 0, "12-01 17:30")]
     [InlineData("Date,Start,End\n2026-12-01,22.00,0.30", 2.5, 0, "12-02 00:30")]
     [InlineData("Date,Start,End\n2026-12-01,9am,5 PM", 8, 0, "12-01 17:00")]

@@ -34,7 +34,10 @@ static class TaskStates
             InProgress => [("start", false)],
             ToDo => [("create", false)],
             // The type is part of the event's id, and earlier releases kept these words as they were written.
-            _ when EventWords.Task.Find(status) is "resubmit" or "prefill" or "reopen" or "delete" => [(status, false)],
+            _ when EventWords.Task.Find(status) is "resubmit" or "prefill" or "reopen" or "delete" or "review_fix" =>
+            [
+                (status, false),
+            ],
             // Unknown words are kept, as in the event contract.
             _ => [(EventWords.Task.Find(status) ?? status, false)],
         };

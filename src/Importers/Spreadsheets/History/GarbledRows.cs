@@ -1,3 +1,4 @@
+using System.Text;
 using Pipeline.Importers.Spreadsheets.Cells;
 using Pipeline.Importers.Spreadsheets.Rows;
 
@@ -7,7 +8,8 @@ namespace Pipeline.Importers.Spreadsheets.History;
 /// Finds rows that were imported before their file's encoding was supported. Their names were garbled, so they have
 /// other keys.
 /// </summary>
-sealed class GarbledRows(TableMapping mapping, ImportSession session)
+/// <param name="columns">The columns under each reading.</param>
+sealed class GarbledRows(TableMapping mapping, IReadOnlyList<TableColumns> columns, ImportSession session)
 {
     const string Advice = "To correct the names, take back the earlier import, and send the file again.";
 
@@ -18,9 +20,11 @@ sealed class GarbledRows(TableMapping mapping, ImportSession session)
             return;
         var candidates = (
             from row in rows.Index()
+            let cells = row.Item.Source.Uncleaned?.Select(cell => CellText.Clean(garble(cell))).ToArray()
             from reading in row.Item.Earlier.Prepend(row.Item)
             where reading.Work is not null
-            let garbled = Garble(reading, garble)
+            from fields in cells is null ? columns.Take(1) : columns
+            let garbled = Garble(reading, garble, field => fields.Cell(field, cells ?? []))
             where garbled.Work != reading.Work
             select (
                 row.Index,
@@ -52,11 +56,16 @@ sealed class GarbledRows(TableMapping mapping, ImportSession session)
         }
     }
 
-    ReadRow Garble(ReadRow row, Func<string, string> garble)
+    /// <param name="garbledCell">
+    /// A cell that was garbled before it was cleaned, and so kept a dash or a full-width space. It may be empty.
+    /// </param>
+    ReadRow Garble(ReadRow row, Func<string, string> garble, Func<TableField, string> garbledCell)
     {
         // A parameter's value doesn't come from the file.
         string? Text(TableField field, string? text) =>
-            text is null || text == mapping.DefaultOf(field) ? text : CellText.Clean(garble(text));
+            garbledCell(field) is var cell && !Ascii.IsValid(cell) ? cell
+            : text is null || text == mapping.DefaultOf(field) ? text
+            : CellText.Clean(garble(text));
         var work = row.Work!;
         work = work with
         {

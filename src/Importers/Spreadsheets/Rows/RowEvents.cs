@@ -40,9 +40,16 @@ static class RowEvents
         }
     }
 
-    /// <summary>A row with only a timestamp is a log entry, which is paid by active time like any other event.</summary>
+    /// <summary>A row with only a start or an end is a log entry, which is paid by active time like any event.</summary>
     public static bool StatesTime(ReadRow row) =>
-        row is { IsStated: true, Work: { Milliseconds: not null } or { Start: not null } or { HasOnlyDate: true } };
+        row.IsStated
+        && (
+            row.LacksTime
+            || row.Work
+                is { Milliseconds: not null }
+                    or { Start: not null, End.TimeOfDay: not null }
+                    or { HasOnlyDate: true }
+        );
 
     static bool HasHeartbeats(WorkEntry work, TimeSpan duration) =>
         (work.Objects == 0 || duration / work.Objects > HeartbeatInterval) && duration <= WorkTimeline.DurationMax;

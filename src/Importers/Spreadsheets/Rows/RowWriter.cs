@@ -6,13 +6,14 @@ using Pipeline.Sinks.Names;
 namespace Pipeline.Importers.Spreadsheets.Rows;
 
 /// <summary>Compares rows with earlier imports, one chunk at a time, and adds their events to the session.</summary>
-sealed class RowWriter(TablePlan plan, ImportSession session)
+sealed class RowWriter(TablePlan plan, IReadOnlyList<TablePlan> legacy, ImportSession session)
 {
     const int ChunkRowsMax = 1000,
         ChunkCharactersMax = 4 * 1024 * 1024;
 
     readonly DayPlanner _days = new(plan.Formats.Zone, session);
-    readonly GarbledRows _garbled = new(plan.Mapping, session);
+    readonly GarbledRows _garbled = new(plan.Mapping, [plan.Fields, .. legacy.Select(old => old.Fields)], session);
+    readonly MissingTimeCheck _missingTime = new(plan);
     readonly LongRowCheck _longRows = new(plan);
     readonly Dictionary<ImportWarning, (string First, int Rows)> _warnings = [];
     readonly List<ReadRow> _chunk = [];
@@ -75,6 +76,7 @@ sealed class RowWriter(TablePlan plan, ImportSession session)
 
     List<ImportedEvent> Accept(ReadRow row)
     {
+        row = row with { LacksTime = _missingTime.LacksTime(row) };
         var stated = TableAccounting.Describe(row, plan.Formats.Zone);
         if (row.Error is { } error)
             session.Reject(stated, error.Reason, error.Detail);
@@ -94,7 +96,7 @@ sealed class RowWriter(TablePlan plan, ImportSession session)
             session.Ignore(
                 stated,
                 "rows without objects, time and task",
-                stated.Milliseconds > 0 ? stated.Shortfall : null
+                stated.Milliseconds > 0 ? stated.Shortfall : stated.Omission
             );
         return events;
     }

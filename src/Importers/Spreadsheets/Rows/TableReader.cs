@@ -28,6 +28,11 @@ sealed record ReadRow(TableRow Source)
     /// <summary>False for a row that an earlier release stored, which is still paid by active time.</summary>
     public bool IsStated { get; init; } = true;
 
+    /// <summary>Whether the row should state its working time, but doesn't. It then pays nothing.</summary>
+    public bool LacksTime { get; init; }
+
+    public TimeZoneInfo Zone { get; init; } = TimeZoneInfo.Utc;
+
     public string Key { get; init; } = "";
 
     public string? AlternateKey { get; init; }
@@ -50,7 +55,7 @@ sealed record ReadRow(TableRow Source)
             .Select(e =>
                 e with
                 {
-                    At = Place?.Move(e.At) ?? e.At,
+                    At = DayEnd.KeepBefore(this, Place?.Move(e.At) ?? e.At),
                     Location = Source.Location,
                     AlternateKey = AlternateKey is null ? null : AlternateKey + e.SourceKey[Key.Length..],
                 }
@@ -94,7 +99,7 @@ sealed class TableReader(TablePlan plan, IReadOnlyList<TablePlan> legacy, Import
     ReadRow ReadOwn(TableRow written)
     {
         var (source, ignored) = _layout.Read(written);
-        var row = new ReadRow(source) { Reading = plan.Mapping.Reading };
+        var row = new ReadRow(source) { Reading = plan.Mapping.Reading, Zone = plan.Formats.Zone };
         if (source.Error is not null)
             return row with { Error = new RowError("unreadable_row", source.Error) };
         var work = _reader.Read(source.Cells, out var error);
