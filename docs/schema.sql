@@ -98,6 +98,7 @@ CREATE TABLE control.connectors (
     error_detail text,
     owner uuid,
     lease_until timestamp with time zone,
+    undos_seen bigint NOT NULL DEFAULT 0,
     PRIMARY KEY (tenant, name)
 );
 
@@ -217,6 +218,16 @@ CREATE TABLE control.floods (
     PRIMARY KEY (tenant)
 );
 
+-- The ids of the events that each upload contains.
+CREATE TABLE control.import_events (
+    chunk bigint NOT NULL GENERATED ALWAYS AS IDENTITY,
+    import_id uuid NOT NULL,
+    event_ids uuid[] NOT NULL,
+    days date[] NOT NULL,
+    PRIMARY KEY (chunk)
+);
+CREATE INDEX import_events_import ON control.import_events (import_id);
+
 -- What an importer remembers between imports.
 CREATE TABLE control.import_notes (
     occurred_at timestamp with time zone NOT NULL,
@@ -240,9 +251,37 @@ CREATE TABLE control.imported_rows (
     is_reservation boolean NOT NULL,
     tenant text COLLATE "C" NOT NULL,
     user_id text COLLATE "C" NOT NULL,
+    pauses timestamp with time zone[] NOT NULL DEFAULT '{}'::timestamp with time zone[],
     PRIMARY KEY (row_id, tenant)
 );
 CREATE INDEX imported_rows_user ON control.imported_rows (tenant, user_id, day);
+
+-- Uploaded files and manual entries.
+CREATE TABLE control.imports (
+    import_id uuid NOT NULL,
+    received_at timestamp with time zone NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    source text COLLATE "C" NOT NULL,
+    file text,
+    format text,
+    sender text,
+    reason text,
+    active_at timestamp with time zone,
+    finished_at timestamp with time zone,
+    user_ids text[] NOT NULL DEFAULT '{}'::text[],
+    first_at timestamp with time zone,
+    last_at timestamp with time zone,
+    totals json,
+    rejected_rows integer NOT NULL DEFAULT 0,
+    replaced_by uuid,
+    corrects uuid,
+    original uuid,
+    PRIMARY KEY (import_id),
+    UNIQUE (tenant, received_at)
+);
+CREATE INDEX imports_corrects ON control.imports (corrects) WHERE corrects IS NOT NULL;
+CREATE INDEX imports_original ON control.imports (original) WHERE original IS NOT NULL;
+CREATE INDEX imports_unfinished ON control.imports (tenant) WHERE finished_at IS NULL;
 
 -- Records that Kafka lost, and who acknowledged the loss.
 CREATE TABLE control.incidents (
@@ -627,6 +666,89 @@ CREATE TABLE control.tuning_steps (
     PRIMARY KEY (at, process)
 );
 
+-- Rejected rows and uncounted hours of uploads.
+CREATE TABLE control.uncounted_work (
+    uncounted_id uuid NOT NULL,
+    import_id uuid NOT NULL,
+    from_at timestamp with time zone NOT NULL,
+    until_at timestamp with time zone NOT NULL,
+    closed_at timestamp with time zone,
+    hours double precision,
+    rows integer NOT NULL DEFAULT 1,
+    tenant text COLLATE "C" NOT NULL,
+    user_id text COLLATE "C",
+    project_id text COLLATE "C",
+    received_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    day date,
+    objects integer,
+    location text NOT NULL DEFAULT ''::text,
+    reason text NOT NULL DEFAULT ''::text,
+    detail text,
+    found_in uuid[] NOT NULL DEFAULT '{}'::uuid[],
+    resolved_in uuid[] NOT NULL DEFAULT '{}'::uuid[],
+    PRIMARY KEY (uncounted_id)
+);
+CREATE INDEX uncounted_work_open ON control.uncounted_work (tenant, until_at) WHERE closed_at IS NULL;
+
+-- Events that were taken back, whose old copies are dropped.
+CREATE TABLE control.undone_events (
+    event_id uuid NOT NULL,
+    received_from timestamp with time zone NOT NULL,
+    received_until timestamp with time zone NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    PRIMARY KEY (event_id, tenant, received_until)
+);
+
+-- Requests to take back imported events.
+CREATE TABLE control.undos (
+    undo_id uuid NOT NULL,
+    import_id uuid,
+    requested_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    occurred_from timestamp with time zone,
+    occurred_to timestamp with time zone,
+    received_until timestamp with time zone,
+    finished_at timestamp with time zone,
+    points_tried_at timestamp with time zone,
+    events_removed bigint NOT NULL DEFAULT 0,
+    events_kept bigint NOT NULL DEFAULT 0,
+    tenant text COLLATE "C" NOT NULL,
+    source text COLLATE "C" NOT NULL,
+    state text NOT NULL DEFAULT 'pending'::text,
+    error text,
+    user_ids text[],
+    event_ids uuid[],
+    days date[] NOT NULL DEFAULT '{}'::date[],
+    PRIMARY KEY (undo_id),
+    CHECK (state = ANY (ARRAY['pending'::text, 'done'::text, 'rejected'::text]))
+);
+CREATE UNIQUE INDEX undos_import ON control.undos (import_id) WHERE state <> 'rejected'::text;
+
+-- The rows of uploaded tables, for comparisons and corrections.
+CREATE TABLE control.upload_rows (
+    import_id uuid NOT NULL,
+    row_id uuid NOT NULL,
+    digest uuid NOT NULL,
+    id_digest uuid,
+    received_at timestamp with time zone NOT NULL,
+    begins_at timestamp with time zone NOT NULL,
+    ends_at timestamp with time zone NOT NULL,
+    day date NOT NULL,
+    objects integer NOT NULL,
+    has_times boolean NOT NULL,
+    is_changed boolean NOT NULL,
+    is_unlisted boolean NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    user_id text COLLATE "C" NOT NULL,
+    project_id text COLLATE "C" NOT NULL,
+    location text NOT NULL,
+    time_zone text NOT NULL,
+    event_ids uuid[] NOT NULL
+);
+CREATE INDEX upload_rows_import ON control.upload_rows (import_id);
+CREATE INDEX upload_rows_row ON control.upload_rows (row_id);
+CREATE INDEX upload_rows_user ON control.upload_rows (tenant, user_id, day);
+ALTER TABLE control.upload_rows REPLICA IDENTITY FULL;
+
 -- Imported batches that wait until Kafka is available.
 CREATE TABLE control.waiting_batches (
     id bigint NOT NULL GENERATED ALWAYS AS IDENTITY,
@@ -675,8 +797,12 @@ CREATE TABLE rev_1.activity (
     save_times bytea,
     fps bytea,
     slots bit(270) NOT NULL DEFAULT repeat('0'::text, 270)::bit(270),
-    since bigint
+    since bigint,
+    time_kind smallint,
+    stated_us bigint,
+    stated_times bytea
 ) WITH (fillfactor=80);
+CREATE INDEX activity_stated ON rev_1.activity (tenant, user_id, bucket) WHERE time_kind = ANY (ARRAY[1, 2]);
 CREATE INDEX activity_user ON rev_1.activity (tenant, user_id, project_id, bucket);
 ALTER TABLE rev_1.activity REPLICA IDENTITY FULL;
 

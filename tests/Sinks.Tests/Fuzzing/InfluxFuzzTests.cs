@@ -95,7 +95,7 @@ public sealed class InfluxFuzzTests
                 Assert.Equal(plain.Keys, asked.Keys);
                 Assert.Equal(plain["q"], asked["q"]);
                 using var given = JsonDocument.Parse(asked["params"]);
-                Assert.Equal(LineProtocol.TagAsStored(text), given.RootElement.GetProperty("tag_value").GetString());
+                Assert.Equal(LineProtocol.TagAsStored(text), given.RootElement.GetProperty("user_id").GetString());
                 return true;
             },
             inputs: 300

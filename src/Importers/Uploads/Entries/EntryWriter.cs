@@ -131,6 +131,7 @@ sealed class EntryWriter(
         {
             Work = work,
             Time = time,
+            Zone = zone,
             Key = work.Id!,
         };
         try

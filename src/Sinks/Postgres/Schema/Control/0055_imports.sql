@@ -62,6 +62,7 @@ CREATE TABLE upload_rows (
     -- The events that carry the row's hours and objects, and then the id of its reservation.
     event_ids   uuid[] NOT NULL
 );
+ALTER TABLE upload_rows REPLICA IDENTITY FULL;
 CREATE INDEX upload_rows_row ON upload_rows (row_id);
 CREATE INDEX upload_rows_import ON upload_rows (import_id);
 CREATE INDEX upload_rows_user ON upload_rows (tenant, user_id, day);
