@@ -118,6 +118,7 @@ public sealed class TimesheetTests
     [InlineData("Date,In,Out\n2026-12-01,9:00,17:00\n2026-12-02,9:00,", "", 8, "missing_time", "row 3")]
     [InlineData("Date,Start,End,Hours\n2026-12-01,9:00,15:00,0.25", "", 0.25, "duration_differs", "duration=")]
     [InlineData("Date,Start,End,Hours\n2026-12-01,9:00,12:00,5", "", 5, "duration_differs", "duration=")]
+    [InlineData("Date,Start,End,Hours\n2026-12-01,9:00,12:00,3\n2026-12-01,,,4", "", 4, "mixed_times", "row 3")]
     [InlineData("Date,Type,Start,End\n2026-12-01,Remote,9:00,17:00", "", 8, "rows_are_objects", "hours_type=Type")]
     [InlineData("Start,End\n2026-12-01 09:00,2026-12-01 17:00", "", 8, "rows_are_objects", "default_count=0")]
     [InlineData("Date,Hours,Kommen\n2026-12-01,8,09:15", "", 8, "unused_column", "start=Kommen")]

@@ -75,13 +75,17 @@ public sealed class KilledUndoTests : IDisposable
         );
         // The erasure can also delete the points of work that arrives while it runs.
         foreach (var user in People.Except([Erased]))
-            Assert.Equal(
-                await pipeline.Database.ValueAsync<long>(
-                    "SELECT count(*) FROM pipeline.events WHERE user_id = $1",
-                    user
-                ),
-                (await pipeline.Influx!.CountsAsync("user_id")).GetValueOrDefault(user)
+        {
+            var rows = await pipeline.Database.ValueAsync<long>(
+                "SELECT count(*) FROM pipeline.events WHERE user_id = $1",
+                user
             );
+            await Until.DoneAsync(
+                $"InfluxDB has {rows} points of {user}",
+                async () => (await pipeline.Influx!.CountsAsync("user_id")).GetValueOrDefault(user),
+                points => points == rows
+            );
+        }
 
         await processors.StopAsync(TimeSpan.FromMinutes(1));
         await RestoreAsync(pipeline.Database, restored);

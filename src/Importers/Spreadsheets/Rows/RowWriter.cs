@@ -15,6 +15,7 @@ sealed class RowWriter(TablePlan plan, IReadOnlyList<TablePlan> legacy, ImportSe
     readonly GarbledRows _garbled = new(plan.Mapping, [plan.Fields, .. legacy.Select(old => old.Fields)], session);
     readonly MissingTimeCheck _missingTime = new(plan);
     readonly LongRowCheck _longRows = new(plan);
+    readonly MixedTimesCheck _mixedTimes = new();
     readonly Dictionary<ImportWarning, (string First, int Rows)> _warnings = [];
     readonly List<ReadRow> _chunk = [];
     int _characters;
@@ -34,6 +35,8 @@ sealed class RowWriter(TablePlan plan, IReadOnlyList<TablePlan> legacy, ImportSe
             session.Warn(reason, $"{detail} This applies to {first}{(rows > 1 ? $" and {rows - 1} more" : "")}.");
         foreach (var (reason, detail) in _longRows.Warnings())
             session.Warn(reason, detail);
+        if (_mixedTimes.Warning is { } mixed)
+            session.Warn(mixed.Reason, mixed.Detail);
     }
 
     async Task FlushAsync(CancellationToken cancellationToken)
@@ -85,6 +88,7 @@ sealed class RowWriter(TablePlan plan, IReadOnlyList<TablePlan> legacy, ImportSe
         if (row.Work is not { } work)
             return [];
         _longRows.Add(row);
+        _mixedTimes.Add(row);
         if (row.Warning is { } warning)
             Warn(row, warning);
         session.SetName(NamedKind.User, work.UserId, plan.Fields.Cell(TableField.UserName, row.Source.Cells));
