@@ -106,4 +106,41 @@ public sealed class EntryTests
         await team.ImportAsync(Sheet);
         Assert.Equal((14, 0), (await team.HoursAsync(), (await team.ListAsync("imports/uncounted")).Length));
     }
+
+    [Fact]
+    public async Task An_entry_for_an_undone_correction_keeps_the_row_out()
+    {
+        var team = await CreateAsync();
+        await team.ImportAsync(Sheet);
+        await team.UndoAsync($"{(await team.OkAsync("POST", Entries, Entry(2, await ReplacesAsync(team))))["id"]}");
+        var item = Assert.Single(await team.ListAsync("imports/uncounted"));
+        await team.OkAsync("POST", Entries, Entry(3, ("resolves", item["id"])));
+        await team.ImportAsync(Sheet);
+        Assert.Equal(5, await team.HoursAsync());
+    }
+
+    [Fact]
+    public async Task Correcting_a_row_without_hours_closes_its_item()
+    {
+        var team = await CreateAsync();
+        await team.ImportAsync(WithIds + "1,ada,streets,2025-11-03,,30\n2,bo,streets,2025-11-04,1,5");
+        Assert.Equal("missing_time", Fields(Assert.Single(await team.ListAsync("imports/uncounted")), "reason"));
+        await team.OkAsync("POST", Entries, Entry(8, await ReplacesAsync(team)));
+        Assert.Equal((9, 0), (await team.HoursAsync(), (await team.ListAsync("imports/uncounted")).Length));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("id=")]
+    public async Task A_file_that_fills_in_hours_also_replaces_the_entry_that_supplied_them(string query)
+    {
+        static string File(string hours) =>
+            WithIds + $"1,ada,streets,2025-11-03,{hours},30\n2,bo,streets,2025-11-04,1,5";
+        var team = await CreateAsync();
+        await team.ImportAsync(File(""), query);
+        var item = Assert.Single(await team.ListAsync("imports/uncounted"));
+        await team.OkAsync("POST", Entries, Entry(7, ("resolves", item["id"])));
+        await team.ImportAsync(File("8"), $"replace={Proposed(await team.PreviewAsync(File("8"), query))}&{query}");
+        Assert.Equal(9, await team.HoursAsync());
+    }
 }

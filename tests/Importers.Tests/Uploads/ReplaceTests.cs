@@ -239,4 +239,14 @@ public sealed class ReplaceTests
         await team.ImportAsync(Hours + Eight, $"replace={id}");
         Assert.Equal((8, false), (await team.HoursAsync(), await team.HasUnfinishedAsync()));
     }
+
+    [Fact]
+    public async Task Ids_that_start_again_in_the_next_month_warn_but_propose_nothing()
+    {
+        const string File = WithIds + "1,ada,streets,2025-11-03,8,5\n2,ada,streets,2025-11-04,8,5";
+        var team = await CreateAsync();
+        await team.ImportAsync(File, "file_name=hours.csv");
+        var preview = await team.PreviewAsync(File.Replace("-11-", "-12-"), "file_name=hours.csv");
+        Assert.Equal(("changed_rows", ""), (Warnings(preview), Proposed(preview)));
+    }
 }

@@ -71,7 +71,13 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
     /// <summary>Sends a request that must succeed, and waits until its events are stored.</summary>
     public async Task<JsonNode> OkAsync(string method, string path, object? body = null)
     {
-        var response = await SendAsync(method, path, body);
+        var response = await Until.DoneAsync(
+            "no undo is pending",
+            () => SendAsync(method, path, body),
+            r =>
+                (r.Status != 202 || !r.Text.Contains("\"undoing\"", StringComparison.Ordinal))
+                && !r.Text.Contains("\"undo_pending\"", StringComparison.Ordinal)
+        );
         Assert.True(response.Status < 300, $"{method} {path}: {response.Status} {response.Text}");
         if (method == "POST" && !path.Contains("dry_run", StringComparison.Ordinal))
             await Stores.StoredToTheEndAsync();

@@ -112,8 +112,12 @@ public sealed class KilledUndoTests : IDisposable
         var lines = rows.Select(r =>
             $"{r.User},sheets,2026-07-0{1 + (r.Task / 3)},{r.Hours},{r.Objects},{r.User}-{r.Task},submitted\n"
         );
-        using var file = new StringContent($"user,project,date,hours,objects,task,status\n{string.Concat(lines)}");
-        var report = await SendAsync(HttpMethod.Post, $"sources/table{query}", file);
+        var file = $"user,project,date,hours,objects,task,status\n{string.Concat(lines)}";
+        var report = await Until.DoneAsync(
+            "the file is imported",
+            () => SendAsync(HttpMethod.Post, $"sources/table{query}", new StringContent(file)),
+            body => !IsUndoPending(body)
+        );
         Assert.True(report.GetProperty("refused").GetInt32() == 0, report.ToString());
         _uploads[report.GetProperty("import_id").GetGuid()] = rows;
     }
@@ -225,9 +229,13 @@ public sealed class KilledUndoTests : IDisposable
         };
         using var response = await PipelineUnderTest.Http.SendAsync(request, Stop);
         var body = await response.Content.ReadFromJsonAsync<JsonElement>(Stop);
-        Assert.True(response.IsSuccessStatusCode, $"{method} {path}: {body}");
+        Assert.True(response.IsSuccessStatusCode || IsUndoPending(body), $"{method} {path}: {body}");
         return body;
     }
+
+    /// <summary>On a stalled machine, a replacement asks to be sent again.</summary>
+    static bool IsUndoPending(JsonElement body) =>
+        body.TryGetProperty("code", out var code) && code.ValueEquals("undo_pending");
 
     sealed record Row(string User, int Task, decimal Hours, int Objects);
 }

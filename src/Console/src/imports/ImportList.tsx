@@ -118,7 +118,8 @@ function stateOf({ state, undo_error, replaced_by, events_kept }: Import): [tone
       events_kept ? 'Work that also arrived in another way was kept.' : '',
     ];
   if (undo_error) return ['bad', 'Undo rejected', "It couldn't be undone, so its work still counts."];
-  if (state === 'unfinished') return ['warn', 'Unfinished', 'Only part of it may count. Import it again, or undo it.'];
+  if (state === 'unfinished')
+    return ['warn', 'Unfinished', 'Only part of it may count, and work that it replaces may be gone. Import it again.'];
   return [state === 'imported' ? 'good' : 'accent', formatCode(state)];
 }
 
@@ -133,7 +134,7 @@ function UndoDialog({ item, onUndo, onClose }: { item: Import; onUndo: () => voi
       </p>
       <p>
         {item.reason
-          ? "If this entry corrected or removed a row, that row doesn't come back until you import its file again."
+          ? 'If this entry corrected or removed a row, that row is listed as not counted until you import its file again.'
           : "Work that another import also has stays, and so do entries made by hand. A file that this one replaced doesn't come back. You can import both files again."}
       </p>
     </Confirm>

@@ -40,8 +40,9 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
   const [choices, setChoices] = useState<Record<string, boolean>>({});
   const found = addition.data?.changes;
   const replace = found?.replaces.map(({ id }) => id).join();
-  // Rows that the file lacks go only if the user chooses that, because the file may be meant as an addition.
-  const isReplacing = !!replace && (choices[replace] ?? (!!found?.changed_rows && !found.missing_rows));
+  // A file that lacks earlier rows, or repeats none of them, may be meant as an addition.
+  const isCorrection = !!found?.changed_rows && !!found.unchanged_rows && !found.missing_rows;
+  const isReplacing = !!replace && (choices[replace] ?? isCorrection);
   const replacement = useDryRun(file, isReplacing ? { ...settings, replace } : null);
   const preview = isReplacing ? replacement : addition;
   const [report, error] = [preview.data, preview.error as ApiError | undefined];

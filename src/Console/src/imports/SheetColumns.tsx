@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { useRef } from 'preact/hooks';
 import { Card } from '../ui/Card';
 import { FIELDS, type Settings } from './settings';
 import type { Sheet } from './usePreview';
@@ -18,6 +19,7 @@ const OBVIOUS = /^(text|not used|not read yet|empty)/;
 /** The first rows of a table, with a picker above each column. */
 export function SheetColumns({ sheet, missing, settings, onChange, onReset }: SheetColumnsProps): VNode {
   const { header, sample } = sheet;
+  const detectedId = useRef<string>();
   const columns = header.map((name, index) => {
     // A column whose name is missing, repeated or shortened can only be chosen by its number.
     const isNamed = name && header.indexOf(name) === header.lastIndexOf(name) && !name.endsWith('…');
@@ -26,6 +28,7 @@ export function SheetColumns({ sheet, missing, settings, onChange, onReset }: Sh
     const report = sheet.columns?.filter(({ column }) => column === name)[occurrence];
     const chosen = Object.keys(FIELDS).filter(field => settings[field] === id);
     const detected = report?.read_as?.split(', ').filter(field => !(field in settings) && field !== missing) ?? [];
+    if (detected.includes('id')) detectedId.current = id;
     const how = report && !OBVIOUS.test(report.how) && reword(report.how);
     return { id, label: isNamed ? name : `${name} (column ${id})`, fields: [...chosen, ...detected], how };
   });
@@ -35,7 +38,14 @@ export function SheetColumns({ sheet, missing, settings, onChange, onReset }: Sh
     ['duration', 'count'].includes(field) && columns.filter(({ fields }) => fields[0] === field).length > 1;
 
   function pick({ id, fields }: (typeof columns)[number], field: string): void {
-    onChange({ ...settings, ...Object.fromEntries(fields.map(old => [old, ''])), ...(field && { [field]: id }) });
+    const next: Settings = {
+      ...settings,
+      ...Object.fromEntries(fields.map(old => [old, ''])),
+      ...(field && { [field]: id }),
+    };
+    // Naming a detected id column can give its rows other keys, and they would count again.
+    if (next.id === detectedId.current) delete next.id;
+    onChange(next);
   }
 
   return (

@@ -81,7 +81,7 @@ export const CHOICES: Record<string, Record<string, string>> = {
 };
 
 /** The other options belong to one file. Reusing its month or person would put the next file's work in the wrong place. */
-const REMEMBERED = ['time_zone', 'date_order', 'duration_unit', 'decimal_sign', 'fill_down', 'default_count'];
+const REMEMBERED = ['time_zone', 'date_order', 'duration_unit', 'decimal_sign', 'default_count'];
 
 const storageKey = (header: string[]): string => `pipeline.import.${JSON.stringify([me.tenant, header])}`;
 

@@ -20,7 +20,7 @@ const FIELD = new RegExp(
 /** Rewords a message of the API, so that it names the dialog's controls instead of query parameters. */
 export function reword(message: string): string {
   return message
-    .replace(/ To do that, add replace=.*| The columns are: .*| \(set time_zone .*?\)| after \d+ events/g, '')
+    .replace(/ To replace it, add replace=.*| The columns are: .*| \(set time_zone .*?\)| after \d+ events/g, '')
     .replace(/set day_cells to [^.]*/, `set ${quote('day_cells')}`)
     .replace(/Replace those as well: .*/, 'Undo those first.')
     .replace('Events that are', 'Work that is')

@@ -71,7 +71,7 @@ export function Entries({ filter }: { filter: WorkFilter }): VNode {
       rowButton('Correct', origin, () =>
         setDialog(
           <EntryDialog title={`Correct ${origin}`} initial={{ ...entry, replaces }} onClose={close}>
-            <p class="muted">This entry replaces the whole row, with its {work}, and any task status.</p>
+            <p class="muted">This entry replaces the row, with its {work}. Any task status stays.</p>
           </EntryDialog>,
         ),
       ),

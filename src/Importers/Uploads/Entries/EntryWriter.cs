@@ -24,6 +24,9 @@ sealed class EntryWriter(
     IngestOptions options
 )
 {
+    /// <summary>Takes the place of a row number.</summary>
+    public const string Location = "entry";
+
     const string Source = "manual";
 
     static readonly Problem NotFound =
@@ -85,7 +88,10 @@ sealed class EntryWriter(
                 ? Regex.Replace(entry.Reason!.Trim(), $"(?i)(?<![a-z0-9]){Regex.Escape(user)}(?![a-z0-9])", "…")
                 : entry.Reason!.Trim(),
             Corrects = corrects,
-            Original = old?.Source == Source ? old.Original : corrects,
+            Original =
+                old?.Source == Source
+                    ? old.Original
+                    : await uncounted.FindCorrectedRowAsync(tenant, entry.Resolves, cancellationToken) ?? corrects,
             Replaces = old?.Source == Source ? old.Uploads : [],
             Freed = new() { All = [.. ids] },
         };
@@ -127,7 +133,7 @@ sealed class EntryWriter(
         };
         if (new WorkTimeline(zone, session.ReceivedAt, today).Place(work, out var time) is not null)
             return Problem.InvalidParameter("date", "must not be in the future.");
-        var row = new ReadRow(new TableRow(1, "entry", []))
+        var row = new ReadRow(new TableRow(1, Location, []))
         {
             Work = work,
             Time = time,

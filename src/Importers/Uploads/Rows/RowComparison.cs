@@ -1,5 +1,6 @@
 using Npgsql;
 using Pipeline.Importers.Accounting;
+using Pipeline.Importers.Uploads.Entries;
 using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Importers.Uploads.Rows;
@@ -32,7 +33,7 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
             FROM control.upload_rows r WHERE r.row_id = lacking.row_id AND r.tenant = $1 AND {UploadSql.Counts("r")}
             ORDER BY r.received_at LIMIT 1
         ) r
-        ORDER BY r.day, r.user_id, r.begins_at
+        ORDER BY r.day, r.user_id, r.location = '{EntryWriter.Location}', r.begins_at
         """;
 
     readonly HashSet<Guid> _rowIds = [],
@@ -45,6 +46,9 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
     /// <summary>For each upload, the number of its rows that the file has, changed or not.</summary>
     readonly Dictionary<Guid, int> _matched = [];
     readonly Dictionary<(string UserId, DateOnly Day), List<UploadRow>> _added = [];
+
+    /// <summary>Rows that had no hours before. A manual entry may have supplied those in the meantime.</summary>
+    readonly Dictionary<(string UserId, string ProjectId, DateOnly Day), UploadRow> _filledIn = [];
     readonly List<RowChange> _changes = [];
     (DateTime First, DateTime Last) _span = (DateTime.MaxValue, DateTime.MinValue);
     (int First, int Last) _days = (int.MaxValue, 0);
@@ -74,7 +78,9 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         _days = (Math.Min(_days.First, row.Day.DayNumber), Math.Max(_days.Last, row.Day.DayNumber));
         _people.Add(row.UserId);
         Guid[] uploads = [.. earlier.SelectMany(version => version.Uploads)];
-        CountMatch(uploads);
+        // Ids may start again in each week's or month's file, which doesn't make it a version of the last one.
+        foreach (var version in earlier.Where(v => Math.Abs(v.Day.DayNumber - row.Day.DayNumber) < 7))
+            CountMatch(version.Uploads);
         if (row.IsChanged)
             AddChange(row, earlier.FirstOrDefault(v => v.Digest != row.Digest), uploads, isAdded: false);
         else if (row.IsUnlisted || earlier.Length > 0)
@@ -98,6 +104,8 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
     {
         if (_changed++ < ShownMax)
             _changes.Add(RowChange.Of("changed", row, before));
+        if (before is { Hours: 0 } && row.Hours > 0 && !IsPartial)
+            _filledIn[(row.UserId, row.ProjectId, row.Day)] = row;
         // Undoing an upload doesn't take back what an earlier release stored.
         var isUnlisted = row.IsUnlisted || before?.IsUnlisted == true;
         if (!isUnlisted)
@@ -233,15 +241,19 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
 
     bool TryPair(UploadRow old)
     {
-        if (
-            !_added.TryGetValue((old.UserId, old.Day), out var rows) || rows.Find(r => r.MayCorrect(old)) is not { } row
+        if (_added.TryGetValue((old.UserId, old.Day), out var rows) && rows.Find(r => r.MayCorrect(old)) is { } row)
+        {
+            rows.Remove(row);
+            _new--;
+        }
+        else if (
+            old.Location != EntryWriter.Location
+            || !_filledIn.Remove((old.UserId, old.ProjectId, old.Day), out row!)
         )
             return false;
         AddChange(row, old, old.Uploads, isAdded: true);
         CountMatch(old.Uploads);
-        rows.Remove(row);
         _corrected.Add(old.RowId);
-        _new--;
         return true;
     }
 

@@ -110,7 +110,23 @@ sealed class UncountedStore(NpgsqlDataSource database)
             )
             .RunAsync(cancellationToken);
 
-    /// <summary>Keeps a corrected row as a resolved item, which opens if the correction is undone.</summary>
+    /// <returns>The row that the item stands for, if it is one whose correction was undone.</returns>
+    public Task<Guid?> FindCorrectedRowAsync(string tenant, Guid? id, CancellationToken cancellationToken) =>
+        database
+            .Command(
+                $"""
+                SELECT row_id FROM (SELECT tenant, original AS row_id FROM control.imports) AS corrections
+                WHERE tenant = $1 AND {IdOfRow} = $2 LIMIT 1
+                """,
+                tenant,
+                id
+            )
+            .FirstOrDefaultAsync<Guid?>(cancellationToken);
+
+    /// <summary>
+    /// Keeps a corrected row as a resolved item, which opens if the correction is undone. That replaces the item of a
+    /// row without hours.
+    /// </summary>
     public Task AddCorrectedAsync(
         string tenant,
         Guid rowId,
@@ -121,6 +137,9 @@ sealed class UncountedStore(NpgsqlDataSource database)
         database
             .Command(
                 $"""
+                WITH superseded AS (DELETE FROM control.uncounted_work w USING control.upload_rows r
+                    WHERE r.tenant = $1 AND r.row_id = $2 AND w.reason = 'missing_time' AND w.closed_at IS NULL
+                        AND (w.tenant, w.import_id, w.location, w.day) = (r.tenant, r.import_id, r.location, r.day))
                 INSERT INTO control.uncounted_work (uncounted_id, import_id, found_in, resolved_in, closed_at, from_at,
                     until_at, day, hours, objects, tenant, user_id, project_id, location, reason, detail)
                 SELECT {IdOfRow}, import_id, $3, ARRAY[$4], now(), begins_at, begins_at, day,
