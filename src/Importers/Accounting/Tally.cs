@@ -1,6 +1,6 @@
 namespace Pipeline.Importers.Accounting;
 
-/// <summary>An amount of work while it is being added up, before any rounding.</summary>
+/// <summary>A running total of work, before any rounding.</summary>
 readonly record struct Tally(int Rows, double Milliseconds, long Objects)
 {
     /// <summary>Less than this is left over when a duration is split into whole microseconds.</summary>
