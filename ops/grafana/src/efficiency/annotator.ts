@@ -2,6 +2,7 @@ import { board, buckets, people, projects } from '../dashboards.js';
 import { bars, lines, rows } from '../panels.js';
 import { panel, person, project, sql, table, tenant, time } from '../queries.js';
 import { count, hours, inHours, percent, seconds } from '../units.js';
+import { placeholder } from './placeholders.js';
 import { targets, trend } from './trends.js';
 
 const asked = { project, person };
@@ -45,7 +46,8 @@ export const annotator = board({
     }),
     trend({
       title: 'How long does an object take?',
-      description: 'The median duration of completed objects, as measured by the tool. Accurate to within 1%.',
+      description:
+        'The median duration of completed objects, as measured by the tool. Accurate to within 1%. An imported table row’s time is divided evenly among its objects.',
       ...seconds,
       empty: 'No durations',
       value: 'time_per_object_p50_ms / 1000',
@@ -54,8 +56,7 @@ export const annotator = board({
     }),
     bars({
       title: 'How much time was active or idle?',
-      description:
-        'Active and idle time within sessions. High idle time can indicate a slow tool or an unanswered question.',
+      description: `Active and idle time within sessions. High idle time can indicate a slow tool or an unanswered question. ${placeholder.pauses}`,
       unit: hours.unit,
       empty: 'No work in this time range',
       query: sql(
@@ -65,7 +66,7 @@ export const annotator = board({
     }),
     lines({
       title: 'Is the pace changing?',
-      description: 'Objects completed per hour of active time. Periods with less than a minute of work are omitted.',
+      description: `Objects completed per hour of active time. Periods with less than a minute of work are omitted. ${placeholder.hours}`,
       unit: 'locale',
       decimals: 1,
       empty: 'No work in this time range',
@@ -74,7 +75,7 @@ export const annotator = board({
     }),
     rows({
       title: 'Which tasks were returned?',
-      description: 'Submissions that a reviewer returned, newest first.',
+      description: `Submissions that a reviewer returned, newest first. ${placeholder.times}`,
       unit: 'locale',
       empty: 'No tasks were returned in this time range',
       height: 8,

@@ -2,6 +2,7 @@ import { board, buckets, projects } from '../dashboards.js';
 import { captioned, figure, heatmap, rows } from '../panels.js';
 import { bucket, project as of, panel, peopleNames, table, whole, zone } from '../queries.js';
 import { hours, inHours, inMinutes, minutes, percent, rate } from '../units.js';
+import { placeholder } from './placeholders.js';
 import { acceptanceHigh, acceptanceLow } from './verdicts.js';
 
 const asked = { project: of, split: 'person' as const };
@@ -75,8 +76,7 @@ export const people = board({
     }),
     heatmap({
       title: 'How many hours did each person work?',
-      description:
-        'Active hours of the 100 most active people, newest day first. Days without any work are omitted. Simultaneous work in two projects counts once.',
+      description: `Active hours of the 100 most active people, newest day first. Days without any work are omitted. Simultaneous work in two projects counts once. ${placeholder.hours}`,
       ...rate,
       empty: 'No work in this time range',
       height: 12,

@@ -2,6 +2,7 @@ import { board, buckets, projects } from '../dashboards.js';
 import { bars, captioned, lines, rows } from '../panels.js';
 import { project as of, panel, sql, table, tenant, time } from '../queries.js';
 import { count, days, daysSince, inMinutes, minutes, percent } from '../units.js';
+import { placeholder } from './placeholders.js';
 import { finding, number, progress } from './progress.js';
 import { targets, trend } from './trends.js';
 
@@ -76,8 +77,7 @@ export const project = board({
     }),
     trend({
       title: 'How much of the time is idle?',
-      description:
-        'The share of session time spent in pauses of between 100 s and 30 min. Slow tools and unclear instructions show up here first.',
+      description: `The share of session time spent in pauses of between 100 s and 30 min. Slow tools and unclear instructions show up here first. ${placeholder.pauses}`,
       ...percent,
       empty: 'No work',
       bad: targets.idle,
@@ -134,8 +134,7 @@ export const project = board({
     }),
     rows({
       title: 'Which tasks are stuck?',
-      description:
-        'Started but unfinished tasks, sorted by how long they have been in their current state. A task links to the annotation tool if pipeline.task_url is set.',
+      description: `Started but unfinished tasks, sorted by how long they have been in their current state. A task links to the annotation tool if pipeline.task_url is set. ${placeholder.waits}`,
       unit: 'locale',
       empty: 'Every known task is done',
       query: table(`

@@ -1,6 +1,7 @@
 import { board, buckets, projects } from '../dashboards.js';
 import { bars, lines, rows } from '../panels.js';
 import { panel, project, sql, table, tenant, time } from '../queries.js';
+import { placeholder } from './placeholders.js';
 
 export const quality = board({
   uid: 'pipeline-quality',
@@ -23,8 +24,7 @@ export const quality = board({
     }),
     lines({
       title: 'Are events arriving late?',
-      description:
-        'The share of events that arrived more than 5 min after they happened. If it is high, the metrics of the last few hours are incomplete.',
+      description: `The share of events that arrived more than 5 min after they happened. If it is high, the metrics of the last few hours are incomplete. ${placeholder.times}`,
       unit: 'percentunit',
       empty: 'No events in this time range',
       query: sql(`SELECT ${time}, late_share AS "Late" FROM ${panel('quality', { project })} ORDER BY 1`),

@@ -2,6 +2,7 @@ import { board, buckets, projects } from '../dashboards.js';
 import { bars, lines, rows } from '../panels.js';
 import { panel, peopleNames, project, sql, table, tenant, time, whole } from '../queries.js';
 import { count, days, daysSince, hours, inHours, inMinutes, minutes, percent } from '../units.js';
+import { placeholder } from './placeholders.js';
 import { finding } from './progress.js';
 import { trend } from './trends.js';
 
@@ -29,7 +30,7 @@ export const reviews = board({
     }),
     trend({
       title: 'How long is the wait for review?',
-      description: 'The median time from submission to review decision, for decisions made in this time range.',
+      description: `The median time from submission to review decision, for decisions made in this time range. ${placeholder.waits}`,
       ...hours,
       empty: 'No reviews',
       width: 5,
@@ -61,7 +62,7 @@ export const reviews = board({
     }),
     lines({
       title: 'Is the wait getting longer?',
-      description: 'The time from submission to review decision, grouped by the time of the decision.',
+      description: `The time from submission to review decision, grouped by the time of the decision. ${placeholder.waits}`,
       unit: 'suffix:days',
       empty: 'No reviews',
       query: sql(
@@ -92,7 +93,7 @@ export const reviews = board({
     }),
     rows({
       title: 'Which submissions have waited longest?',
-      description: 'Submitted tasks that are not yet reviewed, oldest first.',
+      description: `Submitted tasks that are not yet reviewed, oldest first. ${placeholder.waits}`,
       unit: 'locale',
       empty: 'No submissions are waiting',
       width: 12,
