@@ -18,10 +18,17 @@ const licenses = {
   },
 };
 
+/** Charts inherit the page's font, so uPlot's long list of fonts is left out. */
+const chartFont = {
+  name: 'chart-font',
+  enforce: 'pre',
+  transform: (code, id) => (id.endsWith('uPlot.min.css') ? code.replace(/font-family:[^;]*;/, '') : null),
+};
+
 export default defineConfig(({ command }) => ({
   // Relative links also work behind a proxy that adds a path prefix.
   base: command === 'build' ? './' : '/console/',
-  plugins: [licenses],
+  plugins: [licenses, chartFont],
   server: { proxy: { '/api': process.env.INGEST_URL ?? 'http://127.0.0.1:8080' } },
   build: {
     // The Content-Security-Policy allows no data: URLs.

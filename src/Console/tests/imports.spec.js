@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { OPTIONS } from '../src/imports/settings.ts';
 import {
   api,
   button,
@@ -6,9 +7,11 @@ import {
   createTenant,
   expect,
   expectAccessible,
+  expectRows,
   MARKUP,
   open,
-  readTable,
+  QUOTED,
+  sendFile,
   setting,
   sql,
   stat,
@@ -16,7 +19,6 @@ import {
 } from './support.js';
 
 const MARCH = 'from=2024-03-01&to=2024-03-31';
-const QUOTED = `"${MARKUP.replaceAll('"', '""')}"`;
 const HEADER = 'Person,Project,Date,Hours,Objects\n';
 const API_WORDS = /parameter|\bevents?\b|\b[a-z]+_[a-z]+\b/i;
 
@@ -27,13 +29,11 @@ const choose = (page, name, content) =>
     .getByLabel('Choose a file')
     .setInputFiles({ name, mimeType: 'application/octet-stream', buffer: Buffer.from(content) });
 const headline = page => page.getByRole('dialog').locator('.banner-title');
-const expectRows = (page, name, rows) => expect.poll(() => readTable(page, name)).toMatchObject(rows);
 const expectHours = (key, hours) =>
   expect.poll(async () => (await api(key, 'GET', `stats/timesheet/summary?${MARCH}`)).total.payable_hours).toBe(hours);
 
 async function upload(key, file_name, rows) {
-  const url = `${process.env.INGEST_URL}/api/v1/sources?${new URLSearchParams({ file_name, time_zone: 'Asia/Shanghai' })}`;
-  const response = await fetch(url, { method: 'POST', headers: { 'X-API-Key': key }, body: HEADER + rows });
+  const response = await sendFile(key, HEADER + rows, { file_name, time_zone: 'Asia/Shanghai' });
   expect(response.ok).toBe(true);
   return response.json();
 }
@@ -190,6 +190,11 @@ test('work from before the list of imports is taken back by person and day', asy
   await expect(page.getByText('5 hours and 2 objects')).toBeVisible();
   await button(page, 'Take back').click();
   await expectHours(key, 4);
+  await setting(page, 'Person').selectOption('Everyone');
+  await button(page, 'Take back bo on 4 Mar 2024').click();
+  await button(page, 'Take back').click();
+  await expect(page.getByText('No such work in this period')).toBeVisible();
+  await expect(setting(page, 'Source')).toHaveValue('table');
 });
 
 test('the template holds no work, and its columns are recognized in the chosen encoding', async ({ page }) => {
@@ -211,4 +216,123 @@ test('the template holds no work, and its columns are recognized in the chosen e
     await setting(page, 'Encoding').selectOption(encoding);
     await expectRows(page, 'Work by person', [{ Person, Hours: '7.50', Objects: '0' }]);
   }
+});
+
+test('Replace is preselected only if a file changes some rows, repeats the others and lacks none', async ({ page }) => {
+  const { key } = await createTenant();
+  const rows = hours => hours.map((value, day) => `ada,streets,2024-03-0${day + 4},${value},1\n`).join('');
+  await upload(key, 'march.csv', rows([1, 2, 3]));
+  await expectHours(key, 6);
+
+  await open(page, key, 'sources');
+  for (const [hours, changes, choice, action] of [
+    [[4, 2, 3], '1 changed, 0 missing, 0 new, 2 unchanged', 'Replace the earlier import', 'Replace'],
+    [[4, 2], '1 changed, 1 missing, 0 new, 1 unchanged', 'Keep both', 'Import'],
+    [[4, 5, 6], '3 changed, 0 missing, 0 new, 0 unchanged', 'Keep both', 'Import'],
+  ]) {
+    await choose(page, 'march.csv', HEADER + rows(hours));
+    await expect(page.getByText(`Rows: ${changes}`)).toBeVisible();
+    await expect(button(page, choice)).toHaveAttribute('aria-pressed', 'true');
+    await expect(button(page, action)).toBeEnabled();
+    await button(page, 'Cancel').click();
+  }
+});
+
+test('columns and formats are remembered for the same headers, but not what belongs to one file', async ({ page }) => {
+  const { key } = await createTenant();
+  const sheet = 'ID,Kto,Project,Date,Hours\na1,ada,streets,04/03/2024,2\n';
+  const formats = { time_zone: 'Europe/Berlin', date_order: 'dmy', duration_unit: 'h', decimal_sign: 'comma' };
+  const remembered = { ...formats, user_id: 'Kto', default_count: '3' };
+  const ofOneFile = { fill_down: 'user_id', total_rows: 'keep', encoding: 'utf-8' };
+  let sent;
+  page.on('request', request => {
+    const { file_name, dry_run, ...settings } = Object.fromEntries(new URL(request.url()).searchParams);
+    if (file_name) sent = settings;
+  });
+  const expectSent = settings => expect.poll(() => sent).toEqual(settings);
+
+  await open(page, key, 'sources');
+  await choose(page, 'march.csv', sheet);
+  await page.getByLabel('Use Kto as').selectOption('Person');
+  await button(page, 'All settings').click();
+  for (const [name, value] of Object.entries({ ...formats, ...ofOneFile }))
+    await setting(page, OPTIONS[name]).selectOption(value);
+  await setting(page, 'Task for all rows').fill('t1');
+  await setting(page, 'Objects in each row').fill('3');
+  await page.keyboard.press('Enter');
+  // Choosing the detected id column again must not name it, because that changes the rows' keys.
+  await expect(page.getByLabel('Use ID as')).toHaveValue('id');
+  await page.getByLabel('Use ID as').selectOption('Not used');
+  await page.getByLabel('Use ID as').selectOption('Row id');
+  await button(page, 'Import').click();
+  await expect(page.getByText('Imported 1 row')).toBeVisible();
+  await expectSent({ ...remembered, ...ofOneFile, default_task_id: 't1' });
+
+  await choose(page, 'other.csv', sheet.replace('Kto', 'Wer'));
+  await expectSent({ time_zone: 'Asia/Shanghai' });
+  await button(page, 'Cancel').click();
+  await choose(page, 'april.csv', sheet);
+  await expectSent(remembered);
+  await button(page, 'Reset').click();
+  await expectSent({ time_zone: 'Asia/Shanghai' });
+});
+
+test('a rejected undo gives its reason, and a pending one is shown until it ends', async ({ page }) => {
+  const { key } = await createTenant();
+  const { import_id } = await upload(key, 'march.csv', 'ada,streets,2024-03-04,1,1\n');
+  const list = await api(key, 'GET', 'imports');
+  const [item] = list.imports;
+  const detail = 'Retention has dropped these events.';
+  // The responses are simulated, because the API waits for 30 seconds before it returns 202.
+  await page.route(/\/api\/v1\/imports\?/, route => route.fulfill({ json: list }));
+  async function undo(change, response) {
+    await page.route(`**/imports/${import_id}`, route => {
+      Object.assign(item, change);
+      return route.fulfill(response);
+    });
+    await button(page, 'Undo march.csv').click();
+    await button(page, 'Undo').click();
+  }
+
+  await open(page, key, 'sources');
+  await undo({ undo_error: detail }, { status: 409, json: { code: 'rows_expired', detail } });
+  await expect(page.getByRole('dialog').getByRole('alert')).toContainText(detail);
+  await button(page, 'Cancel').click();
+  await expectRows(page, 'Imports', [{ State: 'Undo rejected', File: expect.stringContaining(detail) }]);
+
+  await undo({ state: 'undoing', undo_error: null }, { status: 202, json: item });
+  await expect(page.getByRole('dialog')).toHaveCount(0);
+  await expectRows(page, 'Imports', [{ State: 'Undoing', Actions: '' }]);
+  item.state = 'undone';
+  await expectRows(page, 'Imports', [{ State: 'Undone', Actions: '' }]);
+});
+
+test('the project number can be entered for Label Studio JSON that lacks one', async ({ page }) => {
+  const { key } = await createTenant();
+  await open(page, key, 'sources');
+  const annotation = { id: 1, task: 1, completed_by: 1, created_at: '2024-03-04T09:00:00Z', lead_time: 60, result: [] };
+  await choose(page, 'annotation.json', JSON.stringify(annotation));
+  await setting(page, 'Project number').fill('7');
+  await page.keyboard.press('Enter');
+  await expectRows(page, 'Work by person', [{ Submitted: '1' }]);
+});
+
+test('tasks from rows with only a date show no time of day', async ({ page }) => {
+  const { key } = await createTenant();
+  const rows = 'ada,p,2024-03-04,2,dated,rejected\nada,p,2024-03-05 11:30,2,timed,rejected\n';
+  await sendFile(key, `Person,Project,Date,Hours,Task,Status\n${rows}`, { time_zone: 'Asia/Shanghai' });
+  await expect.poll(async () => (await api(key, 'GET', 'users/ada/open-tasks')).returned).toBe(2);
+  const tasks = [{ Since: '4 Mar 2024' }, { Since: expect.stringMatching(/days ago$/) }];
+
+  await open(page, key, 'person?user=ada');
+  await expectRows(page, 'Returned and open tasks', tasks);
+  await open(page, key, 'projects?project=p');
+  await expectRows(page, 'Tasks', tasks);
+  const table = page.getByRole('table', { name: 'Tasks' });
+  await table.getByRole('link', { name: 'dated' }).click();
+  await expectRows(page, 'Submissions', [{ Submitted: '4 Mar 2024', Reviewed: '4 Mar 2024' }]);
+  await expect(page.getByRole('main')).not.toContainText(/\d\d:\d\d| ago/);
+  await page.goBack();
+  await table.getByRole('link', { name: 'timed' }).click();
+  await expectRows(page, 'Submissions', [{ Submitted: '5 Mar 2024, 11:30', Reviewed: '5 Mar 2024, 11:30' }]);
 });

@@ -6,10 +6,12 @@ import {
   createKey,
   createTenant,
   downloadedText,
+  dryRun,
   expect,
   expectAccessible,
   MARKUP,
   open,
+  QUOTED,
   readTable,
   setting,
   stat,
@@ -68,8 +70,7 @@ test('a team lead corrects how a table is read, and exactly the previewed bytes 
   page,
 }, info) => {
   const { key } = await createTenant();
-  const quoted = `"${MARKUP.replaceAll('"', '""')}"`;
-  const text = `Wer;Date;Boxes;Hours\r\nZoë;03/04/2024 00:30;35;0,25\r\n${quoted};03/04/2024 12:00;20;2\r\nBo;never;1;1\r\n`;
+  const text = `Wer;Date;Boxes;Hours\r\nZoë;03/04/2024 00:30;35;0,25\r\n${QUOTED};03/04/2024 12:00;20;2\r\nBo;never;1;1\r\n`;
   // Windows-1252 doesn't survive being decoded as UTF-8 on the way.
   const bytes = Buffer.from(text, 'latin1');
   const path = info.outputPath('week.csv');
@@ -177,8 +178,3 @@ test('a reader sees what arrived, and what was rejected or not understood', asyn
   expect((await readTable(page, 'Latest work by project')).map(row => row.Project).sort()).toEqual([MARKUP, 'streets']);
   await expectAccessible(page);
 });
-
-async function dryRun(key, body, settings = {}) {
-  const url = `${process.env.INGEST_URL}/api/v1/sources?${new URLSearchParams({ ...settings, dry_run: true })}`;
-  return (await fetch(url, { method: 'POST', headers: { 'X-API-Key': key }, body })).json();
-}

@@ -13,6 +13,9 @@ export const adminKey = process.env.PIPELINE_API_KEY;
 /** A name or id that would run, or break a URL or a spreadsheet, if it weren't treated as text. */
 export const MARKUP = '=<img src=x onerror=alert(1)> "&#?/%';
 
+/** The same as a cell of a CSV file. */
+export const QUOTED = `"${MARKUP.replaceAll('"', '""')}"`;
+
 /** Every test also fails on a script error, a violation of the Content-Security-Policy or a request to another host. */
 export const test = base.extend({
   page: async ({ page, baseURL }, use) => {
@@ -41,6 +44,17 @@ export async function api(key, method, path, body) {
   const text = await response.text();
   expect(response.ok, `${method} ${path}: ${response.status} ${text}`).toBe(true);
   return text ? JSON.parse(text) : undefined;
+}
+
+/** Imports a file through the API, and returns the response. */
+export function sendFile(key, body, settings) {
+  const url = `${process.env.INGEST_URL}/api/v1/sources?${new URLSearchParams(settings)}`;
+  return fetch(url, { method: 'POST', headers: { 'X-API-Key': key }, body });
+}
+
+/** The report or the problem that importing a file would give. */
+export async function dryRun(key, body, settings) {
+  return (await sendFile(key, body, { ...settings, dry_run: true })).json();
 }
 
 /** Runs SQL with psql. */
@@ -79,6 +93,10 @@ export async function readTable(page, name) {
     const [labels, ...rows] = [...table.rows].map(row => [...row.cells].map(cell => cell.innerText.trim()));
     return rows.map(cells => Object.fromEntries(cells.map((text, i) => [labels[i], text])));
   });
+}
+
+export function expectRows(page, name, rows) {
+  return expect.poll(() => readTable(page, name)).toMatchObject(rows);
 }
 
 export function button(page, name) {

@@ -7,8 +7,12 @@ namespace Pipeline.Reporting.AnnotationTasks;
 /// <summary>Reads the annotation tasks of a project.</summary>
 sealed class AnnotationTaskReader(NpgsqlDataSource database)
 {
-    const string StateColumns = "task_id, state, since, user_id, assignee, submitted_at, submitted_by",
-        Columns = $"{StateColumns}, annotated_s, reviewed_s";
+    static readonly string StateColumns = $"""
+        task_id, state, since, {TaskTimeSql.IsUnknown("since")} AS since_time_unknown,
+        user_id, assignee, submitted_at, submitted_by
+        """;
+
+    static readonly string Columns = $"{StateColumns}, annotated_s, reviewed_s";
 
     /// <summary>Reads a page of tasks, starting with those that have been in their current state the longest.</summary>
     /// <param name="byId">Sorts by id instead, so that a task that changes state during an export appears once.</param>
@@ -76,10 +80,16 @@ sealed class AnnotationTaskReader(NpgsqlDataSource database)
             ofTask = $"{ofId} AND generation = (SELECT generation FROM pipeline.task_states {ofId})";
         string[] statements =
         [
-            $"SELECT {Columns} FROM pipeline.task_states {ofId}",
-            $"SELECT at, state, user_id FROM pipeline.task_moves {ofTask} ORDER BY n",
+            $"SELECT {Columns} FROM pipeline.task_states s {ofId}",
             $"""
-                SELECT at, user_id, outcome, judged_at, judged_by, submission_id FROM pipeline.task_outcomes {ofTask}
+                SELECT at, state, user_id, {TaskTimeSql.IsUnknown("at")} AS time_unknown
+                FROM pipeline.task_moves s {ofTask} ORDER BY n
+                """,
+            $"""
+                SELECT at, user_id, outcome, judged_at, judged_by, submission_id,
+                    {TaskTimeSql.IsUnknown("at")} AS time_unknown,
+                    {TaskTimeSql.IsUnknown("judged_at", "judged_by")} AS judged_time_unknown
+                FROM pipeline.task_outcomes s {ofTask}
                 AND outcome IS DISTINCT FROM {(int)TaskOutcome.Skipped} ORDER BY n
                 """,
             $"""

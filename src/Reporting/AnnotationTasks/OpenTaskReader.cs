@@ -10,7 +10,8 @@ sealed record OpenTaskRow(
     DateTime Since,
     DateTime? ReturnedAt,
     string? ReturnedBy,
-    string? SubmissionId
+    string? SubmissionId,
+    bool SinceTimeUnknown
 )
 {
     public VerdictKey? Verdict() => ReturnedAt is { } at ? new(ProjectId, TaskId, at, SubmissionId) : null;
@@ -39,7 +40,8 @@ sealed class OpenTaskReader(NpgsqlDataSource database)
                     AND (o.submission_id IS NOT DISTINCT FROM s.submission_id OR o.user_id = ANY ($2)))
             ORDER BY project_id, task_id, generation, judged_at DESC
         )
-        SELECT project_id, task_id, state, since, r.judged_at AS returned_at, r.judged_by AS returned_by, r.submission_id
+        SELECT project_id, task_id, state, since, r.judged_at AS returned_at, r.judged_by AS returned_by,
+            r.submission_id, {TaskTimeSql.IsUnknown("since")} AS since_time_unknown
         FROM pipeline.task_states s LEFT JOIN returned r USING (project_id, task_id, generation)
         WHERE s.tenant = $1
             AND project_id = ANY (ARRAY(SELECT project_id FROM projects WHERE $3::text IS NULL OR project_id = $3))

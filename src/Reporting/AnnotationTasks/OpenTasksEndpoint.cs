@@ -10,6 +10,7 @@ namespace Pipeline.Reporting.AnnotationTasks;
 /// <param name="ReturnedAt">When the user's submission was returned, if it hasn't been submitted again since.</param>
 /// <param name="ReturnedBy">The reviewer. Null for a key that is bound to a user.</param>
 /// <param name="Comment">The data.comment or data.reason of the verdict.</param>
+/// <param name="SinceTimeUnknown">Whether the current state is from a table row with only a date.</param>
 sealed record OpenTask(
     string ProjectId,
     string? ProjectName,
@@ -19,7 +20,8 @@ sealed record OpenTask(
     DateTime? ReturnedAt,
     string? ReturnedBy,
     string? ReturnedByName,
-    string? Comment
+    string? Comment,
+    bool SinceTimeUnknown
 );
 
 /// <summary>The counts cover all of the user's open tasks, including those beyond the limit.</summary>
@@ -84,7 +86,8 @@ static class OpenTasksEndpoint
             row.ReturnedAt,
             row.ReturnedBy,
             row.ReturnedBy is null ? null : users.GetValueOrDefault(row.ReturnedBy),
-            row.Verdict() is { } verdict ? comments.GetValueOrDefault(verdict) : null
+            row.Verdict() is { } verdict ? comments.GetValueOrDefault(verdict) : null,
+            row.SinceTimeUnknown
         ));
         if (!format.IsJson)
             return await format.StreamAsync("open-tasks", new IEnumerable<OpenTask>[] { tasks }.ToAsyncEnumerable());

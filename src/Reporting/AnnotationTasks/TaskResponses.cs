@@ -6,6 +6,7 @@ namespace Pipeline.Reporting.AnnotationTasks;
 /// <param name="UserId">Who moved the task to this state; null for an erased user.</param>
 /// <param name="SubmittedAt">The time of the first submission.</param>
 /// <param name="AnnotatingS">The active time of all users, excluding reviews.</param>
+/// <param name="SinceTimeUnknown">Whether the current state is from a table row with only a date.</param>
 sealed record AnnotationTask(
     string TaskId,
     string State,
@@ -18,7 +19,8 @@ sealed record AnnotationTask(
     string? SubmittedBy,
     string? SubmittedByName,
     int AnnotatingS,
-    int ReviewingS
+    int ReviewingS,
+    bool SinceTimeUnknown
 );
 
 /// <param name="NextCursor">Pass it as <c>cursor</c> to get the next page; null on the last page.</param>
@@ -29,11 +31,14 @@ sealed record AnnotationTaskList(
     string? NextCursor
 );
 
-sealed record TaskChange(DateTime At, string State, string? UserId, string? UserName);
+/// <param name="TimeUnknown">Whether the change is from a table row with only a date.</param>
+sealed record TaskChange(DateTime At, string State, string? UserId, string? UserName, bool TimeUnknown);
 
 /// <param name="Verdict">accepted, fixed or returned; null until the submission is reviewed.</param>
 /// <param name="SubmissionId">The event's data.submissionId; null if it had none.</param>
 /// <param name="Comment">The data.comment or data.reason of the verdict.</param>
+/// <param name="TimeUnknown">Whether the submission is from a table row with only a date.</param>
+/// <param name="JudgedTimeUnknown">Whether the verdict is from a table row with only a date.</param>
 sealed record TaskSubmission(
     DateTime At,
     string? UserId,
@@ -43,7 +48,9 @@ sealed record TaskSubmission(
     string? JudgedBy,
     string? JudgedByName,
     string? SubmissionId,
-    string? Comment
+    string? Comment,
+    bool TimeUnknown,
+    bool JudgedTimeUnknown
 );
 
 sealed record TaskPersonTime(string UserId, string? UserName, int AnnotatingS, int ReviewingS);
@@ -76,7 +83,8 @@ sealed class TaskResponses(IReadOnlyDictionary<string, string> userNames)
             task.SubmittedBy,
             Name(task.SubmittedBy),
             task.AnnotatedS,
-            task.ReviewedS
+            task.ReviewedS,
+            task.SinceTimeUnknown
         );
 
     public AnnotationTaskDetails Of(
@@ -89,7 +97,7 @@ sealed class TaskResponses(IReadOnlyDictionary<string, string> userNames)
             projectId,
             projectName,
             Of(rows.Current),
-            [.. rows.Moves.Select(m => new TaskChange(m.At, Format(m.State), m.UserId, Name(m.UserId)))],
+            [.. rows.Moves.Select(m => new TaskChange(m.At, Format(m.State), m.UserId, Name(m.UserId), m.TimeUnknown))],
             [
                 .. rows.Submissions.Select(s => new TaskSubmission(
                     s.At,
@@ -100,7 +108,9 @@ sealed class TaskResponses(IReadOnlyDictionary<string, string> userNames)
                     s.JudgedBy,
                     Name(s.JudgedBy),
                     s.SubmissionId,
-                    commentOf(s)
+                    commentOf(s),
+                    s.TimeUnknown,
+                    s.JudgedTimeUnknown
                 )),
             ],
             [.. rows.People.Select(p => new TaskPersonTime(p.UserId, Name(p.UserId), p.AnnotatedS, p.ReviewedS))]

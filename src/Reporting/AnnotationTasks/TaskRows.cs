@@ -7,6 +7,7 @@ sealed record TaskStateRow(
     string TaskId,
     TaskPhase State,
     DateTime Since,
+    bool SinceTimeUnknown,
     string? UserId,
     string? Assignee,
     DateTime? SubmittedAt,
@@ -18,7 +19,7 @@ sealed record TaskStateRow(
     public IEnumerable<string?> UserIds() => [UserId, Assignee, SubmittedBy];
 }
 
-sealed record TaskMoveRow(DateTime At, TaskPhase State, string? UserId);
+sealed record TaskMoveRow(DateTime At, TaskPhase State, string? UserId, bool TimeUnknown);
 
 /// <param name="Outcome">Null until the submission is reviewed.</param>
 sealed record TaskSubmissionRow(
@@ -27,7 +28,9 @@ sealed record TaskSubmissionRow(
     TaskOutcome? Outcome,
     DateTime? JudgedAt,
     string? JudgedBy,
-    string? SubmissionId
+    string? SubmissionId,
+    bool TimeUnknown,
+    bool JudgedTimeUnknown
 )
 {
     public VerdictKey? Verdict(string projectId, string taskId) =>

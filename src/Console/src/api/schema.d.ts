@@ -353,6 +353,7 @@ export interface components {
             submitted_by_name: null | string;
             annotating_s: number;
             reviewing_s: number;
+            since_time_unknown: boolean;
         };
         AnnotationTaskDetails: {
             project_id: string;
@@ -1047,6 +1048,7 @@ export interface components {
             returned_by: null | string;
             returned_by_name: null | string;
             comment: null | string;
+            since_time_unknown: boolean;
         };
         OpenTaskList: {
             user_id: string;
@@ -1410,6 +1412,7 @@ export interface components {
             state: string;
             user_id: null | string;
             user_name: null | string;
+            time_unknown: boolean;
         };
         TaskPersonTime: {
             user_id: string;
@@ -1427,6 +1430,8 @@ export interface components {
             judged_by_name: null | string;
             submission_id: null | string;
             comment: null | string;
+            time_unknown: boolean;
+            judged_time_unknown: boolean;
         };
         TasksLeft: {
             to_do: null | number;

@@ -4,7 +4,7 @@ import { formatCode, formatCount, formatDateTime, formatNumber } from '../ui/for
 import { Badge } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 import { DAY, HOURS, OBJECTS, PERSON, PROJECT } from './columns';
-import { describeWork, importName } from './wording';
+import { describeWork, importName } from './describe';
 
 type ImportChanges = Schema<'ImportChanges'>;
 

@@ -47,6 +47,8 @@ export function EarlierImports({ onClose }: { onClose: () => void }): VNode {
 
   async function undo({ source = '', user_id, from, to }: Selection): Promise<void> {
     const body = { source, user_id: user_id || null, from, to, tz: query.tz };
+    // Otherwise the list could move on to another source, whose work the next click would take back.
+    setFilter({ ...filter, source });
     const { state } = await changeWork(request('post', '/api/v1/imports/earlier/undo', { body }));
     setIsPending(state === 'undoing');
     list.reload();

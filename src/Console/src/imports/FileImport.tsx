@@ -8,11 +8,12 @@ import { Card } from '../ui/Card';
 import { formatCount } from '../ui/format';
 import { Icon } from '../ui/Icon';
 import { Banner, ErrorMessage } from '../ui/Messages';
+import { describeWork } from './describe';
 import { ImportPreview } from './ImportPreview';
 import { Reconciliation } from './Reconciliation';
 import type { Settings } from './settings';
 import { type ChosenFile, type Report, sendFile } from './usePreview';
-import { describeWork, reword } from './wording';
+import { reword } from './wording';
 import './imports.css';
 
 /** The browser holds the whole file in memory. */

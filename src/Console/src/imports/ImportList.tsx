@@ -8,9 +8,9 @@ import { formatCode, formatCount, formatDateTime } from '../ui/format';
 import { Badge, Empty, Load, type Tone } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 import { nameColumn, rowButton } from './columns';
+import { describeWork, importName } from './describe';
 import { EarlierImports } from './EarlierImports';
 import { UncountedWork } from './UncountedWork';
-import { describeWork, importName } from './wording';
 
 type Import = Schema<'ListedImport'>;
 

@@ -10,12 +10,14 @@ import { type Column, Table } from '../ui/Table';
 import { Changes, ReplaceEffect } from './Changes';
 import { CorrectionHint } from './CorrectionHint';
 import { HOURS, nameColumn, OBJECTS } from './columns';
+import { describeWork } from './describe';
 import { ImportSettings } from './ImportSettings';
 import { Reconciliation } from './Reconciliation';
+import { rememberSettings } from './remembered';
 import { SheetColumns } from './SheetColumns';
-import { FIELDS, LABELS, rememberSettings, type Settings } from './settings';
+import { FIELDS, LABELS, type Settings } from './settings';
 import { type ChosenFile, type Report, useDryRun, usePreview } from './usePreview';
-import { describeWork, reword } from './wording';
+import { reword } from './wording';
 
 /** A dry run only warns about these, but the import would fail. */
 const [MISSING_PROJECT, HELD_ELSEWHERE] = ['missing_project', 'held_elsewhere'];
@@ -98,7 +100,7 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
             ),
         )}
       </div>
-      {!sheet && (lacksProject || 'default_project_id' in settings) && (
+      {!sheet && (advice.join().includes('default_project_id') || 'default_project_id' in settings) && (
         <Field
           label="Project number"
           hint="This export doesn't name its project. For /projects/7 in Label Studio, enter 7."

@@ -19,7 +19,7 @@ const OBVIOUS = /^(text|not used|not read yet|empty)/;
 /** The first rows of a table, with a picker above each column. */
 export function SheetColumns({ sheet, missing, settings, onChange, onReset }: SheetColumnsProps): VNode {
   const { header, sample } = sheet;
-  const detectedId = useRef<string>();
+  const detectedId = useRef<string | undefined>(undefined);
   const columns = header.map((name, index) => {
     // A column whose name is missing, repeated or shortened can only be chosen by its number.
     const isNamed = name && header.indexOf(name) === header.lastIndexOf(name) && !name.endsWith('…');

@@ -1,5 +1,4 @@
-// The query parameters of an import, their labels, and what the browser remembers of them.
-import { me } from '../api/identity';
+// The query parameters of an import, and their labels.
 
 /** The API detects those that are missing. For a column, an empty value means that the table has none. */
 export type Settings = Record<string, string | undefined>;
@@ -59,9 +58,11 @@ export const CHOICES: Record<string, Record<string, string>> = {
   fill_down: {
     '': 'Never',
     timestamp: 'Date',
+    start_date: 'Start date',
     user_id: 'Person',
     project_id: 'Project',
     'user_id,timestamp': 'Person and date',
+    'user_id,start_date': 'Person and start date',
     'user_id,timestamp,project_id': 'Person, date and project',
   },
   encoding: {
@@ -79,20 +80,3 @@ export const CHOICES: Record<string, Record<string, string>> = {
     'windows-1256': 'Arabic',
   },
 };
-
-/** The other options belong to one file. Reusing its month or person would put the next file's work in the wrong place. */
-const REMEMBERED = ['time_zone', 'date_order', 'duration_unit', 'decimal_sign', 'default_count'];
-
-const storageKey = (header: string[]): string => `pipeline.import.${JSON.stringify([me.tenant, header])}`;
-
-export function rememberSettings(header: string[], settings: Settings): void {
-  try {
-    localStorage.setItem(storageKey(header), JSON.stringify(settings, [...Object.keys(FIELDS), ...REMEMBERED]));
-  } catch {
-    // The import doesn't depend on the browser's storage, which may be full.
-  }
-}
-
-export function recallSettings(header: string[]): Settings | null {
-  return JSON.parse(localStorage.getItem(storageKey(header)) ?? 'null');
-}

@@ -2,7 +2,8 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { type ApiError, request, type Schema } from '../api/client';
 import { type Query, useAsync } from '../api/useQuery';
 import { timeZone } from '../shell/selection';
-import { recallSettings, type Settings } from './settings';
+import { recallSettings } from './remembered';
+import type { Settings } from './settings';
 
 export interface ChosenFile {
   name: string;

@@ -1,60 +1,59 @@
-import type { Schema } from '../api/client';
-import { formatCount, formatHourCount } from '../ui/format';
-import { CHOICES, FIELDS, LABELS } from './settings';
+import { CHOICES, FIELDS, LABELS, OPTIONS } from './settings';
 
-const NAME = `\\b(?:${Object.keys(LABELS).join('|')})\\b`;
-const VERB = 'add|choose it with|choose one by name or number, for example with|name it in|send the file again with';
+type Rule = [pattern: string, replacement: string | ((...groups: string[]) => string)];
 
-/** From "add the parameter x" or "add x=" to the end of the sentence. */
-const ADVICE = new RegExp(
-  `\\b(?:${VERB}) (?:(?:the|a) parameter (?:such as )?|(?=\\w+=))(${NAME}.*?)(?=[.:] |\\.?$)`,
-  'gi',
-);
+const [FIELD, OPTION, NAME] = [FIELDS, OPTIONS, LABELS].map(names => `(${Object.keys(names).join('|')})\\b`);
+const ADD = '(?:[Aa]dd|choose it with) (?:the parameter|a parameter such as) ';
 
-/** Only where a message means the field, because a column can have the same name. */
-const FIELD = new RegExp(
-  `(^|(?:recognized as|used as|could be|time for|required with|; set|the parameter) )(${NAME})`,
-  'g',
-);
+const quote = (name: string): string => `“${LABELS[name]}”`;
+const choose = (name: string): string => `choose ${quote(name)} above its column`;
+
+/**
+ * Messages contain cells and the names of columns without quotes. So each pattern needs enough of the API's own words
+ * to tell them from the user's, and must not take a period in a name for the end of a sentence.
+ */
+const RULES: Rule[] = [
+  [' The columns are: .*?(?= To read another sheet| The \\w+ was recognized| Until then|$)', ''],
+  [' To replace it, add replace=.*| \\(set time_zone to change this\\)|(?<=import stopped) after \\d+ events', ''],
+  ['Replace those as well: .*', 'Undo those first.'],
+  ['Events that are(?= already imported)', 'Work that is'],
+  ['send the same request again', 'try again'],
+  ['^The request body is empty.*', 'The file is empty.'],
+  [' To import it as such, use sources.*', ''],
+  ['through sources/\\S+ or', 'through an export or'],
+  ['^submit and mark_(in)?valid$', not => (not ? 'returned' : 'accepted')],
+  ["default_project_id(?= to the project's number)", '“Project number”'],
+  [`[Rr]emove the parameter ${OPTION}`, name => `reset ${quote(name)}`],
+  ['day_cells to hours, minutes or count', quote('day_cells')],
+  ['name it in the parameter duration.*', 'choose its use above it.'],
+  ['break_start and break_end(?=\\.$)', `${quote('break_start')} and ${quote('break_end')}`],
+  [`Choose one by name or number, for example with the parameter ${FIELD}=\\d+`, choose],
+  [`(?:${ADD}|add )${FIELD}=COLUMN(?: to choose (?:one|another column))?`, choose],
+  [`(?:${ADD})?${FIELD}= \\(with no value\\)`, name => `change the column for ${quote(name)} to “Not used”`],
+  [`(?<=${ADD}(?:.*(?:,| or) )?)${FIELD}=`, name => `${quote(name)} above `],
+  [`${ADD}(?=“)`, 'choose '],
+  [`${ADD}time_zone with`, `set ${quote('time_zone')} to`],
+  [`(?:${ADD}|(?<=[,;] )(?:add|send the file again with) )${OPTION}=(\\S*?)( .*?)??(?=[.:] |\\.?$)`, setOption],
+  [`(?<=No column was recognized as |one column could be |date or time for |It is required with )${FIELD}`, quote],
+  [`(?:the parameter )?\\b${NAME}(?= refers to\\.|, but none of its values| to change it\\.$)`, quote],
+  // Label Studio's and CVAT's own fields start messages too, as in "id must be a whole number, but it is 1.5".
+  [`(?<=^|^Sheet .*: )${NAME}(?= is empty\\.| is the error | must (?!be a whole number,))`, quote],
+];
 
 /** Rewords a message of the API, so that it names the dialog's controls instead of query parameters. */
 export function reword(message: string): string {
-  return message
-    .replace(/ To replace it, add replace=.*| The columns are: .*| \(set time_zone .*?\)| after \d+ events/g, '')
-    .replace(/set day_cells to [^.]*/, `set ${quote('day_cells')}`)
-    .replace(/Replace those as well: .*/, 'Undo those first.')
-    .replace('Events that are', 'Work that is')
-    .replace('send the same request again', 'try again')
-    .replace(/([Rr])emove the parameter (\w+)/, (_, r, name) => `${r}eset ${quote(name)}`)
-    .replace(ADVICE, (all, text) => advise(text).replace(/^./, c => (/^[A-Z]/.test(all) ? c.toUpperCase() : c)))
-    .replace(FIELD, (_, before, name) => before.replace('the parameter ', '') + quote(name));
+  return RULES.reduce(
+    (text, [pattern, replacement]) =>
+      text.replace(new RegExp(pattern, 'g'), (match, ...groups) => {
+        const words = typeof replacement === 'string' ? replacement : replacement(...groups);
+        return /^[A-Z]/.test(match) ? words.replace(/./, first => first.toUpperCase()) : words;
+      }),
+    message,
+  );
 }
 
-/** @param text Such as `default_count=1 if each row is one annotation`. */
-function advise(text: string): string {
-  const [, name = '', value, rest = ''] = /^(\w+)(?:=(\S*))?(.*)/.exec(text) ?? [];
-  if (name in FIELDS) {
-    if (value === '') return `change the column for ${quote(name)} to “Not used”`;
-    const others = rest.match(new RegExp(`(?<=, | or )${NAME}`, 'g')) ?? [];
-    return `choose ${[...new Set([name, ...others])].map(quote).join(' or ')} above its column`;
-  }
-  const isOneValue = value !== undefined && value !== 'NAME' && /^$|^ (if|\()[^=]*$/.test(rest);
-  if (!isOneValue) return `set ${quote(name)}`;
-  return `set ${quote(name)} to “${CHOICES[name]?.[value] ?? value}”${value && rest}`;
-}
-
-function quote(name: string): string {
-  return `“${LABELS[name] ?? name}”`;
-}
-
-/** "60 rows, 15 people, 438.7 hours". Work without hours is described by its objects. */
-export function describeWork({ rows, people, hours, objects }: Schema<'WorkAmount'> & { people?: number }): string {
-  const amount = hours || !objects ? formatHourCount(hours) : formatCount(objects, 'object');
-  return [formatCount(rows, 'row'), people && formatCount(people, 'person', 'people'), amount]
-    .filter(Boolean)
-    .join(', ');
-}
-
-export function importName({ file, reason, format }: Schema<'ListedImport'>): string {
-  return file ?? (reason ? `Entry: ${reason}` : (format ?? 'Unnamed file'));
+/** @param rest What follows the value in its sentence, such as ` if each row is one annotation`. */
+function setOption(name: string, value: string, rest = ''): string {
+  const isOneValue = value !== 'NAME' && /^$|^ (if|\()[^=]*$/.test(rest);
+  return `set ${quote(name)}${isOneValue ? ` to “${CHOICES[name]?.[value] ?? value}”${value && rest}` : ''}`;
 }

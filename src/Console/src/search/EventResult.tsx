@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
 import { recordUrl } from '../deadLetters/selection';
-import { formatCode, formatDate } from '../ui/format';
+import { formatCode, formatDate, PLACEHOLDER_TIMES } from '../ui/format';
 import { Banner, type Tone } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 
@@ -47,7 +47,9 @@ export function EventResult({ trail }: { trail: Schema<'EventTrail'> }): VNode {
           </p>
         ))}
       </Banner>
-      {trail.steps.length > 0 && <Table title="History" columns={COLUMNS} rows={trail.steps} empty={null} />}
+      {trail.steps.length > 0 && (
+        <Table title="History" subtitle={PLACEHOLDER_TIMES} columns={COLUMNS} rows={trail.steps} empty={null} />
+      )}
     </>
   );
 }

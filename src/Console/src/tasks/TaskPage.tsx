@@ -6,12 +6,13 @@ import { PersonLink } from '../shell/links';
 import { pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import {
-  formatAgo,
   formatCode,
+  formatDate,
   formatDateTime,
   formatDuration,
+  formatLatest,
   formatNumber,
-  PLACEHOLDER_TIMES,
+  localDate,
   projectName,
 } from '../ui/format';
 import { Banner, Empty, Load } from '../ui/Messages';
@@ -54,7 +55,7 @@ function Task({ task, submissions, history, people }: Schema<'AnnotationTaskDeta
         tone={stateTone(task.state)}
         title={
           <>
-            {state} {formatAgo(task.since)}
+            {state} {formatLatest(task.since, task.since_time_unknown)}
             {task.user_id && (
               <>
                 {' by '}
@@ -88,11 +89,19 @@ function Task({ task, submissions, history, people }: Schema<'AnnotationTaskDeta
         title="Submissions"
         rows={submissions}
         columns={[
-          timeColumn<Submission>('Submitted', s => s.at),
+          timeColumn<Submission>(
+            'Submitted',
+            s => s.at,
+            s => s.time_unknown,
+          ),
           ...personColumns<Submission>('Annotator', s => [s.user_id, s.user_name]),
           { label: 'Verdict', value: s => s.verdict, cell: s => <StateBadge state={s.verdict ?? 'not_reviewed'} /> },
           ...personColumns<Submission>('Reviewer', s => s.verdict && [s.judged_by, s.judged_by_name]),
-          timeColumn<Submission>('Reviewed', s => s.judged_at),
+          timeColumn<Submission>(
+            'Reviewed',
+            s => s.judged_at,
+            s => s.judged_time_unknown,
+          ),
           { label: 'Comment', value: s => s.comment, wraps: true, isDownloadOnly: !submissions.some(s => s.comment) },
         ]}
         empty={
@@ -104,7 +113,11 @@ function Task({ task, submissions, history, people }: Schema<'AnnotationTaskDeta
           title="History"
           rows={history}
           columns={[
-            timeColumn<Change>('Time', change => change.at),
+            timeColumn<Change>(
+              'Time',
+              change => change.at,
+              change => change.time_unknown,
+            ),
             { label: 'State', value: change => change.state, cell: change => <StateBadge state={change.state} /> },
             ...personColumns<Change>('By', change => [change.user_id, change.user_name]),
           ]}
@@ -120,13 +133,20 @@ function Task({ task, submissions, history, people }: Schema<'AnnotationTaskDeta
           empty={<Empty title="No time yet">Time appears about half a minute after the work. Reload the page.</Empty>}
         />
       </div>
-      <p class="muted small">{PLACEHOLDER_TIMES}</p>
     </>
   );
 }
 
-function timeColumn<Row>(label: string, timeOf: (row: Row) => string | null): Column<Row> {
-  return { label, value: timeOf, cell: row => formatDateTime(timeOf(row)) };
+function timeColumn<Row>(
+  label: string,
+  timeOf: (row: Row) => string | null,
+  isDateOnly: (row: Row) => boolean,
+): Column<Row> {
+  return {
+    label,
+    value: row => (isDateOnly(row) ? localDate(timeOf(row) ?? '') : timeOf(row)),
+    cell: row => (isDateOnly(row) ? formatDate : formatDateTime)(timeOf(row)),
+  };
 }
 
 /** The API leaves out the id of an erased user and, for a key that is bound to a user, everyone else's. */

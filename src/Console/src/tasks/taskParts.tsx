@@ -1,6 +1,6 @@
 // What the lists of tasks and the task page have in common.
 import type { VNode } from 'preact';
-import { formatAgo, formatCode, formatDateTime, formatDuration } from '../ui/format';
+import { formatAgo, formatCode, formatDate, formatDateTime, formatDuration } from '../ui/format';
 import { Badge, type Tone } from '../ui/Messages';
 import type { Column } from '../ui/Table';
 
@@ -22,13 +22,18 @@ export function StateBadge({ state }: { state: string }): VNode {
   return <Badge tone={stateTone(state)}>{state === 'fixed' ? 'Accepted after a fix' : formatCode(state)}</Badge>;
 }
 
-export function waitingColumn<Row extends { since: string }>(): Column<Row> {
+export function waitingColumn<Row extends { since: string; since_time_unknown: boolean }>(): Column<Row> {
   return {
     label: 'Since',
     definition: 'When the task entered its current state.',
     isNumber: true,
     value: task => task.since,
-    cell: task => <span title={formatDateTime(task.since)}>{formatAgo(task.since)}</span>,
+    cell: task =>
+      task.since_time_unknown ? (
+        formatDate(task.since)
+      ) : (
+        <span title={formatDateTime(task.since)}>{formatAgo(task.since)}</span>
+      ),
   };
 }
 
