@@ -34,7 +34,8 @@ sealed class LeftOutList
         ];
 
     /// <param name="part">It has one row if the row is left out as a whole.</param>
-    public void Add(FileRow row, LeftOutReason reason, Tally part)
+    /// <param name="cause">The event whose person and time apply instead of the row's.</param>
+    public void Add(FileRow row, LeftOutReason reason, Tally part, ImportedEvent? cause = null)
     {
         AddTo(_entries);
         if (!reason.NeedsAttention)
@@ -47,12 +48,12 @@ sealed class LeftOutList
                     row.Where,
                     reason.Code,
                     reason.Detail,
-                    ValidId(row.UserId),
+                    ValidId(cause?.UserId ?? row.UserId),
                     ValidId(row.ProjectId),
-                    row.At?.ToUniversalTime(),
+                    (cause?.At ?? row.At)?.ToUniversalTime(),
                     row.Milliseconds is null ? null : part.Hours,
                     row.Objects is null ? null : (int)part.Objects,
-                    row.UserId is null ? row.Digest : null
+                    row.UserId is null || reason == row.Omission ? row.Digest : null
                 )
             );
 

@@ -12,6 +12,9 @@ sealed class OpenRow(FileRow row, LeftOutReason? first)
     /// <summary>Whether any of its events counts.</summary>
     public bool IsCounted { get; private set; }
 
+    /// <summary>The event whose duration is over the limit. As a draft or an edit, it has its own time and person.</summary>
+    public ImportedEvent? Outlier { get; set; }
+
     /// <returns>The part, but no more than the row has left.</returns>
     public Tally Count(Tally part)
     {

@@ -30,7 +30,7 @@ sealed record LeftOutWork(
 
 /// <summary>A row, or part of one, that won't count and needs attention. Unknown values are null.</summary>
 /// <param name="UserId">As in the file, so it is never a pseudonym.</param>
-/// <param name="Digest">Identifies a row without a person.</param>
+/// <param name="Digest">Identifies a row without a person or without hours.</param>
 sealed record UncountedWork(
     string Where,
     string Reason,

@@ -34,6 +34,7 @@ static class TableAccounting
                 Milliseconds = row.LacksTime ? null : (row.Time.End - row.Time.Begin).TotalMilliseconds,
                 Objects = work.Objects,
                 Omission = row.LacksTime ? MissingTime : null,
+                Digest = row.LacksTime && work.Id is { } id ? RowKeys.Digest(id) : null,
                 Repetition = RepeatedRow,
                 Shortfall = isKept ? LeftOutReason.AlreadyImported : TooLong,
             };

@@ -16,7 +16,7 @@ sealed class IdColumnCheck(TableColumns columns)
     public void Add(TableRow row)
     {
         string Cell(TableField field) => columns.Cell(field, row.Cells);
-        if (Duplicate is not null || columns.HasDailyIds || Cell(TableField.Id) is not { Length: > 0 } id)
+        if (Duplicate is not null || columns.HasRowNumbers || Cell(TableField.Id) is not { Length: > 0 } id)
             return;
         var key = RowKeys.Digest($"{Cell(TableField.ProjectId)}\n{id}");
         var content = RowKeys.Digest(

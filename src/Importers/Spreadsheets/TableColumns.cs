@@ -49,7 +49,7 @@ sealed class TableColumns
                 Detect(field);
         if (!_isLegacy)
             Guess(mapping);
-        HasDailyIds =
+        HasRowNumbers =
             earlier is not null
             && Has(TableField.Id)
             && mapping.ColumnOf(TableField.Id) is null
@@ -89,10 +89,10 @@ sealed class TableColumns
     public int? StatusIndex { get; }
 
     /// <summary>
-    /// Whether an id only tells apart one person's rows of one day. Release 0.2.0 didn't use such a column, so its ids
-    /// may start again in each file.
+    /// Whether the id column only helps to find changed rows, and isn't part of their keys. Release 0.2.0 didn't use
+    /// such a column, so its numbers may move, or start again in each file.
     /// </summary>
-    public bool HasDailyIds { get; }
+    public bool HasRowNumbers { get; }
 
     /// <summary>The field that holds the day of a row.</summary>
     public TableField DateField => Has(TableField.StartDate) ? TableField.StartDate : TableField.Timestamp;

@@ -365,18 +365,19 @@ public sealed class TableLayoutTests
     [Theory]
     [InlineData("Row id", "id")]
     [InlineData("ID", null)]
-    public async Task Next_to_a_name_only_an_explicit_row_id_identifies_the_row(string column, string? field) =>
+    public async Task Next_to_a_name_only_an_explicit_row_id_is_used(string column, string? field) =>
         Assert.Equal(
             field,
             (await ImportAsync($"{column},Name,Date,Hours\n7,ada,2026-11-16,8", Streets)).Columns[0].ReadAs
         );
 
     [Theory]
-    [InlineData("1,ada,2026-11-16,6", 0)]
+    [InlineData("2,ada,2026-11-16,8", 0)]
+    [InlineData("1,ada,2026-11-16,2\n2,ada,2026-11-16,8", 2)]
     [InlineData("1,bo,2026-11-16,6", 6)]
     [InlineData("1,ada,2026-12-16,6", 6)]
     [InlineData("1,ada,2026-11-16,8\n1,ada,2026-11-16,2\n1,bo,2026-11-17,3", 5)]
-    public async Task Next_to_a_name_a_row_id_may_be_reused(string rows, double hoursAdded)
+    public async Task Next_to_a_name_a_row_id_may_move_or_be_reused(string rows, double hoursAdded)
     {
         const string Header = "Row id,Name,Date,Hours\n";
         var first = await ImportAsync(Header + "1,ada,2026-11-16,8", Streets);

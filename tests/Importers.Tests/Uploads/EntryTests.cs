@@ -143,4 +143,21 @@ public sealed class EntryTests
         await team.ImportAsync(File("8"), $"replace={Proposed(await team.PreviewAsync(File("8"), query))}&{query}");
         Assert.Equal(9, await team.HoursAsync());
     }
+
+    [Theory]
+    [InlineData("3", "4", 8)]
+    [InlineData("", "4", 7)]
+    [InlineData("3", "", 6.5)]
+    public async Task Each_filled_in_row_of_a_day_replaces_its_own_entry(string first, string second, double total)
+    {
+        static string File(string a, string b) =>
+            WithIds + $"1,ada,streets,2025-11-03,{a},30\n2,ada,streets,2025-11-03,{b},40\n3,bo,streets,2025-11-04,1,5";
+        var team = await CreateAsync();
+        await team.ImportAsync(File("", ""));
+        foreach (var (item, hours) in (await team.ListAsync("imports/uncounted")).Zip([2, 2.5]))
+            await team.OkAsync("POST", Entries, Entry(hours, ("resolves", item["id"])));
+        var file = File(first, second);
+        await team.ImportAsync(file, $"replace={Proposed(await team.PreviewAsync(file))}");
+        Assert.Equal((total, 0), (await team.HoursAsync(), (await team.ListAsync("imports/uncounted")).Length));
+    }
 }

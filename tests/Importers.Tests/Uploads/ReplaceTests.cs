@@ -249,4 +249,53 @@ public sealed class ReplaceTests
         var preview = await team.PreviewAsync(File.Replace("-11-", "-12-"), "file_name=hours.csv");
         Assert.Equal(("changed_rows", ""), (Warnings(preview), Proposed(preview)));
     }
+
+    [Theory]
+    [InlineData("1,ada,p,2025-11-03,09:00,11:00", "saved_again")]
+    [InlineData("2,ada,p,2025-11-03,09:00,11:00", "saved_again")]
+    [InlineData("1,ada,p,2025-11-03,14:00,16:00", "adds_to_earlier_rows")]
+    [InlineData("1,ada,q,2025-11-03,09:00,11:00", "adds_to_earlier_rows")]
+    public async Task A_numbered_row_counts_once_if_it_moves_and_is_reported_if_it_changes(
+        string changed,
+        string warning
+    )
+    {
+        const string Header = "Row id,Name,Project,Date,Start,End\n",
+            Other = ",bob,p,2025-11-03,09:00,10:00\n";
+        var team = await CreateAsync();
+        var id = await team.ImportAsync($"{Header}1,ada,p,2025-11-03,09:00,12:00\n2{Other}");
+        var file = $"{Header}3{Other}{changed}";
+        var preview = await team.PreviewAsync(file);
+        Assert.Equal(("0 1 1 0", warning, id), (Counts(preview), Warnings(preview), Proposed(preview)));
+        await team.ImportAsync(file, $"replace={id}");
+        Assert.Equal(3, await team.HoursAsync());
+    }
+
+    [Theory]
+    [InlineData("7.5 6 8", "adda,streets,2025-11", true)]
+    [InlineData("7.5 6 8", "ada,parks,2025-11", true)]
+    [InlineData("7.5 6 8", "ada,streets,2025-10", true)]
+    [InlineData("7.5 6 8", "ada,streets,2025-12", true)]
+    [InlineData("8 8 8", "ada,parks,2025-11", true)]
+    [InlineData("7.5 6 8", "bob,streets,2025-12", false)]
+    [InlineData("8 8 4", "bob,streets,2025-11", false)]
+    [InlineData("8 8 8", "ada,streets,2025-12", false)]
+    [InlineData("4 4 4", "ada,parks,2025-11", false)]
+    public async Task The_same_amounts_for_another_person_project_or_month_warn_unless_they_are_routine(
+        string hours,
+        string other,
+        bool warns
+    )
+    {
+        string File(string cells) => Hours + string.Concat(hours.Split(' ').Select((h, i) => $"{cells}-1{i},{h}\n"));
+        var team = await CreateAsync();
+        var id = await team.ImportAsync(File("ada,streets,2025-11"));
+        var preview = await team.PreviewAsync(File(other));
+        // The console doesn't preselect a replacement that has missing rows.
+        Assert.Equal(
+            warns ? ("3 0 0 3", "same_amounts", id) : ("3 0 0 0", "", ""),
+            (Counts(preview), Warnings(preview), Proposed(preview))
+        );
+        Assert.Empty(Warnings(await team.PreviewAsync(File(other), $"replace={id}")));
+    }
 }

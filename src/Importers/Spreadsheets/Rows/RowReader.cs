@@ -17,7 +17,6 @@ sealed class RowReader(TablePlan plan)
     static readonly TimeSpan BillingIncrement = TimeSpan.FromMinutes(30);
 
     readonly RowTimes _times = new(plan.Fields, plan.Formats);
-    readonly Dictionary<UInt128, int> _dailyIds = [];
     IReadOnlyList<string> _cells = [];
     RowError? _error;
 
@@ -61,7 +60,7 @@ sealed class RowReader(TablePlan plan)
         {
             ObjectsInKey = inKey,
             Start = start,
-            Id = plan.Fields.HasDailyIds ? DailyId(user, (start ?? end).Date) : Key(TableField.Id),
+            Id = plan.Fields.HasRowNumbers ? null : Key(TableField.Id),
             TaskId = Key(TableField.TaskId),
             AnnotationType = Key(TableField.AnnotationType),
             Status = isSkipped ? "skip" : Key(TableField.Status) ?? plan.Defaults.Status,
@@ -79,17 +78,6 @@ sealed class RowReader(TablePlan plan)
         Stated = State(work);
         error = _error;
         return error is null ? work : null;
-    }
-
-    /// <summary>Part of row keys, so it must never change. Repeats are numbered as in <see cref="RowKeys"/>.</summary>
-    string? DailyId(string? user, DateOnly day)
-    {
-        if (Key(TableField.Id) is not { } written)
-            return null;
-        var id = RowKeys.Digest($"{user}\n{day.DayNumber}\n{written}");
-        var repeat = RowKeys.Digest($"{id}\n{Key(TableField.ProjectId)}\n{Key(TableField.Status)}");
-        var number = _dailyIds[repeat] = _dailyIds.GetValueOrDefault(repeat) + 1;
-        return $"{id:x32}-{number}";
     }
 
     StatedWork State(WorkEntry work)

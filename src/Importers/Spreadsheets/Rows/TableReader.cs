@@ -37,6 +37,9 @@ sealed record ReadRow(TableRow Source)
 
     public string? AlternateKey { get; init; }
 
+    /// <summary>The cell of the id column, even if it is only a row number. Null if there is none.</summary>
+    public string? WrittenId { get; init; }
+
     /// <summary>The time that is reserved for a row with only a date. Unlike <see cref="Time"/>, it may have pauses.</summary>
     public History.RowPlace? Place { get; init; }
 
@@ -125,6 +128,7 @@ sealed class TableReader(TablePlan plan, IReadOnlyList<TablePlan> legacy, Import
             Time = time,
             WrittenStart = work.Start?.In(plan.Formats.Zone),
             Key = key,
+            WrittenId = plan.Fields.Cell(TableField.Id, source.Cells) is { Length: > 0 } id ? id : null,
             AlternateKey = _alternateKeys.KeyOf(work, key),
             Warning = _reader.Warning,
         };

@@ -59,6 +59,11 @@ sealed class EntryWriter(
             && await uncounted.IsOpenAsync(tenant, item, cancellationToken) is not true and var isOpen
         )
             return (null, isOpen is null ? UncountedStore.NotFound : AlreadyCorrected);
+        if (
+            entry is { Replaces: null, Resolves: { } open }
+            && await uncounted.FindPaidAsync(tenant, open, cancellationToken) is { } reason
+        )
+            return (null, AlreadyPaid(reason));
 
         var zone = ZoneNames.TryFind(entry.TimeZone ?? old?.TimeZone ?? "UTC", out var found)
             ? found
@@ -118,6 +123,16 @@ sealed class EntryWriter(
                 cancellationToken
             );
     }
+
+    static Problem AlreadyPaid(string reason) =>
+        AlreadyCorrected with
+        {
+            Detail =
+                reason == LeftOutReason.OutlierCode
+                    ? "This work is no longer an outlier, so an entry would pay it twice. Dismiss the item instead."
+                    : "Another import has hours for this row, so an entry could pay them twice. Correct the row "
+                        + "instead, or send the file again and replace the earlier imports.",
+        };
 
     async Task<Problem?> ReadAsync(
         ImportSession session,

@@ -24,6 +24,9 @@ sealed class ChangeWarnings(UploadRequest request)
     /// <summary>What <see cref="ResaveCheck"/> has found in the stored sums, which also cover unlisted work.</summary>
     public ImportWarning? Resemblance { get; set; }
 
+    /// <summary>Whether the file repeats an upload for another person, project or month.</summary>
+    public bool HasMovedRows { get; set; }
+
     /// <param name="isAdded">Whether the row has a new key, so that it counts next to its earlier version.</param>
     public void Add(UploadRow row, bool isAdded, bool isUnlisted)
     {
@@ -82,7 +85,14 @@ sealed class ChangeWarnings(UploadRequest request)
                     $"An earlier import has other work for the same person and day as {rows}. Both count. {advice}"
                 );
         }
-        if (missingRows > 0 && request.Replaces is [] && _changes.Count == 0 && resemblance is null)
+        if (HasMovedRows)
+            session.Warn(
+                "same_amounts",
+                "An earlier import has the same hours and objects, row by row, for another person, project or month. "
+                    + "Both count. If this file corrects that import, replace it. To replace it, add replace=ID, or "
+                    + "--replace ID."
+            );
+        else if (missingRows > 0 && request.Replaces is [] && _changes.Count == 0 && resemblance is null)
             session.Warn(
                 "missing_rows",
                 $"This file lacks {missingRows} of the rows of an earlier import. They still count. {ReplaceAdvice}"

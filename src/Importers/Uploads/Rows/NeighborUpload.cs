@@ -1,9 +1,13 @@
 namespace Pipeline.Importers.Uploads.Rows;
 
-/// <summary>An earlier upload from the same time as the file, and what the comparison has found about it.</summary>
+/// <summary>An earlier upload with the file's time or totals, and what the comparison has found about it.</summary>
 /// <param name="HasSameName">It has the file's name, and overlaps it in time.</param>
-sealed record NeighborUpload(Guid ImportId, bool HasSameName, int Rows, DateOnly? LastDay)
+/// <param name="SuppliedRow">For an entry, the row without hours whose hours it supplies.</param>
+sealed record NeighborUpload(Guid ImportId, bool HasSameName, int Rows, DateOnly? LastDay, Guid? SuppliedRow)
 {
+    /// <summary>A person hardly works longer than this on each of two projects, day after day.</summary>
+    const double HalfDayHoursMax = 6;
+
     /// <summary>Its rows that the file lacks, except for those that have rolled out.</summary>
     public int Lacking { get; set; }
 
@@ -12,6 +16,18 @@ sealed record NeighborUpload(Guid ImportId, bool HasSameName, int Rows, DateOnly
 
     /// <summary>Those in whose place the file has the same amount of work, under another name, project or date.</summary>
     public int Edited { get; set; }
+
+    /// <summary>The new rows that repeat its rows, in their places, for another person, project or month.</summary>
+    public List<(UploadRow Row, bool HasOtherProject)> Moved { get; } = [];
+
+    /// <summary>The file has all its rows for another person, project or month, and hardly by chance.</summary>
+    public bool IsMoved =>
+        Rows > 0
+        && Moved.Count == Rows
+        && (
+            UploadRow.AreDistinctive(Moved.Select(m => m.Row))
+            || Moved.Count(m => m.HasOtherProject && m.Row.Hours > HalfDayHoursMax) * 2 > Rows
+        );
 
     /// <summary>The file starts and ends later, as an export of the last 30 days does. The older days must stay.</summary>
     public bool IsRolling { get; set; }

@@ -1,6 +1,7 @@
 using Npgsql;
 using Pipeline.Importers.Accounting;
 using Pipeline.Importers.Uploads.Entries;
+using Pipeline.Importers.Uploads.Uncounted;
 using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Importers.Uploads.Rows;
@@ -14,13 +15,16 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
     /// <summary>For each kind of change.</summary>
     const int ShownMax = 1000;
 
-    /// <summary>Earlier uploads from the same time, and entries for rows that the file no longer has.</summary>
+    /// <summary>Uploads with the same time or totals, and entries for rows that the file no longer has.</summary>
     static readonly string SelectNeighbors = $"""
-        SELECT import_id, coalesce(file = $6 AND first_at <= $4 AND last_at >= $3, false) AS has_same_name, r.*
+        SELECT import_id, coalesce(file = $6 AND first_at <= $4 AND last_at >= $3, false) AS has_same_name, r.*,
+            (SELECT o.row_id FROM control.uncounted_work w JOIN control.upload_rows o ON {MissingTimeSql.IsRowOfItem}
+                WHERE w.uncounted_id = i.original LIMIT 1) AS supplied_row
         FROM control.imports i CROSS JOIN LATERAL (
             SELECT count(*)::int AS rows, max(day) AS last_day FROM control.upload_rows WHERE import_id = i.import_id) r
         WHERE tenant = $1 AND (source = $2 OR original IS NOT NULL AND original <> ALL ($7))
-            AND (first_at <= $4 + interval '1 day' AND last_at >= $3 - interval '1 day' OR import_id = ANY ($8))
+            AND (first_at <= $4 + interval '1 day' AND last_at >= $3 - interval '1 day' OR import_id = ANY ($8)
+                OR $9 AND abs((totals->>'hours')::float8 - $10) < 0.001 AND (totals->>'objects')::bigint = $11)
             AND import_id IS DISTINCT FROM $5 AND {UploadSql.Remains("i.import_id")}
         """;
 
@@ -47,8 +51,8 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
     readonly Dictionary<Guid, int> _matched = [];
     readonly Dictionary<(string UserId, DateOnly Day), List<UploadRow>> _added = [];
 
-    /// <summary>Rows that had no hours before. A manual entry may have supplied those in the meantime.</summary>
-    readonly Dictionary<(string UserId, string ProjectId, DateOnly Day), UploadRow> _filledIn = [];
+    /// <summary>Rows that had no hours before, by their earlier ids. An entry may have supplied those since.</summary>
+    readonly Dictionary<Guid, UploadRow> _filledIn = [];
     readonly List<RowChange> _changes = [];
     (DateTime First, DateTime Last) _span = (DateTime.MaxValue, DateTime.MinValue);
     (int First, int Last) _days = (int.MaxValue, 0);
@@ -105,7 +109,7 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         if (_changed++ < ShownMax)
             _changes.Add(RowChange.Of("changed", row, before));
         if (before is { Hours: 0 } && row.Hours > 0 && !IsPartial)
-            _filledIn[(row.UserId, row.ProjectId, row.Day)] = row;
+            _filledIn[before.RowId] = row;
         // Undoing an upload doesn't take back what an earlier release stored.
         var isUnlisted = row.IsUnlisted || before?.IsUnlisted == true;
         if (!isUnlisted)
@@ -121,13 +125,13 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
     {
         if (upload.Request.Reason is not null)
             return null;
-        var neighbors = await FindNeighborsAsync(cancellationToken);
+        var account = session.Account.Reconcile();
+        var neighbors = await FindNeighborsAsync(account.Counted, cancellationToken);
         var lacking = 0;
         if (upload.Rows.Zone is not null)
             lacking = await MatchAsync(neighbors, cancellationToken);
         else
         {
-            var account = session.Account.Reconcile();
             _new = account.Counted.Rows;
             _unchanged = account.LeftOut.Where(w => w.Reason == LeftOutReason.AlreadyImported.Code).Sum(w => w.Rows);
             // The exports of different projects may have the same name, but share no events.
@@ -179,7 +183,10 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         }
     }
 
-    async Task<Dictionary<Guid, NeighborUpload>> FindNeighborsAsync(CancellationToken cancellationToken)
+    async Task<Dictionary<Guid, NeighborUpload>> FindNeighborsAsync(
+        WorkAmount counted,
+        CancellationToken cancellationToken
+    )
     {
         if ((_people.Count > 0 ? _span : upload.Span) is not var (first, last))
             return [];
@@ -193,7 +200,10 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
             upload.Id,
             request.File,
             _rowIds.ToArray(),
-            _matched.Keys.ToArray()
+            _matched.Keys.ToArray(),
+            UploadRow.AreDistinctive(_added.Values.SelectMany(rows => rows)),
+            counted.Hours,
+            counted.Objects
         );
         return (await select.ToListAsync<NeighborUpload>(cancellationToken)).ToDictionary(n => n.ImportId);
     }
@@ -205,10 +215,13 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         var added = _added.Values.SelectMany(rows => rows).ToLookup(row => row.Location);
         await foreach (var old in LackingAsync([.. neighbors.Keys, .. Replaces], cancellationToken))
         {
-            if (TryPair(old))
+            if (TryPair(old, neighbors.GetValueOrDefault(old.Uploads[0])?.SuppliedRow))
                 continue;
             var day = old.Day.DayNumber;
             foreach (var neighbor in old.Uploads.Select(neighbors.GetValueOrDefault).OfType<NeighborUpload>())
+            {
+                if (added[old.Location].FirstOrDefault(row => row.MayMove(old)) is { } moved)
+                    neighbor.Moved.Add((moved, moved.ProjectId != old.ProjectId));
                 if (
                     day < _days.First
                     && neighbor.LastDay?.DayNumber < _days.Last
@@ -224,6 +237,7 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
                         : 0;
                     neighbor.Covered += _people.Contains(old.UserId) && day >= _days.First && day <= _days.Last ? 1 : 0;
                 }
+            }
         }
         bool HasChanges(NeighborUpload n) => _withPairs.Contains(n.ImportId) || _withChangedIds.Contains(n.ImportId);
         var versions = neighbors
@@ -236,21 +250,22 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         );
         if (_outdated.Overlaps(_withChangedIds))
             _outdated.UnionWith(_withChangedIds);
+        foreach (var neighbor in neighbors.Values.Where(n => Replaces is [] && n.IsMoved))
+            Warnings.HasMovedRows |= _outdated.Add(neighbor.ImportId);
         return versions.Max(n => (int?)n.Lacking) ?? 0;
     }
 
-    bool TryPair(UploadRow old)
+    bool TryPair(UploadRow old, Guid? suppliedRow)
     {
-        if (_added.TryGetValue((old.UserId, old.Day), out var rows) && rows.Find(r => r.MayCorrect(old)) is { } row)
+        if (suppliedRow is not { } id || !_filledIn.Remove(id, out var row))
         {
+            var rows = _added.GetValueOrDefault((old.UserId, old.Day), []);
+            row = rows.Find(r => r.MayCorrect(old));
+            if (row is null)
+                return false;
             rows.Remove(row);
             _new--;
         }
-        else if (
-            old.Location != EntryWriter.Location
-            || !_filledIn.Remove((old.UserId, old.ProjectId, old.Day), out row!)
-        )
-            return false;
         AddChange(row, old, old.Uploads, isAdded: true);
         CountMatch(old.Uploads);
         _corrected.Add(old.RowId);

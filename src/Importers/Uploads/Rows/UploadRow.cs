@@ -35,6 +35,9 @@ sealed record UploadRow(
     /// <summary>False if the row has only a date.</summary>
     public bool HasTimes { get; init; }
 
+    /// <summary>False if the row has no id, or only a number that may move. It isn't stored.</summary>
+    public bool HasFixedId { get; init; }
+
     public double Hours => Math.Round((EndsAt - BeginsAt).TotalHours, 6);
 
     /// <summary>Unlike the id of its reservation, it is the same for all versions of a row with an id.</summary>
@@ -57,7 +60,7 @@ sealed record UploadRow(
         return new(
             IdOf(row, session),
             EventIdentity.OfSource(session.Source, content),
-            work.Id is null ? null : EventIdentity.OfSource(session.Source, work.Id),
+            (work.Id ?? row.WrittenId) is { } id ? EventIdentity.OfSource(session.Source, id) : null,
             begin.UtcDateTime,
             end.UtcDateTime,
             work.HasOnlyDate ? work.End.Date : DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(begin, zone).DateTime),
@@ -68,6 +71,7 @@ sealed record UploadRow(
         )
         {
             HasTimes = !work.HasOnlyDate,
+            HasFixedId = work.Id is not null,
         };
     }
 
@@ -81,7 +85,7 @@ sealed record UploadRow(
 
     /// <summary>Whether this new row may correct an earlier one of the same person and day that the file lacks.</summary>
     public bool MayCorrect(UploadRow earlier) =>
-        IdDigest is not null && earlier.IdDigest is not null
+        IdDigest is not null && earlier.IdDigest is not null && (HasFixedId || IdDigest == earlier.IdDigest)
             ? IdDigest == earlier.IdDigest
             : ProjectId == earlier.ProjectId
                 && (
@@ -90,4 +94,21 @@ sealed record UploadRow(
                     || EndsAt == earlier.EndsAt
                     || (BeginsAt < earlier.EndsAt && earlier.BeginsAt < EndsAt)
                 );
+
+    /// <summary>Whether it has the same work as an earlier row, except for one of person, project and month.</summary>
+    public bool MayMove(UploadRow earlier) =>
+        (Hours, Objects, Day.Day) == (earlier.Hours, earlier.Objects, earlier.Day.Day)
+        && (UserId == earlier.UserId, ProjectId == earlier.ProjectId, Day == earlier.Day)
+            is
+                (false, true, true)
+                or
+                (true, false, true)
+                or
+                (true, true, false);
+
+    /// <summary>Whether the amounts vary so much that another sheet is unlikely to have the same by chance.</summary>
+    public static bool AreDistinctive(IEnumerable<UploadRow> rows) =>
+        rows.Select(row => (row.Hours, row.Objects)).Where(amount => amount != (0, 0)).Distinct().Take(3).ToList()
+            is { Count: 3 }
+                or [{ Objects: > 0 }, { Objects: > 0 }];
 }

@@ -1,5 +1,6 @@
 using Npgsql;
 using Pipeline.Hosting.Http;
+using Pipeline.Importers.Accounting;
 using Pipeline.Importers.Uploads.Api;
 using Pipeline.Sinks.Postgres;
 
@@ -33,6 +34,17 @@ sealed class UncountedStore(NpgsqlDataSource database)
             ORDER BY uncounted_id FOR UPDATE
         ) n
         WHERE w.uncounted_id = n.uncounted_id AND (w.import_id, w.closed_at) IS DISTINCT FROM (n.import_id, n.closed_at)
+        """;
+
+    /// <summary>An outlier is paid if its 15-minute bucket has counted time, and no outlier any more.</summary>
+    static readonly string SelectPaid = $"""
+        SELECT reason FROM control.uncounted_work w WHERE tenant = $1 AND uncounted_id = $2 AND (
+            EXISTS (SELECT {MissingTimeSql.FromVersionsWithHours}
+                AND ({MissingTimeSql.AddsAllHours} OR r.objects > o.objects OR NOT r.is_changed))
+            OR reason = '{LeftOutReason.OutlierCode}' AND (
+                SELECT sum(duration_outliers) = 0 AND sum(duration_us) > 0 FROM pipeline.activity a
+                WHERE (a.tenant, a.user_id, a.project_id) = (w.tenant, w.user_id, w.project_id)
+                    AND a.bucket <= w.from_at AND a.bucket > w.from_at - interval '15 minutes'))
         """;
 
     static string Select(string condition, int limit) =>
@@ -75,6 +87,10 @@ sealed class UncountedStore(NpgsqlDataSource database)
                 id
             )
             .FirstOrDefaultAsync<bool?>(cancellationToken);
+
+    /// <returns>The item's reason if some of its hours count by now, or else null.</returns>
+    public Task<string?> FindPaidAsync(string tenant, Guid id, CancellationToken cancellationToken) =>
+        database.Command(SelectPaid, tenant, id).FirstOrDefaultAsync<string>(cancellationToken);
 
     /// <param name="id">The id of one item, or that of an upload for all its items.</param>
     public Task<int> DismissAsync(string tenant, Guid id, CancellationToken cancellationToken) =>
@@ -137,9 +153,8 @@ sealed class UncountedStore(NpgsqlDataSource database)
         database
             .Command(
                 $"""
-                WITH superseded AS (DELETE FROM control.uncounted_work w USING control.upload_rows r
-                    WHERE r.tenant = $1 AND r.row_id = $2 AND w.reason = 'missing_time' AND w.closed_at IS NULL
-                        AND (w.tenant, w.import_id, w.location, w.day) = (r.tenant, r.import_id, r.location, r.day))
+                WITH superseded AS (DELETE FROM control.uncounted_work w USING control.upload_rows o
+                    WHERE o.tenant = $1 AND o.row_id = $2 AND w.closed_at IS NULL AND {MissingTimeSql.IsRowOfItem})
                 INSERT INTO control.uncounted_work (uncounted_id, import_id, found_in, resolved_in, closed_at, from_at,
                     until_at, day, hours, objects, tenant, user_id, project_id, location, reason, detail)
                 SELECT {IdOfRow}, import_id, $3, ARRAY[$4], now(), begins_at, begins_at, day,

@@ -61,6 +61,17 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
             AND row_id IN (SELECT original FROM control.imports))
         """;
 
+    /// <summary>A row with an id has got its hours. If it overlaps another row, some of them may still be unpaid.</summary>
+    static readonly string CloseFilledIn = $"""
+        UPDATE control.uncounted_work w SET closed_at = coalesce(closed_at, now()), resolved_in = resolved_in || $2
+        WHERE w.tenant = $1 AND (w.closed_at IS NULL OR cardinality(w.resolved_in) > 0) AND $2 <> ALL (w.found_in)
+            AND EXISTS (SELECT {MissingTimeSql.FromVersionsWithHours} AND r.import_id = $2
+                AND {MissingTimeSql.AddsAllHours} AND NOT EXISTS (SELECT FROM control.upload_rows x
+                    WHERE (x.tenant, x.user_id, x.day, x.has_times) = (r.tenant, r.user_id, r.day, r.has_times)
+                        AND x.row_id <> r.row_id AND greatest(x.begins_at, r.begins_at) < least(x.ends_at, r.ends_at)
+                        AND {UploadSql.Counts("x")}))
+        """;
+
     /// <summary>The conditions for <see cref="CloseFixed"/>. Joined with OR, they would compare all pairs.</summary>
     static readonly string[] Matches =
     [
@@ -94,6 +105,7 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
         if (session.Uncounted is { Count: > 0 } items)
             await InsertAsync(session, items, cancellationToken);
         await database.Command(CloseRestored, upload.Id).RunAsync(cancellationToken);
+        await database.Command(CloseFilledIn, session.Tenant, upload.Id).RunAsync(cancellationToken);
         if (upload.Rows.Zone is not null)
             foreach (var match in Matches)
                 await database
