@@ -70,7 +70,9 @@ static class IngestEndpoints
         strict.MapGroup("").Needs(Scope.Figures).MapReporting();
         strict.MapAuditedGroup("").MapPlanChanges(AuditFilter.RecordBody);
         if (app.Services.GetRequiredService<CorrectionAccess>().IsServed)
-            strict.MapAuditedGroup("").MapUploads(AuditFilter.RecordBody);
+            strict
+                .MapAuditedGroup("")
+                .MapUploads(AuditFilter.RecordBody, ActivatorUtilities.CreateInstance<ReadAuditFilter>(app.Services));
         var hasOperations = options.Operations ?? auth.IsOn;
         strict.MapIdentity(auth, hasOperations);
         if (hasOperations)

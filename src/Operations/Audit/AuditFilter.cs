@@ -47,7 +47,7 @@ sealed class AuditFilter(AuditLog log) : IEndpointFilter
         }
         catch (AuditKeyMissingException e)
         {
-            return new Problem(503, "audit_key_missing", e.Message);
+            return KeyMissing(e);
         }
         var result = await next(context);
         try
@@ -93,7 +93,9 @@ sealed class AuditFilter(AuditLog log) : IEndpointFilter
             ? tenant
             : http.Tenant();
 
-    static int StatusOf(object? result) =>
+    public static Problem KeyMissing(AuditKeyMissingException e) => new Problem(503, "audit_key_missing", e.Message);
+
+    public static int StatusOf(object? result) =>
         result switch
         {
             INestedHttpResult nested => StatusOf(nested.Result),

@@ -70,6 +70,21 @@ sealed class AuditLog(NpgsqlDataSource database, AuditKeys keys)
             cancellationToken
         );
 
+    public Task<bool> HasRecentAsync(NewAuditEntry entry, TimeSpan age, CancellationToken cancellationToken) =>
+        database
+            .Command(
+                """
+                SELECT EXISTS (SELECT FROM control.audit
+                    WHERE at > now() - $1 AND (made_by, method, path, query) = ($2, $3, $4, $5))
+                """,
+                age,
+                entry.MadeBy,
+                entry.Method,
+                entry.Path,
+                entry.Query
+            )
+            .SingleAsync<bool>(cancellationToken);
+
     public Task RecordOutcomeAsync(long id, int status, string? body, CancellationToken cancellationToken) =>
         AppendAsync(
             new AuditRow(AuditRow.Outcome, "", "", "", "")

@@ -12,15 +12,6 @@ sealed class LedgerRetention(NpgsqlConnection session, string revision)
     /// <summary>4 MiB, or about 44,000 ids. Scanning them takes 20 ms, and deleting all of them 250 ms.</summary>
     const int SlicePages = 500;
 
-    /// <summary>
-    /// The ids of imported events (<see cref="Contracts.Events.EventIdentity.OfSource"/>) are kept, because an export
-    /// can repeat earlier months at any time.
-    /// </summary>
-    const string IsImported = """
-        (l.event_id >= '73726300-0000-0000-0000-000000000000' AND l.event_id < '73726400-0000-0000-0000-000000000000'
-            AND get_byte(uuid_send(l.event_id), 6) >> 4 = 8)
-        """;
-
     const string Begin = """
         INSERT INTO control.retention AS r (revision, ledger_until) VALUES ($1, $2)
         ON CONFLICT (revision) DO UPDATE SET ledger_until = coalesce(r.ledger_until, excluded.ledger_until)
@@ -63,12 +54,13 @@ sealed class LedgerRetention(NpgsqlConnection session, string revision)
         )
             throw new InvalidOperationException($"Another process finished trimming the ledger of {revision}.");
         var (next, isLast) = (page + SlicePages, page + SlicePages >= pages);
+        // The ids of imported events are kept, because an export can repeat earlier months at any time.
         var delete = $"""
             DELETE FROM {revision}.event_ledger WHERE ctid = ANY (ARRAY(
-                SELECT l.ctid FROM {revision}.event_ledger l WHERE l.ctid >= '({page},0)' AND l.ctid < '({next},0)'
-                    AND l.logged_at < $1 AND NOT {IsImported}
-                    AND NOT EXISTS (SELECT FROM pg_temp.kept_ids k WHERE k.event_id = l.event_id
-                        AND k.tenant = l.tenant)
+                SELECT e.ctid FROM {revision}.event_ledger e WHERE e.ctid >= '({page},0)' AND e.ctid < '({next},0)'
+                    AND e.logged_at < $1 AND NOT {EventSql.IsImported}
+                    AND NOT EXISTS (SELECT FROM pg_temp.kept_ids k WHERE k.event_id = e.event_id
+                        AND k.tenant = e.tenant)
                 FOR UPDATE SKIP LOCKED))
             """;
         var trimmed = await session.Command(delete, until).RunAsync(cancellationToken);

@@ -9,7 +9,12 @@ namespace Pipeline.Operations.Undo;
 /// Makes InfluxDB follow the undos that PostgreSQL has finished. InfluxDB deletes only by tag and time, so the points
 /// of the source on the affected days are deleted, and those of the remaining rows are written again.
 /// </summary>
-sealed class PointUndo(InfluxErasure influx, PointRewriter rewriter, IRowPointWriter points)
+sealed partial class PointUndo(
+    InfluxErasure influx,
+    PointRewriter rewriter,
+    IRowPointWriter points,
+    ILogger<PointUndo> log
+)
 {
     /// <summary>Requests in flight must land first: a consumer's write, or the deletion of a failed attempt.</summary>
     const string Due = """
@@ -37,6 +42,8 @@ sealed class PointUndo(InfluxErasure influx, PointRewriter rewriter, IRowPointWr
         {
             if (await CanDeleteAsync(undo, cancellationToken))
                 await RewriteAsync(session, undo, cancellationToken);
+            else
+                PointsStay(log, undo.Source, undo.Tenant);
             await connection
                 .Command("UPDATE control.undos SET days = '{}' WHERE undo_id = $1", undo.UndoId)
                 .RunAsync(cancellationToken);
@@ -67,6 +74,14 @@ sealed class PointUndo(InfluxErasure influx, PointRewriter rewriter, IRowPointWr
         await points.WriteAsync(rows.ReadToolAsync(tenant, source, undo.Days, cancellationToken), cancellationToken);
         await session.UnlockErasuresAsync(cancellationToken);
     }
+
+    [LoggerMessage(
+        490,
+        LogLevel.Warning,
+        "An undo of source {Source} in tenant {Tenant} wasn't applied to InfluxDB, so its charts may still show that "
+            + "work. The token may not delete, the bucket is missing, or the server is InfluxDB 3. PostgreSQL is correct."
+    )]
+    static partial void PointsStay(ILogger log, string source, string tenant);
 
     sealed record Row(Guid UndoId, string Tenant, string Source, bool IsOverdue, DateTime[] Days);
 }

@@ -9,11 +9,11 @@ namespace Pipeline.Reporting.Queries;
 sealed class DurationReader(NpgsqlDataSource database)
 {
     /// <summary>No event occurs more than a day after it is logged, so PostgreSQL can skip earlier weeks.</summary>
-    const string Sql = """
+    const string Sql = $"""
         SELECT value, grown_us FROM pipeline.events
         WHERE tenant = $1 AND event_type = 1
             AND ($2::text IS NULL OR project_id = $2) AND ($3::text IS NULL OR user_id = $3)
-            AND occurred_at >= $4 AND occurred_at < $5 AND logged_at >= $4 - interval '25 hours'
+            AND occurred_at >= $4 AND occurred_at < $5 AND logged_at >= $4 - {EventSql.SkewMax}
             AND grown_us IS DISTINCT FROM 0
         ORDER BY occurred_at, event_id LIMIT $6
         """;

@@ -23,10 +23,9 @@ sealed class UndoRequests(NpgsqlDataSource database, TimeProvider clock)
     /// An SQL condition: the stored event <c>e</c> was imported, but not by a listed upload. It came from an earlier
     /// release, a webhook or a connector.
     /// </summary>
-    public const string IsUnlisted = """
-        (e.event_id >= '73726300-0000-0000-0000-000000000000' AND e.event_id < '73726400-0000-0000-0000-000000000000'
-            AND get_byte(uuid_send(e.event_id), 6) >> 4 = 8 AND NOT EXISTS (SELECT FROM control.imports i
-                WHERE (i.tenant, i.received_at, i.source) = (e.tenant, e.received_at, e.tool)))
+    public const string IsUnlisted = $"""
+        ({EventSql.IsImported} AND NOT EXISTS (SELECT FROM control.imports i
+            WHERE (i.tenant, i.received_at, i.source) = (e.tenant, e.received_at, e.tool)))
         """;
 
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);

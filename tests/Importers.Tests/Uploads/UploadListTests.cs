@@ -31,6 +31,38 @@ public sealed class UploadListTests
     }
 
     [Fact]
+    public async Task Polling_the_list_is_audited_once_for_each_caller()
+    {
+        var team = await CreateAsync();
+        string[] roles = ["admin", "events,team"];
+        foreach (var role in roles.Concat(roles))
+            await (team with { Role = role }).ListAsync("imports");
+        var entries = await team.Stores.Database.RowsAsync(
+            "SELECT concat_ws(' ', made_by, method, path, status) FROM control.audit WHERE query = $1 ORDER BY id",
+            row => row.GetString(0),
+            $"?tenant={team.Tenant}"
+        );
+        Assert.Equal(roles.Select(role => $"{role} ({TeamHosts.Keys[role].Id}) GET /api/v1/imports 200"), entries);
+    }
+
+    [Fact]
+    public async Task A_preview_expects_an_undo_to_remove_what_it_then_removes()
+    {
+        const string Own = "cy,streets,2025-11-03,1\n",
+            Inherited = "di,streets,2025-11-03,0.5\n";
+        var team = await CreateAsync();
+        await team.ImportUnlistedAsync(Hours + Ada);
+        var earlier = await team.ImportAsync(Hours + Inherited);
+        var id = await team.ImportAsync(Hours + Ada + Bob + Own + Inherited);
+        await team.ImportAsync(Hours + Bob);
+        await team.UndoAsync(earlier);
+        var preview = await team.PreviewAsync(Hours + Ada + Bob + Own + Inherited, $"replace={id}");
+        Assert.Equal("2 1.5", Fields(preview["reconciliation"]!["counted"], "rows hours"));
+        Assert.Equal((int)preview["accepted"]!, (int)(await team.UndoAsync(id))["events_removed"]!);
+        Assert.Equal(5, await team.HoursAsync());
+    }
+
+    [Fact]
     public async Task Concurrent_uploads_are_listed_but_previews_webhooks_streams_and_rejected_files_are_not()
     {
         var team = await CreateAsync();

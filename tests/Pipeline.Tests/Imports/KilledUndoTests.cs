@@ -14,7 +14,8 @@ namespace Pipeline.Pipeline.Tests.Imports;
 [Slow]
 public sealed class KilledUndoTests : IDisposable
 {
-    const string Erased = "eve";
+    const string Erased = "eve",
+        July = "stats/timesheet/summary?from=2026-07-01&to=2026-07-31&rate=3600";
 
     static readonly (string, string) Operations = ("Pipeline__Ingest__Operations", "true"),
         ShortWrites = ("Pipeline__Influx__Timeout", "00:00:02");
@@ -68,24 +69,7 @@ public sealed class KilledUndoTests : IDisposable
             await step();
             await AssertTimesheetAsync();
         }
-        await Until.DoneAsync(
-            "InfluxDB has followed the undos",
-            () => pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.undos WHERE days <> '{}'"),
-            pending => pending == 0
-        );
-        // The erasure can also delete the points of work that arrives while it runs.
-        foreach (var user in People.Except([Erased]))
-        {
-            var rows = await pipeline.Database.ValueAsync<long>(
-                "SELECT count(*) FROM pipeline.events WHERE user_id = $1",
-                user
-            );
-            await Until.DoneAsync(
-                $"InfluxDB has {rows} points of {user}",
-                async () => (await pipeline.Influx!.CountsAsync("user_id")).GetValueOrDefault(user),
-                points => points == rows
-            );
-        }
+        await AssertPointsAsync(pipeline);
 
         await processors.StopAsync(TimeSpan.FromMinutes(1));
         await RestoreAsync(pipeline.Database, restored);
@@ -103,19 +87,55 @@ public sealed class KilledUndoTests : IDisposable
         Assert.Equal(0, await restored.CountAsync("pipeline.conservation WHERE difference <> 0"));
     }
 
+    [Fact]
+    public async Task A_replacement_outlasts_an_outage_of_the_processors_and_then_of_InfluxDB()
+    {
+        await using var pipeline = await PipelineUnderTest.CreateAsync(2, withInflux: true);
+        var processors = await pipeline.StartProcessorsAsync(ShortWrites);
+        _ingest = await pipeline.StartIngestAsync(Operations);
+        await UploadAsync([new("ann", 0, 12, 1)]);
+        await AssertTimesheetAsync();
+        await AssertPointsAsync(pipeline);
+        await processors.StopAsync(TimeSpan.FromMinutes(1));
+
+        Row[] corrected = [new("ann", 0, 2, 1)];
+        var replace = $"?replace={_uploads.Keys.Single()}";
+        Assert.True(IsUndoPending(await PostAsync(corrected, replace)));
+        var reasons = (await SendAsync(HttpMethod.Get, July)).GetProperty("incomplete_reasons").EnumerateArray();
+        Assert.Contains("undo_in_progress", reasons.Select(reason => reason.GetProperty("code").GetString()));
+
+        // No server can listen on port 0.
+        await using var relay = new Relay(pipeline.Influx!.Url.Host, 0);
+        processors = pipeline.LaunchProcessors(
+            ShortWrites,
+            ("Pipeline__Influx__Url", $"http://127.0.0.1:{relay.Port}")
+        );
+        _uploads.Clear();
+        await UploadAsync(corrected, replace);
+        await AssertTimesheetAsync();
+        await processors.LoggedAsync("The point rewriter failed", TimeSpan.FromSeconds(30));
+        relay.LeadTo(pipeline.Influx.Url.Port);
+        await AssertPointsAsync(pipeline);
+    }
+
     Row NewRow(string user, int task) => new(user, task, _random.Next(1, 400) / 100m, _random.Next(1, 9));
 
     Row[] SomeRows() => [.. _month.Where((_, i) => i == 0 || _random.Next(2) == 0)];
 
-    async Task UploadAsync(Row[] rows, string query = "")
+    Task<JsonElement> PostAsync(Row[] rows, string query)
     {
         var lines = rows.Select(r =>
             $"{r.User},sheets,2026-07-0{1 + (r.Task / 3)},{r.Hours},{r.Objects},{r.User}-{r.Task},submitted\n"
         );
         var file = $"user,project,date,hours,objects,task,status\n{string.Concat(lines)}";
+        return SendAsync(HttpMethod.Post, $"sources/table{query}", new StringContent(file));
+    }
+
+    async Task UploadAsync(Row[] rows, string query = "")
+    {
         var report = await Until.DoneAsync(
             "the file is imported",
-            () => SendAsync(HttpMethod.Post, $"sources/table{query}", new StringContent(file)),
+            () => PostAsync(rows, query),
             body => !IsUndoPending(body)
         );
         Assert.True(report.GetProperty("refused").GetInt32() == 0, report.ToString());
@@ -179,7 +199,7 @@ public sealed class KilledUndoTests : IDisposable
     {
         var summary = await Until.DoneAsync(
             "the timesheet is complete",
-            () => SendAsync(HttpMethod.Get, "stats/timesheet/summary?from=2026-07-01&to=2026-07-31&rate=3600"),
+            () => SendAsync(HttpMethod.Get, July),
             body => body.GetProperty("is_complete").GetBoolean()
         );
         var expected =
@@ -204,6 +224,28 @@ public sealed class KilledUndoTests : IDisposable
                 user == Erased ? 0 : person.GetProperty("tasks_submitted").GetInt32()
             );
         Assert.Equal(expected.Order(), actual.Order());
+    }
+
+    static async Task AssertPointsAsync(PipelineUnderTest pipeline)
+    {
+        await Until.DoneAsync(
+            "InfluxDB has followed the undos",
+            () => pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.undos WHERE days <> '{}'"),
+            pending => pending == 0
+        );
+        // The erasure can also delete the points of work that arrives while it runs.
+        foreach (var user in People.Except([Erased]))
+        {
+            var rows = await pipeline.Database.ValueAsync<long>(
+                "SELECT count(*) FROM pipeline.events WHERE user_id = $1",
+                user
+            );
+            await Until.DoneAsync(
+                $"InfluxDB has {rows} points of {user}",
+                async () => (await pipeline.Influx!.CountsAsync("user_id")).GetValueOrDefault(user),
+                points => points == rows
+            );
+        }
     }
 
     async Task RestoreAsync(TestDatabase from, Store to)

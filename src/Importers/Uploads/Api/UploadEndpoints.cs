@@ -30,11 +30,17 @@ static class UploadEndpoints
 
     /// <param name="audited">A group that records changes in the audit log.</param>
     /// <param name="recordBody">Adds a description of the change to its audit entry. It must not name a person.</param>
-    public static void MapUploads(this IEndpointRouteBuilder audited, Action<HttpContext, string> recordBody)
+    /// <param name="recordRead">Records in the audit log who reads the list.</param>
+    public static void MapUploads(
+        this IEndpointRouteBuilder audited,
+        Action<HttpContext, string> recordBody,
+        IEndpointFilter recordRead
+    )
     {
         var imports = audited.MapGroup("imports").Needs(Scope.Team);
         imports
             .MapGet("", ListAsync)
+            .AddEndpointFilter(recordRead)
             .WithName("ListImports")
             .WithSummary("List uploaded files and manual entries, newest first")
             .Produces<ImportList>()

@@ -12,11 +12,6 @@ namespace Pipeline.Operations.Replays.Points;
 /// <param name="session">Unpooled, because it holds the lock that admits one process.</param>
 sealed class PointRewriteSession(NpgsqlConnection session)
 {
-    /// <summary>
-    /// How far an event's time can be after its log time: a day for the sender's clock and an hour for our own clocks.
-    /// </summary>
-    const string SkewMax = "interval '25 hours'";
-
     /// <summary>The lock that <see cref="ErasureWorker"/> takes for InfluxDB.</summary>
     const string ErasureLock = $"hashtextextended('pipeline.erasure.{ErasureRequests.InfluxDb}', 0)";
 
@@ -26,7 +21,7 @@ sealed class PointRewriteSession(NpgsqlConnection session)
     public async Task<PointRewrite?> FindAsync(CancellationToken cancellationToken)
     {
         const string Pending = $"""
-            SELECT number, revision, coalesce(written_from, date_trunc('second', clock_timestamp()) + {SkewMax}) AS
+            SELECT number, revision, coalesce(written_from, date_trunc('second', clock_timestamp()) + {EventSql.SkewMax}) AS
                 until,
                 written_from IS NULL AND requested_at < clock_timestamp() - interval '1 day' AS is_overdue,
                     touched_at IS NULL AS is_new
@@ -46,7 +41,7 @@ sealed class PointRewriteSession(NpgsqlConnection session)
     /// <returns>The event time from which all rows are retained, or null if retention has dropped none.</returns>
     public Task<DateTime?> RowsFromAsync(CancellationToken cancellationToken) =>
         session
-            .Command($"SELECT max(rows_from) + {SkewMax} FROM control.retention")
+            .Command($"SELECT max(rows_from) + {EventSql.SkewMax} FROM control.retention")
             .SingleAsync<DateTime?>(cancellationToken);
 
     /// <summary>The tenants that have a bucket, except <c>default</c>.</summary>

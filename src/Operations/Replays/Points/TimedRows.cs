@@ -115,9 +115,9 @@ sealed class TimedRows(NpgsqlConnection session, string revision)
         CancellationToken cancellationToken
     ) =>
         ReadAsync(
-            """
+            $"""
             e.tenant = $1 AND e.tool = $2 AND date_trunc('day', occurred_at, 'UTC') = ANY ($3)
-                AND e.logged_at >= $4 - interval '25 hours'
+                AND e.logged_at >= $4 - {EventSql.SkewMax}
             """,
             [tenant, tool, days, days.Min()],
             cancellationToken

@@ -3,10 +3,10 @@ namespace Pipeline.Operations.Undo.Postgres;
 /// <summary>Finds the days on which retention has dropped events of a source.</summary>
 static class ExpiredDays
 {
-    /// <summary>An event's time is at most 25 hours after it was logged, so later days have all their rows.</summary>
-    const string OldDays = """
+    /// <summary>Later days have all their rows.</summary>
+    const string OldDays = $"""
         SELECT day FROM unnest($1::timestamptz[]) AS day, control.retention JOIN control.live USING (revision)
-        WHERE day < rows_from + interval '25 hours'
+        WHERE day < rows_from + {EventSql.SkewMax}
         """;
 
     /// <summary>The aggregates count more events than there are rows.</summary>

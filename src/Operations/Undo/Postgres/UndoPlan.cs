@@ -49,7 +49,7 @@ sealed class UndoPlan(NpgsqlConnection session, PendingUndo undo)
             JOIN pipeline.events e ON e.tenant = u.tenant AND e.tool = u.source AND e.received_at <= u.requested_at
                 AND e.occurred_at >= u.occurred_from AND e.occurred_at < u.occurred_to
         WHERE u.undo_id = $1 AND (u.user_ids IS NULL OR e.user_id = ANY (u.user_ids)) AND {UndoRequests.IsUnlisted}
-            AND e.logged_at >= $2 - interval '25 hours'
+            AND e.logged_at >= $2 - {EventSql.SkewMax}
         """;
 
     /// <summary>

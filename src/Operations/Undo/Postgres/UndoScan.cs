@@ -31,9 +31,9 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
             WHERE (log_id, "offset", logged_at) = (k.log_id, k."offset", k.logged_at) OFFSET 0) e
         """;
 
-    /// <summary>Rows of table activity are per tool, and marks per task. No event is logged 25 hours early.</summary>
+    /// <summary>Rows of table activity are per tool, and marks per task.</summary>
     const string SelectNearby = $"""
-        {Select} unpacked_events e WHERE e.logged_at >= $8 - interval '25 hours'
+        {Select} unpacked_events e WHERE e.logged_at >= $8 - {EventSql.SkewMax}
             AND (coalesce(e.tool, '') = ANY ($3) OR e.task_id = ANY ($4) OR NOT e.is_packed AND cardinality($4) > 0)
             AND e.tenant = $1 AND e.event_id <> ALL ($2)
             AND ((e.user_id, e.project_id, date_bin('1 day', e.occurred_at, 'epoch'))

@@ -1,0 +1,17 @@
+namespace Pipeline.Sinks.Postgres;
+
+/// <summary>SQL fragments about stored events that several features share.</summary>
+static class EventSql
+{
+    /// <summary>
+    /// How far an event's time can be after its log time: a day for the sender's clock and an hour for our own clocks.
+    /// Table <c>events</c> is partitioned by log time, so a query by event time uses this to skip earlier weeks.
+    /// </summary>
+    public const string SkewMax = "interval '25 hours'";
+
+    /// <summary>A condition: <c>e.event_id</c> comes from <see cref="Contracts.Events.EventIdentity.OfSource"/>.</summary>
+    public const string IsImported = """
+        (e.event_id >= '73726300-0000-0000-0000-000000000000' AND e.event_id < '73726400-0000-0000-0000-000000000000'
+            AND get_byte(uuid_send(e.event_id), 6) >> 4 = 8)
+        """;
+}
