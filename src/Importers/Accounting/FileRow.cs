@@ -26,7 +26,7 @@ sealed class FileRow(string where)
 
     public int? Objects { get; init; }
 
-    /// <summary>A hash of a row's id or cells, which tells it from others that state the same.</summary>
+    /// <summary>A hash of a row's id, times or cells, which tells it from others that state the same.</summary>
     public UInt128? Digest { get; init; }
 
     /// <summary>Why the row's events carry less than the row states, if they do.</summary>

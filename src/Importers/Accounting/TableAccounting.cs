@@ -34,7 +34,7 @@ static class TableAccounting
                 Milliseconds = row.LacksTime ? null : (row.Time.End - row.Time.Begin).TotalMilliseconds,
                 Objects = work.Objects,
                 Omission = row.LacksTime ? MissingTime : null,
-                Digest = row.LacksTime && work.Id is { } id ? RowKeys.Digest(id) : null,
+                Digest = row.LacksTime ? RowKeys.Digest(work.Id ?? $"{work.Start}\n{work.End}") : null,
                 Repetition = RepeatedRow,
                 Shortfall = isKept ? LeftOutReason.AlreadyImported : TooLong,
             };
@@ -59,7 +59,12 @@ static class TableAccounting
         {
             IgnoredRows.Totals => new("total_row", "These rows add up other rows.", false),
             IgnoredRows.TimeOff => new("time_off", "Breaks and time off aren't working time.", false),
-            "corrected_by_hand" => new(row.Ignored, "An entry has corrected this row.", false),
+            IgnoredRows.Changed => new(
+                "changed_row",
+                "An earlier import has another version of this row, which counts until you replace it.",
+                false
+            ),
+            IgnoredRows.CorrectedByHand => new(row.Ignored, "An entry has corrected this row.", false),
             IgnoredRows.Unfinished => new("abandoned", "The status says that this work was never finished.", false),
             IgnoredRows.NotStarted => new("not_started", "These tasks aren't started.", false),
             IgnoredRows.WithoutPersonAndTime when row.Stated is { Hours: > 0 } or { Objects: > 0 } => new(

@@ -79,6 +79,8 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
                 unused.Add(row);
                 check.Add(row);
                 resaved.Add(row);
+                if (plan.Fields.HasRowNumbers)
+                    session.Upload?.Rows.Numbered.Add(row, session);
             }
         foreach (var (reason, detail) in unused.Warnings().Concat(check.Warnings))
             session.Warn(reason, detail);

@@ -160,4 +160,33 @@ public sealed class EntryTests
         await team.ImportAsync(file, $"replace={Proposed(await team.PreviewAsync(file))}");
         Assert.Equal((total, 0), (await team.HoursAsync(), (await team.ListAsync("imports/uncounted")).Length));
     }
+
+    [Fact]
+    public async Task Another_row_of_the_day_does_not_replace_the_entry_of_a_row_that_still_lacks_hours()
+    {
+        const string File = WithIds + "1,ada,streets,2025-11-03,,30\n2,bo,streets,2025-11-03,1,5\n";
+        var team = await CreateAsync();
+        await team.ImportAsync(File);
+        await team.OkAsync(
+            "POST",
+            Entries,
+            Entry(2, ("resolves", (await team.ListAsync("imports/uncounted"))[0]["id"]))
+        );
+        var preview = await team.PreviewAsync(File + "3,ada,streets,2025-11-03,4,40");
+        Assert.Equal(("1 2 0 0", ""), (Counts(preview), Proposed(preview)));
+    }
+
+    [Fact]
+    public async Task Filling_in_one_of_two_shifts_leaves_the_other_resolved()
+    {
+        static string File(string end) =>
+            $"Name,Project,Date,Start,End\nada,streets,2025-11-03,09:00,{end}\nada,streets,2025-11-03,14:00,\n"
+            + "bo,streets,2025-11-03,09:00,10:00";
+        var team = await CreateAsync();
+        await team.ImportAsync(File(""));
+        foreach (var (item, hours) in (await team.ListAsync("imports/uncounted")).Zip([2, 2.5]))
+            await team.OkAsync("POST", Entries, Entry(hours, ("resolves", item["id"])));
+        await team.ImportAsync(File("12:00"), $"replace={Proposed(await team.PreviewAsync(File("12:00")))}");
+        Assert.Equal((6.5, 0), (await team.HoursAsync(), (await team.ListAsync("imports/uncounted")).Length));
+    }
 }

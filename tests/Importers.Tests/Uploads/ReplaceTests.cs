@@ -251,7 +251,7 @@ public sealed class ReplaceTests
     }
 
     [Theory]
-    [InlineData("1,ada,p,2025-11-03,09:00,11:00", "saved_again")]
+    [InlineData("1,ada,p,2025-11-03,09:00,11:00", "changed_rows")]
     [InlineData("2,ada,p,2025-11-03,09:00,11:00", "saved_again")]
     [InlineData("1,ada,p,2025-11-03,14:00,16:00", "adds_to_earlier_rows")]
     [InlineData("1,ada,q,2025-11-03,09:00,11:00", "adds_to_earlier_rows")]
@@ -297,5 +297,40 @@ public sealed class ReplaceTests
             (Counts(preview), Warnings(preview), Proposed(preview))
         );
         Assert.Empty(Warnings(await team.PreviewAsync(File(other), $"replace={id}")));
+    }
+
+    [Fact]
+    public async Task The_same_amounts_in_several_imports_propose_none_of_them()
+    {
+        static string File(string cells) =>
+            Hours + $"{cells},2025-11-03,7.5\n{cells},2025-11-04,6\n{cells},2025-11-05,8";
+        var team = await CreateAsync();
+        await team.ImportAsync(File("ada,parks"));
+        await team.ImportAsync(File("bob,streets"));
+        var preview = await team.PreviewAsync(File("bob,parks"));
+        Assert.Equal(("same_amounts", ""), (Warnings(preview), Proposed(preview)));
+    }
+
+    [Theory]
+    [InlineData("1,ada,p,2025-11-03,6", "changed_rows", 8, 6)]
+    [InlineData("2,ada,p,2025-11-03,8", "", 8, 8)]
+    [InlineData("1,ada,p,2025-11-03,2\n2,ada,p,2025-11-03,8", "", 10, 10)]
+    [InlineData("1,ada,p,2025-11-04,6", "", 14, 6)]
+    public async Task A_row_number_means_the_same_row_only_if_that_row_is_gone_from_its_day(
+        string rows,
+        string warning,
+        double added,
+        double replaced
+    )
+    {
+        const string Header = "Row id,Name,Project,Date,Hours\n";
+        var team = await CreateAsync();
+        var id = await team.ImportAsync(Header + "1,ada,p,2025-11-03,8");
+        var report = await team.OkAsync("POST", "sources", Header + rows);
+        Assert.Equal((warning, added), (Warnings(report), await team.HoursAsync()));
+        Assert.Equal(added - 8, (double)report["reconciliation"]!["counted"]!["hours"]!);
+        Assert.Equal(warning == "" ? "" : id, Proposed(report));
+        await team.ImportAsync(Header + rows, $"replace={id}");
+        Assert.Equal(replaced, await team.HoursAsync());
     }
 }

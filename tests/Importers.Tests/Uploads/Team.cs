@@ -73,7 +73,11 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
     {
         var response = await Until.DoneAsync(
             "no undo is pending",
-            () => SendAsync(method, path, body),
+            async () =>
+            {
+                var sent = await SendAsync(method, path, body);
+                return (sent.Status, sent.Text);
+            },
             r =>
                 (r.Status != 202 || !r.Text.Contains("\"undoing\"", StringComparison.Ordinal))
                 && !r.Text.Contains("\"undo_pending\"", StringComparison.Ordinal)

@@ -10,7 +10,7 @@ namespace Pipeline.Importers.Uploads.Rows;
 sealed class RowComparison(Upload upload, NpgsqlDataSource database)
 {
     /// <summary>In a larger file, only rows with the same id are compared.</summary>
-    const int RowsMax = 200_000;
+    public const int RowsMax = 200_000;
 
     /// <summary>For each kind of change.</summary>
     const int ShownMax = 1000;
@@ -96,6 +96,15 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
                 _added[(row.UserId, row.Day)].Add(row);
         }
         return true;
+    }
+
+    /// <summary>Notes a changed row with a new key, which is left out in favor of its earlier versions.</summary>
+    public void AddLeftOut(UploadRow row, UploadRow[] earlier)
+    {
+        Add(row with { IsChanged = true }, earlier);
+        _corrected.UnionWith(earlier.Select(old => old.RowId));
+        // The check of the stored sums has taken this row for one that counts.
+        Warnings.Resemblance = null;
     }
 
     void CountMatch(Guid[] uploads)
@@ -215,7 +224,9 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         var added = _added.Values.SelectMany(rows => rows).ToLookup(row => row.Location);
         await foreach (var old in LackingAsync([.. neighbors.Keys, .. Replaces], cancellationToken))
         {
-            if (TryPair(old, neighbors.GetValueOrDefault(old.Uploads[0])?.SuppliedRow))
+            if (
+                _corrected.Contains(old.RowId) || TryPair(old, neighbors.GetValueOrDefault(old.Uploads[0])?.SuppliedRow)
+            )
                 continue;
             var day = old.Day.DayNumber;
             foreach (var neighbor in old.Uploads.Select(neighbors.GetValueOrDefault).OfType<NeighborUpload>())
@@ -250,26 +261,45 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         );
         if (_outdated.Overlaps(_withChangedIds))
             _outdated.UnionWith(_withChangedIds);
-        foreach (var neighbor in neighbors.Values.Where(n => Replaces is [] && n.IsMoved))
-            Warnings.HasMovedRows |= _outdated.Add(neighbor.ImportId);
+        Guid[] originals = [.. neighbors.Keys.Where(id => Replaces is [] && neighbors[id].IsMoved).Except(_outdated)];
+        Warnings.HasMovedRows = originals.Length > 0;
+        // One of several candidates may be a colleague's sheet.
+        if (originals is [var original] && _outdated.Count == 0)
+            _outdated.Add(original);
         return versions.Max(n => (int?)n.Lacking) ?? 0;
     }
 
     bool TryPair(UploadRow old, Guid? suppliedRow)
     {
-        if (suppliedRow is not { } id || !_filledIn.Remove(id, out var row))
-        {
-            var rows = _added.GetValueOrDefault((old.UserId, old.Day), []);
-            row = rows.Find(r => r.MayCorrect(old));
-            if (row is null)
-                return false;
-            rows.Remove(row);
-            _new--;
-        }
+        if ((suppliedRow is { } id ? TakeFilledIn(old, id) : TakeAdded(old)) is not { } row)
+            return false;
         AddChange(row, old, old.Uploads, isAdded: true);
         CountMatch(old.Uploads);
         _corrected.Add(old.RowId);
         return true;
+    }
+
+    /// <summary>Finds the row that now has the hours that an entry supplied.</summary>
+    UploadRow? TakeFilledIn(UploadRow entry, Guid suppliedRow)
+    {
+        if (_filledIn.Remove(suppliedRow, out var row) || _rowIds.Contains(suppliedRow))
+            return row;
+        // Another edit has changed the row's key since the entry was made.
+        var (key, _) = _filledIn.FirstOrDefault(f =>
+            (f.Value.UserId, f.Value.ProjectId, f.Value.Day) == (entry.UserId, entry.ProjectId, entry.Day)
+        );
+        return _filledIn.Remove(key, out row) ? row : TakeAdded(entry);
+    }
+
+    UploadRow? TakeAdded(UploadRow old)
+    {
+        if (
+            !_added.TryGetValue((old.UserId, old.Day), out var rows) || rows.Find(r => r.MayCorrect(old)) is not { } row
+        )
+            return null;
+        rows.Remove(row);
+        _new--;
+        return row;
     }
 
     IAsyncEnumerable<UploadRow> LackingAsync(Guid[] uploads, CancellationToken cancellationToken) =>

@@ -11,8 +11,6 @@ namespace Pipeline.Importers.Uploads.Rows;
 /// <summary>Looks up the earlier versions of a table's rows and records the new ones, one chunk at a time.</summary>
 sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudonyms)
 {
-    const string CorrectedByHand = "corrected_by_hand";
-
     static readonly string SelectCorrected =
         $"SELECT id FROM unnest($2::uuid[]) AS id WHERE {UploadSql.IsCorrected("id", "$3")}";
 
@@ -32,6 +30,8 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
     /// <summary>The table's time zone. Null if the upload isn't a table.</summary>
     public TimeZoneInfo? Zone { get; private set; }
 
+    public NumberedRows Numbered { get; } = new(upload, database);
+
     /// <param name="rows">They are changed in place.</param>
     /// <param name="place">Gives the rows their final times, and reserves them.</param>
     public async Task AddAsync(
@@ -48,6 +48,7 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
 
         // 1. Record the ids that no delivered event has, so that an undo finds the reservations.
         await LeaveOutCorrectedAsync(session, rows, states, cancellationToken);
+        await Numbered.LeaveOutChangedAsync(session, rows, states, cancellationToken);
         var own = Enumerable
             .Range(0, rows.Length)
             .Where(i => Counted(i).Work is not null)
@@ -138,12 +139,12 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
                     Work = null,
                     Error = null,
                     Legacy = null,
-                    Ignored = CorrectedByHand,
+                    Ignored = IgnoredRows.CorrectedByHand,
                 },
                 RowState.New
             );
             session.Warn(
-                CorrectedByHand,
+                IgnoredRows.CorrectedByHand,
                 "Rows that a manual entry has corrected are left out. To use the file's version, undo that entry and "
                     + "send the file again."
             );

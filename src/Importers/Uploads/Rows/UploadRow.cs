@@ -87,24 +87,19 @@ sealed record UploadRow(
     public bool MayCorrect(UploadRow earlier) =>
         IdDigest is not null && earlier.IdDigest is not null && (HasFixedId || IdDigest == earlier.IdDigest)
             ? IdDigest == earlier.IdDigest
-            : ProjectId == earlier.ProjectId
-                && (
-                    !HasTimes
-                    || !earlier.HasTimes
-                    || EndsAt == earlier.EndsAt
-                    || (BeginsAt < earlier.EndsAt && earlier.BeginsAt < EndsAt)
-                );
+            : ProjectId == earlier.ProjectId && MayOverlap(earlier);
+
+    /// <summary>False if the clock times of the two rows show that they are separate work.</summary>
+    public bool MayOverlap(UploadRow earlier) =>
+        !HasTimes
+        || !earlier.HasTimes
+        || EndsAt == earlier.EndsAt
+        || (BeginsAt < earlier.EndsAt && earlier.BeginsAt < EndsAt);
 
     /// <summary>Whether it has the same work as an earlier row, except for one of person, project and month.</summary>
     public bool MayMove(UploadRow earlier) =>
         (Hours, Objects, Day.Day) == (earlier.Hours, earlier.Objects, earlier.Day.Day)
-        && (UserId == earlier.UserId, ProjectId == earlier.ProjectId, Day == earlier.Day)
-            is
-                (false, true, true)
-                or
-                (true, false, true)
-                or
-                (true, true, false);
+        && new[] { UserId != earlier.UserId, ProjectId != earlier.ProjectId, Day != earlier.Day }.Count(true) == 1;
 
     /// <summary>Whether the amounts vary so much that another sheet is unlikely to have the same by chance.</summary>
     public static bool AreDistinctive(IEnumerable<UploadRow> rows) =>

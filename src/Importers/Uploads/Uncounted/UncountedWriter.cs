@@ -65,6 +65,7 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
     static readonly string CloseFilledIn = $"""
         UPDATE control.uncounted_work w SET closed_at = coalesce(closed_at, now()), resolved_in = resolved_in || $2
         WHERE w.tenant = $1 AND (w.closed_at IS NULL OR cardinality(w.resolved_in) > 0) AND $2 <> ALL (w.found_in)
+            AND {UploadSql.Remains("w.import_id")}
             AND EXISTS (SELECT {MissingTimeSql.FromVersionsWithHours} AND r.import_id = $2
                 AND {MissingTimeSql.AddsAllHours} AND NOT EXISTS (SELECT FROM control.upload_rows x
                     WHERE (x.tenant, x.user_id, x.day, x.has_times) = (r.tenant, r.user_id, r.day, r.has_times)
@@ -105,7 +106,8 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
         if (session.Uncounted is { Count: > 0 } items)
             await InsertAsync(session, items, cancellationToken);
         await database.Command(CloseRestored, upload.Id).RunAsync(cancellationToken);
-        await database.Command(CloseFilledIn, session.Tenant, upload.Id).RunAsync(cancellationToken);
+        if (upload.Rows.Zone is not null && upload.Request.Reason is null)
+            await database.Command(CloseFilledIn, session.Tenant, upload.Id).RunAsync(cancellationToken);
         if (upload.Rows.Zone is not null)
             foreach (var match in Matches)
                 await database

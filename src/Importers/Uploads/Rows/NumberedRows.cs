@@ -1,0 +1,66 @@
+using Npgsql;
+using Pipeline.Importers.Spreadsheets;
+using Pipeline.Importers.Spreadsheets.History;
+using Pipeline.Importers.Spreadsheets.Rows;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Importers.Uploads.Rows;
+
+/// <summary>
+/// Keeps a changed row from counting twice in a table <see cref="TableColumns.HasRowNumbers">with row numbers</see>.
+/// Numbers may move, so a row has changed only if the file no longer has the stored row with its number.
+/// </summary>
+sealed class NumberedRows(Upload upload, NpgsqlDataSource database)
+{
+    static readonly string Select = $"""
+        SELECT {UploadRow.Columns}, r.location, ARRAY[r.import_id] AS uploads FROM control.upload_rows r
+        WHERE r.tenant = $1 AND (r.user_id, r.day) IN (SELECT * FROM unnest($2::text[], $3::date[]))
+            AND r.id_digest = ANY ($4) AND r.import_id <> ALL ($5) AND {UploadSql.Counts("r")}
+        """;
+
+    readonly HashSet<Guid> _inFile = [];
+
+    /// <summary>Call it for every row of the file before any is imported.</summary>
+    public void Add(ReadRow row, ImportSession session)
+    {
+        if (_inFile.Count <= RowComparison.RowsMax)
+            _inFile.Add(UploadRow.IdOf(row, session));
+    }
+
+    /// <param name="rows">They are changed in place.</param>
+    public async Task LeaveOutChangedAsync(
+        ImportSession session,
+        ReadRow[] rows,
+        RowState[] states,
+        CancellationToken cancellationToken
+    )
+    {
+        if (_inFile.Count is 0 or > RowComparison.RowsMax)
+            return;
+        var added = rows.Index()
+            .Where(r => states[r.Index] == RowState.New && r.Item is { Work: not null, WrittenId: not null })
+            .ToDictionary(r => r.Index, r => UploadRow.Of(r.Item, r.Item.Zone, session));
+        var stored = await database
+            .Command(
+                Select,
+                session.Tenant,
+                added.Values.Select(row => row.UserId).ToArray(),
+                added.Values.Select(row => row.Day).ToArray(),
+                added.Values.Select(row => row.IdDigest!.Value).ToArray(),
+                upload.Request.Replaces
+            )
+            .ToListAsync<UploadRow>(cancellationToken);
+        var lacking = stored
+            .Where(old => (old.Hours > 0 || old.Objects > 0) && !_inFile.Contains(old.RowId))
+            .ToLookup(KeyOf);
+        foreach (var (i, row) in added)
+        {
+            if (lacking[KeyOf(row)].Where(row.MayOverlap).ToArray() is not [_, ..] earlier)
+                continue;
+            upload.Comparison.AddLeftOut(row, earlier);
+            rows[i] = rows[i] with { Work = null, Legacy = null, Ignored = IgnoredRows.Changed };
+        }
+    }
+
+    static (Guid?, string, string, DateOnly) KeyOf(UploadRow row) => (row.IdDigest, row.UserId, row.ProjectId, row.Day);
+}
