@@ -61,8 +61,8 @@ static class TableAccounting
             IgnoredRows.TimeOff => new("time_off", "Breaks and time off aren't working time.", false),
             IgnoredRows.Changed => new(
                 "changed_row",
-                "An earlier import has another version of this row, which counts until you replace it.",
-                false
+                "An earlier import has other values under this row's number. If this is a correction, send the file "
+                    + "again and replace that import. Add the hours as an entry only if they are separate work."
             ),
             IgnoredRows.CorrectedByHand => new(row.Ignored, "An entry has corrected this row.", false),
             IgnoredRows.Unfinished => new("abandoned", "The status says that this work was never finished.", false),

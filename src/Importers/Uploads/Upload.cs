@@ -51,6 +51,7 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
         """;
 
     readonly HashSet<string> _people = [],
+        _peopleWithEvents = [],
         _listedPeople = [];
     bool _hasContents;
 
@@ -122,7 +123,7 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
     {
         Guid[] ids = [.. events.SelectMany(e => ImportBatchWriter.IdsOf(request.Source, e))];
         LostEvents.ExceptWith(ids);
-
+        _peopleWithEvents.UnionWith(events.Select(e => e.UserId).Where(id => !SourceIds.IsNobody(id)));
         await AddPeopleAsync([.. events.Select(e => (e.UserId, e.At))], cancellationToken);
         await AddIdsAsync(ids, events.Select(e => e.At), cancellationToken);
     }
@@ -171,7 +172,7 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
             (rows, hours, objects) = (rows + known.Rows, hours + known.Hours, objects + known.Objects);
         var totals = new UploadTotals(
             rows,
-            _people.Count,
+            _peopleWithEvents.Count,
             Math.Round(hours, 6),
             objects,
             report.Accepted + (report.AlreadyKnown ?? 0)

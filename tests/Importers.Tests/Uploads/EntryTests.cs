@@ -189,4 +189,17 @@ public sealed class EntryTests
         await team.ImportAsync(File("12:00"), $"replace={Proposed(await team.PreviewAsync(File("12:00")))}");
         Assert.Equal((6.5, 0), (await team.HoursAsync(), (await team.ListAsync("imports/uncounted")).Length));
     }
+
+    [Fact]
+    public async Task A_filled_in_row_finds_its_entry_after_the_first_file_is_undone()
+    {
+        const string File = WithIds + "1,ada,streets,2025-11-03,2,30";
+        var team = await CreateAsync();
+        var id = await team.ImportAsync(WithIds + "1,ada,streets,2025-11-03,,30\n2,bo,streets,2025-11-03,1,5");
+        var item = Assert.Single(await team.ListAsync("imports/uncounted"));
+        await team.OkAsync("POST", Entries, Entry(2, ("resolves", item["id"])));
+        await team.UndoAsync(id);
+        await team.ImportAsync(File, $"replace={Proposed(await team.PreviewAsync(File))}");
+        Assert.Equal(2, await team.HoursAsync());
+    }
 }

@@ -330,7 +330,28 @@ public sealed class ReplaceTests
         Assert.Equal((warning, added), (Warnings(report), await team.HoursAsync()));
         Assert.Equal(added - 8, (double)report["reconciliation"]!["counted"]!["hours"]!);
         Assert.Equal(warning == "" ? "" : id, Proposed(report));
+        Assert.Equal(warning == "" ? 0 : 1, (await team.ListAsync("imports/uncounted")).Length);
         await team.ImportAsync(Header + rows, $"replace={id}");
-        Assert.Equal(replaced, await team.HoursAsync());
+        Assert.Equal((replaced, 0), (await team.HoursAsync(), (await team.ListAsync("imports/uncounted")).Length));
+    }
+
+    [Fact]
+    public async Task A_replacement_keeps_a_row_that_moves_to_the_number_of_another_sheet()
+    {
+        var team = await CreateAsync();
+        await team.ImportAsync($"Row id,{Hours}1,ada,p,2025-11-03,4");
+        var id = await team.ImportAsync($"Row id,{Hours}2,ada,p,2025-11-03,3");
+        await team.ImportAsync($"Row id,{Hours}1,ada,p,2025-11-03,3", $"replace={id}");
+        Assert.Equal(7, await team.HoursAsync());
+    }
+
+    [Fact]
+    public async Task A_row_that_is_left_out_does_not_hide_another_that_adds_to_unlisted_work()
+    {
+        var team = await CreateAsync();
+        await team.ImportUnlistedAsync($"{Hours}bo,p,2025-11-03,5");
+        await team.ImportAsync($"Row id,{Hours}1,ada,p,2025-11-03,8");
+        var preview = await team.PreviewAsync($"Row id,{Hours}1,ada,p,2025-11-03,6\n2,bo,p,2025-11-03,4");
+        Assert.Equal("adds_to_earlier_rows changed_rows", Warnings(preview));
     }
 }

@@ -31,6 +31,14 @@ public sealed class UploadListTests
     }
 
     [Fact]
+    public async Task The_totals_leave_out_a_person_whose_only_row_is_rejected()
+    {
+        var team = await CreateAsync();
+        await team.ImportAsync(Hours + Ada + "bob,streets,2025-11-03,lots");
+        Assert.Equal("1 1 3", Fields(Assert.Single(await team.ListAsync("imports"))["totals"], "rows people hours"));
+    }
+
+    [Fact]
     public async Task Polling_the_list_is_audited_once_for_each_caller()
     {
         var team = await CreateAsync();

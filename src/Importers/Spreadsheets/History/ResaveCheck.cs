@@ -59,7 +59,15 @@ sealed class ResaveCheck(TimeZoneInfo zone, ImportSession session)
     {
         var states = await RowStates.FindAsync(_rows, session, cancellationToken);
         bool IsNew(FileEvent e) => states[e.Row] == RowState.New;
-        var ranges = _events.GroupBy(e => e.Range, e => e.Event).Where(events => events.Any(IsNew)).ToList();
+        var changed = session.Upload?.Rows.Numbered is { } numbered
+            ? await numbered.FindChangedAsync(session, _rows, states, cancellationToken)
+            : [];
+        var leftOut = changed.Select(row => row.Index).ToHashSet();
+        var ranges = _events
+            .Where(e => !leftOut.Contains(e.Event.Row))
+            .GroupBy(e => e.Range, e => e.Event)
+            .Where(events => events.Any(IsNew))
+            .ToList();
         var sums = await session.TableHistory.SumAsync(session, [.. ranges.Select(r => r.Key)], cancellationToken);
         ReadRow? copy = null,
             addition = null;

@@ -15,7 +15,7 @@ sealed class NumberedRows(Upload upload, NpgsqlDataSource database)
     static readonly string Select = $"""
         SELECT {UploadRow.Columns}, r.location, ARRAY[r.import_id] AS uploads FROM control.upload_rows r
         WHERE r.tenant = $1 AND (r.user_id, r.day) IN (SELECT * FROM unnest($2::text[], $3::date[]))
-            AND r.id_digest = ANY ($4) AND r.import_id <> ALL ($5) AND {UploadSql.Counts("r")}
+            AND r.id_digest = ANY ($4) AND {UploadSql.Counts("r")}
         """;
 
     readonly HashSet<Guid> _inFile = [];
@@ -27,16 +27,16 @@ sealed class NumberedRows(Upload upload, NpgsqlDataSource database)
             _inFile.Add(UploadRow.IdOf(row, session));
     }
 
-    /// <param name="rows">They are changed in place.</param>
-    public async Task LeaveOutChangedAsync(
+    /// <returns>The rows to leave out. A replacement has none, because it may free rows that counted before.</returns>
+    public async Task<List<(int Index, UploadRow Row, UploadRow[] Earlier)>> FindChangedAsync(
         ImportSession session,
-        ReadRow[] rows,
+        IEnumerable<ReadRow> rows,
         RowState[] states,
         CancellationToken cancellationToken
     )
     {
-        if (_inFile.Count is 0 or > RowComparison.RowsMax)
-            return;
+        if (_inFile.Count is 0 or > RowComparison.RowsMax || upload.Request.Replaces is not [])
+            return [];
         var added = rows.Index()
             .Where(r => states[r.Index] == RowState.New && r.Item is { Work: not null, WrittenId: not null })
             .ToDictionary(r => r.Index, r => UploadRow.Of(r.Item, r.Item.Zone, session));
@@ -46,20 +46,19 @@ sealed class NumberedRows(Upload upload, NpgsqlDataSource database)
                 session.Tenant,
                 added.Values.Select(row => row.UserId).ToArray(),
                 added.Values.Select(row => row.Day).ToArray(),
-                added.Values.Select(row => row.IdDigest!.Value).ToArray(),
-                upload.Request.Replaces
+                added.Values.Select(row => row.IdDigest!.Value).ToArray()
             )
             .ToListAsync<UploadRow>(cancellationToken);
         var lacking = stored
             .Where(old => (old.Hours > 0 || old.Objects > 0) && !_inFile.Contains(old.RowId))
             .ToLookup(KeyOf);
-        foreach (var (i, row) in added)
-        {
-            if (lacking[KeyOf(row)].Where(row.MayOverlap).ToArray() is not [_, ..] earlier)
-                continue;
-            upload.Comparison.AddLeftOut(row, earlier);
-            rows[i] = rows[i] with { Work = null, Legacy = null, Ignored = IgnoredRows.Changed };
-        }
+        return
+        [
+            .. from row in added
+            let earlier = lacking[KeyOf(row.Value)].Where(row.Value.MayOverlap).ToArray()
+            where earlier.Length > 0
+            select (row.Key, row.Value, earlier),
+        ];
     }
 
     static (Guid?, string, string, DateOnly) KeyOf(UploadRow row) => (row.IdDigest, row.UserId, row.ProjectId, row.Day);

@@ -103,8 +103,6 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
     {
         Add(row with { IsChanged = true }, earlier);
         _corrected.UnionWith(earlier.Select(old => old.RowId));
-        // The check of the stored sums has taken this row for one that counts.
-        Warnings.Resemblance = null;
     }
 
     void CountMatch(Guid[] uploads)
@@ -282,8 +280,11 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
     /// <summary>Finds the row that now has the hours that an entry supplied.</summary>
     UploadRow? TakeFilledIn(UploadRow entry, Guid suppliedRow)
     {
-        if (_filledIn.Remove(suppliedRow, out var row) || _rowIds.Contains(suppliedRow))
+        if (_filledIn.Remove(suppliedRow, out var row))
             return row;
+        // The row is new if its earlier import was undone.
+        if (_rowIds.Contains(suppliedRow))
+            return TakeAdded(entry, added => added.RowId == suppliedRow && added.Hours > 0);
         // Another edit has changed the row's key since the entry was made.
         var (key, _) = _filledIn.FirstOrDefault(f =>
             (f.Value.UserId, f.Value.ProjectId, f.Value.Day) == (entry.UserId, entry.ProjectId, entry.Day)
@@ -291,10 +292,11 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         return _filledIn.Remove(key, out row) ? row : TakeAdded(entry);
     }
 
-    UploadRow? TakeAdded(UploadRow old)
+    UploadRow? TakeAdded(UploadRow old, Predicate<UploadRow>? matches = null)
     {
         if (
-            !_added.TryGetValue((old.UserId, old.Day), out var rows) || rows.Find(r => r.MayCorrect(old)) is not { } row
+            !_added.TryGetValue((old.UserId, old.Day), out var rows)
+            || rows.Find(matches ?? (r => r.MayCorrect(old))) is not { } row
         )
             return null;
         rows.Remove(row);

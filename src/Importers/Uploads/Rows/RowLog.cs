@@ -48,7 +48,11 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
 
         // 1. Record the ids that no delivered event has, so that an undo finds the reservations.
         await LeaveOutCorrectedAsync(session, rows, states, cancellationToken);
-        await Numbered.LeaveOutChangedAsync(session, rows, states, cancellationToken);
+        foreach (var (i, row, earlier) in await Numbered.FindChangedAsync(session, rows, states, cancellationToken))
+        {
+            upload.Comparison.AddLeftOut(row, earlier);
+            rows[i] = rows[i] with { Work = null, Legacy = null, Ignored = IgnoredRows.Changed };
+        }
         var own = Enumerable
             .Range(0, rows.Length)
             .Where(i => Counted(i).Work is not null)
