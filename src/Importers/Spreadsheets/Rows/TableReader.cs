@@ -37,7 +37,7 @@ sealed record ReadRow(TableRow Source)
 
     public string? AlternateKey { get; init; }
 
-    /// <summary>The cell of the id column, even if it is only a row number. Null if there is none.</summary>
+    /// <summary>The value of the id column, which may be a row number. Null if it is missing or empty.</summary>
     public string? WrittenId { get; init; }
 
     /// <summary>The time that is reserved for a row with only a date. Unlike <see cref="Time"/>, it may have pauses.</summary>

@@ -5,7 +5,7 @@ namespace Pipeline.Importers.Uploads.Rows;
 /// <param name="SuppliedRow">For an entry, the row without hours whose hours it supplies.</param>
 sealed record NeighborUpload(Guid ImportId, bool HasSameName, int Rows, DateOnly? LastDay, Guid? SuppliedRow)
 {
-    /// <summary>A person hardly works longer than this on each of two projects, day after day.</summary>
+    /// <summary>People rarely work longer than this on each of two projects on the same day.</summary>
     const double HalfDayHoursMax = 6;
 
     /// <summary>Its rows that the file lacks, except for those that have rolled out.</summary>
@@ -20,7 +20,7 @@ sealed record NeighborUpload(Guid ImportId, bool HasSameName, int Rows, DateOnly
     /// <summary>The new rows that repeat its rows, in their places, for another person, project or month.</summary>
     public List<(UploadRow Row, bool HasOtherProject)> Moved { get; } = [];
 
-    /// <summary>The file has all its rows for another person, project or month, and hardly by chance.</summary>
+    /// <summary>The file repeats it for another person, project or month, and a coincidence is unlikely.</summary>
     public bool IsMoved =>
         Rows > 0
         && Moved.Count == Rows

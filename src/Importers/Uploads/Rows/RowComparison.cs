@@ -98,7 +98,7 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         return true;
     }
 
-    /// <summary>Notes a changed row with a new key, which is left out in favor of its earlier versions.</summary>
+    /// <summary>Records a changed row with a new key, which is left out in favor of its earlier versions.</summary>
     public void AddLeftOut(UploadRow row, UploadRow[] earlier)
     {
         Add(row with { IsChanged = true }, earlier);
