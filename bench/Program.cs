@@ -17,6 +17,7 @@ var known = new Dictionary<string, Func<Task>>
     ["overload"] = WithServers(OverloadBenchmark.RunAsync),
     ["events-postgres"] = WithServers(PostgresBenchmark.RunAsync),
     ["events-postgres-growth"] = WithServers(PostgresBenchmark.GrowthAsync),
+    ["time-to-answers"] = WithServers(AnswersBenchmark.RunAsync),
     ["events-influx"] = WithServers(InfluxBenchmark.RunAsync),
     ["event-cost"] = WithServers(EventCostBenchmark.RunAsync),
     ["instrumentation"] = WithServers(InstrumentationBenchmark.RunAsync),

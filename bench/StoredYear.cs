@@ -10,7 +10,7 @@ using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Events;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
-using Pipeline.Sinks.Postgres.AnnotationTasks;
+using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Schema;
@@ -179,9 +179,7 @@ static class StoredYear
     {
         await using var session = await store.OpenConnectionAsync();
         var follower = new TaskFollower(session);
-        while (
-            await follower.PassAsync(TimeSpan.Zero, CancellationToken.None) is { IsCaughtUp: false } or { People: > 0 }
-        ) { }
+        while (await follower.PassAsync(TimeSpan.Zero, CancellationToken.None) is { IsCaughtUp: false }) { }
     }
 
     /// <summary>What autovacuum would have done in the course of a year.</summary>

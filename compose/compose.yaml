@@ -62,8 +62,8 @@ services:
       POSTGRES_DB: pipeline
       POSTGRES_PASSWORD_FILE: /secrets/postgres
     command: >-
-      postgres -c max_connections=200 -c shared_buffers=256MB -c min_wal_size=1GB -c max_wal_size=4GB
-      -c fsync=on -c synchronous_commit=on -c timezone=UTC
+      postgres -c max_connections=200 -c shared_buffers=${POSTGRES_SHARED_BUFFERS:-256MB}
+      -c min_wal_size=1GB -c max_wal_size=4GB -c fsync=on -c synchronous_commit=on -c timezone=UTC
     shm_size: 512mb
     ports: ["127.0.0.1:${POSTGRES_PORT:-5432}:5432"]
     volumes: ["postgres:/var/lib/postgresql/data", "secrets:/secrets:ro"]

@@ -19,15 +19,34 @@ sealed record Backlog(string Name, string Topic, int Count)
     }
 
     /// <summary>The first events of 100 simulated people, as Ingest would have written them.</summary>
-    public static async Task<Backlog> OfTeamAsync(Servers servers, int count)
+    public static Task<Backlog> OfTeamAsync(Servers servers, int count) =>
+        OfTeamAsync(
+            servers,
+            new SimulationOptions
+            {
+                Users = 100,
+                Days = 14 + (count / 25_000),
+                Until = new DateTimeOffset(2026, 6, 15, 0, 0, 0, TimeSpan.Zero),
+            },
+            count
+        );
+
+    /// <summary>The work of 300 simulated people until now, with about 110,000 events a day.</summary>
+    public static Task<Backlog> OfLargeTeamAsync(Servers servers, int days, int countMax = int.MaxValue) =>
+        OfTeamAsync(
+            servers,
+            new SimulationOptions
+            {
+                Users = 300,
+                Days = days,
+                Until = DateTimeOffset.UtcNow,
+            },
+            countMax
+        );
+
+    static async Task<Backlog> OfTeamAsync(Servers servers, SimulationOptions options, int count)
     {
         var topic = await servers.NewTopicAsync("team");
-        var options = new SimulationOptions
-        {
-            Users = 100,
-            Days = 14 + (count / 25_000),
-            Until = new DateTimeOffset(2026, 6, 15, 0, 0, 0, TimeSpan.Zero),
-        };
         using var producer = RawProducer.Build(servers.Kafka);
         var sent = 0;
         foreach (var e in new SimulatedWork(options).Events().Take(count))

@@ -22,7 +22,7 @@ static class PostgresBenchmark
     public static async Task GrowthAsync(Servers servers, Report report, bool quick)
     {
         var step = quick ? 200_000 : 2_000_000;
-        var backlog = await Backlog.OfTraceAsync(servers, (10 * step) + (step / 2));
+        var backlog = await Backlog.OfLargeTeamAsync(servers, days: 210, (10 * step) + (step / 2));
         report.Line($"  input: {backlog.Description}");
         var (clock, rates) = (Stopwatch.StartNew(), new List<double>());
         (long Stored, TimeSpan At)? last = null;

@@ -102,8 +102,8 @@ public sealed class ProcessorsOptions : IValidatableObject, ITunableSettings
     public int FaultyRecordsMax { get; set; } = 100;
 
     /// <summary>
-    /// How often days that have ended or changed are rolled up. The rollup runs at most a tenth of the time. Default 1
-    /// min.
+    /// How often days that have ended or changed are rolled up. During a backlog, the rollup runs at most a tenth of the
+    /// time. Default 1 min.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:01", "1.00:00:00")]
     public TimeSpan DaysInterval { get; set; } = TimeSpan.FromMinutes(1);

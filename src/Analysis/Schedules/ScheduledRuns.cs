@@ -72,6 +72,11 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
             SELECT project_id, user_id, date_trunc('day', bucket, 'UTC') FROM pipeline.activity
             WHERE tenant = $1 AND ($2::text IS NULL OR project_id = $2) AND event_type = 1 AND bucket < $4
                 AND bucket >= greatest($3::timestamptz, (SELECT added_up_before FROM pipeline.days_state))
+            UNION
+            SELECT project_id, user_id, day FROM pipeline.changed_days c
+            WHERE tenant = $1 AND ($2::text IS NULL OR project_id = $2) AND EXISTS (SELECT FROM pipeline.activity a
+                WHERE (a.tenant, a.user_id, a.project_id) = (c.tenant, c.user_id, c.project_id) AND event_type = 1
+                    AND bucket >= greatest(day, $3::timestamptz) AND bucket < least(day + interval '24 hours', $4))
         )
         SELECT project_id, CASE WHEN $7 THEN user_id END FROM worked WHERE {PeopleSql.Only("user_id")}
         GROUP BY 1, 2 HAVING count(DISTINCT day) >= $5 AND count(DISTINCT user_id) >= $6 ORDER BY 1, 2

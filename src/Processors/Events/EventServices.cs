@@ -10,9 +10,10 @@ using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
-using Pipeline.Sinks.Postgres.AnnotationTasks;
+using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Queues;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Processors.Events;

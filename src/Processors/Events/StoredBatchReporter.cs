@@ -1,6 +1,7 @@
 using Pipeline.Operations.Advisor.Snapshots;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Queues;
 
 namespace Pipeline.Processors.Events;
 

@@ -1,5 +1,5 @@
 using Pipeline.Hosting;
-using Pipeline.Processors.Events;
+using Pipeline.Sinks.Postgres.Queues;
 
 namespace Pipeline.Processors.Replays;
 

@@ -6,6 +6,7 @@ using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Events;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;
+using Pipeline.Sinks.Postgres.Queues;
 
 namespace Pipeline.Processors.Replays;
 

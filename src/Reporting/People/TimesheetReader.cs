@@ -1,5 +1,6 @@
 using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
+using Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 
 namespace Pipeline.Reporting.People;
 
@@ -14,7 +15,9 @@ sealed class TimesheetReader(NpgsqlDataSource database)
         """;
 
     const string ReviewDaysSql = $"""
-        SELECT tenant, user_id, project_id, day, sum(reviewed_s) AS seconds FROM pipeline.task_times
+        SELECT tenant, user_id, project_id, day, sum(reviewed_s) AS seconds,
+            CASE WHEN every(reviewed_buckets IS NOT NULL) THEN string_agg(reviewed_buckets, '') END AS buckets
+        FROM pipeline.task_times
         WHERE {OfPeople} AND day > $4 - interval '24 hours' AND day < $5 AND reviewed_s > 0 GROUP BY 1, 2, 3, 4
         """;
 
@@ -32,8 +35,8 @@ sealed class TimesheetReader(NpgsqlDataSource database)
     }
 
     /// <summary>
-    /// Reviewing time is stored by UTC day. A day that a bucket edge splits, as in other time zones, is computed again
-    /// slot by slot.
+    /// Reviewing time is stored by UTC day. A day that a bucket edge splits, as in other time zones, is read by
+    /// 15-minute bucket. Earlier releases didn't store those, so their days are recomputed.
     /// </summary>
     public async Task<Dictionary<(string UserId, int Bucket), long>> ReadReviewSecondsAsync(
         MetricsQuery query,
@@ -45,28 +48,31 @@ sealed class TimesheetReader(NpgsqlDataSource database)
         var splitDays = edges.Where(edge => edge != edge.Date).Select(edge => edge.Date).ToHashSet();
         var days = await Command(ReviewDaysSql, query, users).ToListAsync<ReviewDay>(cancellationToken);
         var seconds = new Dictionary<(string, int), long>();
-        foreach (var day in days.Where(d => !splitDays.Contains(d.Day)))
-            Add(day.Person, day.Day, day.Seconds);
-        if (!days.Exists(d => splitDays.Contains(d.Day)))
+        var withoutBuckets = new List<PersonDay>();
+        foreach (var day in days)
+            if (!splitDays.Contains(day.Day))
+                Add(day.Person, day.Day, day.Seconds);
+            else if (day.Buckets is null)
+                withoutBuckets.Add(new(day.Person, day.Day));
+            else
+                AddBuckets(new(day.Person, day.Day), day.Buckets);
+        if (withoutBuckets.Count == 0)
             return seconds;
 
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
-        // TaskTimes names its tables without a schema. The views of the live revision have the same names.
+        // The calculator names its tables without a schema. The views of the live revision have the same names.
         await session.Command("SET LOCAL search_path = pipeline").RunAsync(cancellationToken);
-        var times = new TaskTimes(session);
-        // One month of one person at a time bounds the memory.
-        foreach (
-            var month in days.Where(d => splitDays.Contains(d.Day))
-                .GroupBy(d => (d.Person, d.Day.Year, d.Day.Month), d => d.Day)
-        )
-            await times.ForEachSlotAsync(
-                month.Key.Person,
-                [.. month],
-                slot => Add(month.Key.Person, slot.Start, slot.IsReview ? ActiveTime.SlotSeconds : 0),
-                cancellationToken
-            );
+        foreach (var chunk in withoutBuckets.Chunk(TaskTimeCalculator.DaysMax))
+        foreach (var time in await TaskTimeCalculator.CalculateAsync(session, chunk, cancellationToken))
+            AddBuckets(time.Day, time.ReviewedBuckets ?? []);
         return seconds;
+
+        void AddBuckets(PersonDay day, byte[] buckets)
+        {
+            foreach (var (start, amount) in TaskTime.ReadBuckets(day.Day, buckets))
+                Add(day.Person, start, amount);
+        }
 
         void Add(PersonKey person, DateTime time, long amount)
         {
@@ -81,7 +87,7 @@ sealed class TimesheetReader(NpgsqlDataSource database)
     NpgsqlCommand Command(string sql, MetricsQuery query, string[] users) =>
         database.Command(sql, query.Tenant, users, query.ProjectId, query.Edges[0], query.Edges[^1]);
 
-    sealed record ReviewDay(string Tenant, string UserId, string ProjectId, DateTime Day, long Seconds)
+    sealed record ReviewDay(string Tenant, string UserId, string ProjectId, DateTime Day, long Seconds, byte[]? Buckets)
     {
         public PersonKey Person => new(Tenant, UserId, ProjectId);
     }

@@ -24,13 +24,21 @@ sealed class WorkSessions(NpgsqlDataSource sessions, SchemaReady schema)
     /// refuse settings that come with the connection.
     /// </param>
     /// <returns>Null while another process has the turn.</returns>
-    public async Task<NpgsqlConnection?> TakeTurnAsync(string work, string settings, CancellationToken stop)
+    public Task<NpgsqlConnection?> TakeTurnAsync(string work, string settings, CancellationToken stop) =>
+        TryLockAsync("pg_try_advisory_lock", work, settings, stop);
+
+    /// <summary>For work that all processes share, and that earlier releases do with <see cref="TakeTurnAsync"/>.</summary>
+    /// <returns>Null while a process of such a release does the work.</returns>
+    public Task<NpgsqlConnection?> TryJoinAsync(string work, string settings, CancellationToken cancellationToken) =>
+        TryLockAsync("pg_try_advisory_lock_shared", work, settings, cancellationToken);
+
+    async Task<NpgsqlConnection?> TryLockAsync(string function, string work, string settings, CancellationToken stop)
     {
         var session = await OpenAsync(stop);
         try
         {
             await using var command = new NpgsqlCommand(
-                $"{settings}SELECT pg_try_advisory_lock(hashtextextended('pipeline.{work}', 0))",
+                $"{settings}SELECT {function}(hashtextextended('pipeline.{work}', 0))",
                 session
             );
             if ((bool)(await command.ExecuteScalarAsync(stop))!)

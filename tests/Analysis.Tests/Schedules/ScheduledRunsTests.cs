@@ -241,6 +241,16 @@ public sealed class ScheduledRunsTests
             "INSERT INTO rev_1.activity (log_id, bucket, event_type, tool, annotation_type, events, succeeded, durations, duration_us, duration_outliers, first_at, last_at, tenant, user_id, project_id) SELECT 1, '2026-11-22 07:00Z', t, '', '', 1, 0, 0, 0, 0, now(), now(), 'default', CASE t WHEN 1 THEN 'dora' ELSE 'idle' END, 'p' FROM unnest('{1,2}'::smallint[]) t"
         );
         Assert.Equal("p/dora", await SubjectsAsync(1, 1, true, from: November(22, 6), to: November(22, 8)));
+        // So does a closed day that is waiting for its rollup.
+        await ExecuteAsync(
+            store,
+            "UPDATE rev_1.days_state SET noted_before = '2026-12-01Z', added_up_before = '2026-12-01Z'"
+        );
+        await ExecuteAsync(
+            store,
+            "INSERT INTO rev_1.changed_days SELECT '2026-11-22Z', 'default', unnest('{dora,idle}'::text[]), 'p'"
+        );
+        Assert.Equal("p/dora", await SubjectsAsync(1, 1, true, from: November(22, 6), to: November(22, 8)));
     }
 
     [Fact]

@@ -11,7 +11,7 @@ using Pipeline.Processors.Events;
 using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
-using Pipeline.Sinks.Postgres.AnnotationTasks;
+using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Redaction;
@@ -26,6 +26,9 @@ sealed class MetricsStore : IAsyncDisposable
 {
     const string TopicId = "topic-id";
 
+    /// <summary>A test may hold a pass at a failpoint for longer than a processor may be frozen.</summary>
+    const string AllowPauses = "SET idle_in_transaction_session_timeout = 0";
+
     static readonly TopicOptions Topic = new() { Name = "efficiency.events", TrustHeaders = true };
 
     readonly List<EventWriter> _writers = [];
@@ -36,6 +39,8 @@ sealed class MetricsStore : IAsyncDisposable
     public TestDatabase Database => _store.Database;
 
     public NpgsqlDataSource Pool => _store.Pool;
+
+    public WorkSessions Work => _store.Work;
 
     public MetricsReader Reader => new(Pool);
 
@@ -53,13 +58,17 @@ sealed class MetricsStore : IAsyncDisposable
     /// <summary>Runs the daily rollup as if it were the given time.</summary>
     public async Task<RollupPass> AddUpAsync(DateTime now, Action<DaysPoint>? armed = null)
     {
-        await using var session = await Until.TrueAsync(
-            "it is this session's turn",
-            TimeSpan.FromSeconds(20),
-            () => DailyRollup.TryLockAsync(_store.Work, Stop),
-            s => s is not null
-        );
-        return await new DailyRollup(session!, armed, keysAtOnce: 2).PassAsync(now, Stop);
+        await using var session = (await DailyRollup.TryJoinAsync(_store.Work, Stop))!;
+        await session.Command(AllowPauses).RunAsync(Stop);
+        try
+        {
+            return await new DailyRollup(session, armed, keysAtOnce: 2).PassAsync(now, Stop);
+        }
+        finally
+        {
+            // Closing the session releases its locks too, but the next pass could start before that.
+            await session.Command("SELECT pg_advisory_unlock_all()").RunAsync(Stop);
+        }
     }
 
     /// <summary>
@@ -133,15 +142,11 @@ sealed class MetricsStore : IAsyncDisposable
     }
 
     /// <summary>Brings states, verdicts and times of tasks up to what is stored, as a processor does.</summary>
-    public async Task<FollowPass> FollowAsync(Action<FollowPoint>? armed = null)
+    public async Task<FollowPass> FollowAsync(Action<FollowPoint>? armed = null, int rangeOffsets = 5000)
     {
-        await using var session = await Until.TrueAsync(
-            "it is this session's turn",
-            TimeSpan.FromSeconds(20),
-            () => TaskFollower.TakeTurnAsync(_store.Work, Stop),
-            s => s is not null
-        );
-        return await new TaskFollower(session!, armed).PassAsync(TimeSpan.Zero, Stop);
+        await using var session = await TaskFollower.TryJoinAsync(_store.Work, Stop);
+        await session!.Command(AllowPauses).RunAsync(Stop);
+        return await new TaskFollower(session!, armed, rangeOffsets).PassAsync(TimeSpan.Zero, Stop);
     }
 
     public async Task<EventWriter> OwnerAsync(int partition)

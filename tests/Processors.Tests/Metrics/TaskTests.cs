@@ -3,7 +3,7 @@ using Pipeline.Metrics;
 using Pipeline.Oracle;
 using Pipeline.Reporting.AnnotationTasks;
 using Pipeline.Reporting.Queries;
-using Pipeline.Sinks.Postgres.AnnotationTasks;
+using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 
 namespace Pipeline.Processors.Tests.Metrics;
 
@@ -140,7 +140,7 @@ public sealed class TaskTests
     internal async Task After_a_crash_the_next_pass_does_the_rest(FollowPoint point)
     {
         var random = new Random(AgreementTests.Seed);
-        var trace = TeamQuarter.Of(AgreementTests.Seed + 1, days: 12);
+        var trace = TeamQuarter.Of(AgreementTests.Seed + 1, days: 40);
         await using var store = await MetricsStore.CreateAsync();
         await store.WriteAsync(trace, _ => random.Next(Partitions), () => random.Next(1, 400), follows: false);
         for (var passed = 1; passed < 4; passed++)
@@ -156,7 +156,7 @@ public sealed class TaskTests
             );
         }
         var pass = await store.FollowAsync();
-        Assert.True(pass is { IsCaughtUp: true, People: > 0 });
+        Assert.True(pass is { IsCaughtUp: true, Days: > 0 });
         Assert.Equal(0, (await store.FollowAsync()).Offsets);
         var oracle = MetricsOracle.Of(trace);
         foreach (var user in oracle.Users.Append(null))

@@ -15,7 +15,7 @@ using Pipeline.Processors.Events;
 using Pipeline.Processors.Replays;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres.AnnotationTasks;
+using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.TrafficRules;
@@ -257,8 +257,7 @@ sealed class AgedStore : IAsyncDisposable
         await using var session = await _store.Sessions.OpenConnectionAsync(Stop);
         foreach (var revision in revisions)
             while (
-                await new TaskFollower(session).PassAsync(TimeSpan.Zero, Stop, revision)
-                    is not { Offsets: 0, People: 0 }
+                await new TaskFollower(session).PassAsync(TimeSpan.Zero, Stop, revision) is not { Offsets: 0, Days: 0 }
             )
             {
                 // In a replay, one pass does only a few steps.

@@ -1,5 +1,5 @@
-using Pipeline.Processors.Events;
 using Pipeline.Processors.Replays;
+using Pipeline.Sinks.Postgres.Queues;
 using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Replays;

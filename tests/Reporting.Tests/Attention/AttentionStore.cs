@@ -6,7 +6,7 @@ using Pipeline.Reporting.Attention;
 using Pipeline.Reporting.Plans;
 using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.Names;
-using Pipeline.Sinks.Postgres.AnnotationTasks;
+using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Support;
 using Pipeline.Support.Samples;
@@ -65,7 +65,7 @@ public sealed class AttentionStore : IAsyncDisposable
         await using var session = await _store.Sessions.OpenConnectionAsync(Stop);
         var follower = new TaskFollower(session);
         // The checks don't read task times, so those need not be up to date.
-        while (await follower.PassAsync(TimeSpan.FromHours(1), Stop) is { Offsets: > 0 }) { }
+        while (await follower.PassAsync(TimeSpan.FromHours(1), Stop) is { IsCaughtUp: false }) { }
         return tenant;
     }
 

@@ -173,8 +173,8 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
         if (server.Connections is { } connections)
             Write(
                 "    command: >-",
-                $"      postgres -c max_connections={connections} -c shared_buffers=256MB -c min_wal_size=1GB -c max_wal_size=4GB",
-                "      -c fsync=on -c synchronous_commit=on -c timezone=UTC"
+                $"      postgres -c max_connections={connections} -c shared_buffers=${{POSTGRES_SHARED_BUFFERS:-256MB}}",
+                "      -c min_wal_size=1GB -c max_wal_size=4GB -c fsync=on -c synchronous_commit=on -c timezone=UTC"
             );
     }
 

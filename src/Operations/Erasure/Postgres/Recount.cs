@@ -1,6 +1,7 @@
 using Pipeline.Contracts.Events;
 using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
+using Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Redaction;
 
@@ -149,7 +150,7 @@ sealed class Recount(NpgsqlConnection session)
         {
             await TaskStateRows.ReplaceAsync(session, chunk, cancellationToken);
             // Whether time counts as reviewing depends on who submitted the task.
-            await new TaskTimes(session).NoteTasksAsync(chunk, cancellationToken);
+            await ChangedTaskDays.AddTasksAsync(session, chunk.ToDictionary(task => task, _ => 0L), cancellationToken);
         }
     }
 

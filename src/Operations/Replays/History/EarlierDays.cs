@@ -21,6 +21,17 @@ sealed class EarlierDays(
     /// <summary>Days and weeks are in UTC, and an event's time is at most 25 hours after its log time.</summary>
     static readonly TimeSpan SkewMargin = TimeSpan.FromDays(2);
 
+    /// <summary>Each transaction of the task follower or the daily rollup changes one of these.</summary>
+    static readonly string[] ProgressTables =
+    [
+        "followed_logs",
+        "followed",
+        "changed_tasks",
+        "changed_task_days",
+        "days_state",
+        "changed_days",
+    ];
+
     internal const string Add = """
         INSERT INTO control.earlier_days (revision, restated_from) VALUES ($1, $2);
         """;
@@ -70,10 +81,8 @@ sealed class EarlierDays(
                 cancellationToken
             );
             await RunAsync($"LOCK TABLE {replay.Revision}.offsets IN EXCLUSIVE MODE", cancellationToken);
-            await RunAsync(
-                $"SELECT FROM {replay.Revision}.followed_logs FOR UPDATE; SELECT FROM {replay.Revision}.followed FOR UPDATE; SELECT FROM {replay.Revision}.days_state FOR UPDATE",
-                cancellationToken
-            );
+            foreach (var table in ProgressTables)
+                await RunAsync($"SELECT FROM {replay.Revision}.{table} FOR UPDATE", cancellationToken);
             if (await FindAsync(cancellationToken) is not ({ } live, var from))
                 return false;
             // 3. Objects come first, because their contributions are derived from the rows that are replaced next.

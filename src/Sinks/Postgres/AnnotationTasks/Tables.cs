@@ -64,6 +64,12 @@ static partial class DeclaredTables
             Replay = ReplayRule.CopyWithTask,
         };
 
+    static TableDeclaration ChangedTasks =>
+        new("revision.changed_tasks", TableKind.State, "The annotation tasks that must be rebuilt")
+        {
+            Replay = ReplayRule.Rebuild,
+        };
+
     static TableDeclaration ChangedTaskDays =>
         new("revision.changed_task_days", TableKind.State, "The days whose task times must be recomputed")
         {

@@ -8,16 +8,20 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 /// Adds to table <c>task_marks</c> when events began, and when they changed objects. Adding an event twice changes
 /// nothing.
 /// </summary>
-static class TaskMarkRows
+sealed class TaskMarkRows
 {
     const int SlotUs = ActiveTime.SlotSeconds * 1_000_000;
 
-    /// <summary>The arrays are sent as text, because the rows of a two-dimensional array must be equally long.</summary>
-    static readonly string Add = $"""
+    /// <summary>
+    /// The arrays are sent as text, because the rows of a two-dimensional array must be equally long. The fixed order
+    /// prevents deadlocks when a person's events are in several partitions.
+    /// </summary>
+    static readonly string Upsert = $"""
         INSERT INTO task_marks AS m (tenant, project_id, task_id, user_id, bucket, begun, changed)
         SELECT tenant, project_id, task_id, user_id, bucket, begun::int[], changed::int[]
         FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::timestamptz[], $6::text[], $7::text[])
             AS e (tenant, project_id, task_id, user_id, bucket, begun, changed)
+        ORDER BY user_id COLLATE "C", bucket, task_id COLLATE "C", project_id COLLATE "C", tenant COLLATE "C"
         ON CONFLICT (tenant, user_id, project_id, bucket, task_id) DO UPDATE SET
             begun = ARRAY(SELECT max(us) FROM unnest(m.begun || excluded.begun) AS us GROUP BY us / {SlotUs} ORDER BY 1),
             changed = ARRAY(SELECT DISTINCT us FROM unnest(m.changed || excluded.changed) AS us ORDER BY 1)
@@ -28,40 +32,53 @@ static class TaskMarkRows
     /// <summary>Times in microseconds from the start of the bucket.</summary>
     sealed record Marks(List<int> Begun, List<int> Changed);
 
-    public static async Task AddAsync(
+    readonly Dictionary<Key, Marks> _rows = [];
+
+    public static Task AddAsync(
         NpgsqlConnection session,
         IEnumerable<FollowedEvent> events,
         CancellationToken cancellationToken
     )
     {
-        var rows = new Dictionary<Key, Marks>();
+        var marks = new TaskMarkRows();
         foreach (var e in events)
-        {
-            if (e.BegunUs is { } begunUs)
-                MarksAt(rows, e, begunUs).Begun.Add(WithinBucket(begunUs));
-            if (e.IsChange)
-                MarksAt(rows, e, e.OccurredAtUs).Changed.Add(WithinBucket(e.OccurredAtUs));
-        }
-        if (rows.Count == 0)
+            marks.Add(e);
+        return marks.WriteAsync(session, cancellationToken);
+    }
+
+    public void Add(FollowedEvent e) =>
+        Add(e.Task, e.UserId, e.BegunUs is { } begunUs ? [begunUs] : [], e.IsChange ? [e.OccurredAtUs] : []);
+
+    public void Add(AnnotationTaskKey task, string userId, ReadOnlySpan<long> begunUs, ReadOnlySpan<long> changedUs)
+    {
+        foreach (var us in begunUs)
+            MarksAt(task, userId, us).Begun.Add(WithinBucket(us));
+        foreach (var us in changedUs)
+            MarksAt(task, userId, us).Changed.Add(WithinBucket(us));
+    }
+
+    public async Task WriteAsync(NpgsqlConnection session, CancellationToken cancellationToken)
+    {
+        if (_rows.Count == 0)
             return;
         await session
             .Command(
-                Add,
+                Upsert,
                 [
-                    .. TaskStepRows.Keys(rows.Keys.Select(k => k.Task)),
-                    TaskStepRows.Texts(rows.Keys.Select(k => k.UserId)),
-                    TaskStepRows.Times(rows.Keys.Select(k => k.BucketUs)),
-                    TaskStepRows.Texts(rows.Values.Select(m => LastOfEach(m.Begun, SlotUs))),
-                    TaskStepRows.Texts(rows.Values.Select(m => LastOfEach(m.Changed, 1))),
+                    .. TaskStepRows.Keys(_rows.Keys.Select(k => k.Task)),
+                    TaskStepRows.Texts(_rows.Keys.Select(k => k.UserId)),
+                    TaskStepRows.Times(_rows.Keys.Select(k => k.BucketUs)),
+                    TaskStepRows.Texts(_rows.Values.Select(m => LastOfEach(m.Begun, SlotUs))),
+                    TaskStepRows.Texts(_rows.Values.Select(m => LastOfEach(m.Changed, 1))),
                 ]
             )
             .RunAsync(cancellationToken);
     }
 
-    static Marks MarksAt(Dictionary<Key, Marks> rows, FollowedEvent e, long us)
+    Marks MarksAt(AnnotationTaskKey task, string userId, long us)
     {
-        var key = new Key(e.Task, e.UserId, ActivityBuckets.BucketOf(us));
-        return rows.TryGetValue(key, out var marks) ? marks : rows[key] = new Marks([], []);
+        var key = new Key(task, userId, ActivityBuckets.BucketOf(us));
+        return _rows.TryGetValue(key, out var marks) ? marks : _rows[key] = new Marks([], []);
     }
 
     static int WithinBucket(long us) => (int)(us - ActivityBuckets.BucketOf(us));

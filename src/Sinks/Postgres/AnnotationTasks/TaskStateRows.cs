@@ -9,6 +9,9 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 /// </summary>
 static class TaskStateRows
 {
+    /// <summary>Rebuilding a task and recomputing its times both write its totals, so they claim the same lock.</summary>
+    public const string Claim = "followed_project";
+
     const string AddStates = """
         INSERT INTO task_states (tenant, project_id, task_id, generation, state, since, user_id, assignee, submitted_at, submitted_by, submitted_tool, annotated_s, reviewed_s)
         SELECT k.*, coalesce(t.annotated_s, 0), coalesce(t.reviewed_s, 0)

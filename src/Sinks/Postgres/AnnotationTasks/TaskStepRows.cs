@@ -128,7 +128,7 @@ static class TaskStepRows
     static List<T> Of<T>(Dictionary<AnnotationTaskKey, List<T>> lists, AnnotationTaskKey key) =>
         lists.TryGetValue(key, out var list) ? list : lists[key] = [];
 
-    static AnnotationTaskKey KeyOf(NpgsqlDataReader reader) =>
+    public static AnnotationTaskKey KeyOf(NpgsqlDataReader reader) =>
         new(reader.GetString(0), reader.GetString(1), reader.GetString(2));
 
     static TaskStep StepOf(NpgsqlDataReader reader) =>

@@ -1,5 +1,7 @@
 using Npgsql;
+using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Queues;
 
 namespace Pipeline.Sinks.Postgres.Days;
 
@@ -14,6 +16,14 @@ static class ChangedDays
         + "SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::timestamptz[])";
 
     const long DayUs = 24L * 3600 * 1_000_000;
+
+    public static readonly WorkQueue<PersonDay> Queue = new(
+        "changed_days",
+        ["tenant", "user_id", "project_id", "day"],
+        "rolled_up_user",
+        PageRows: 200,
+        row => new(new(row.GetString(0), row.GetString(1), row.GetString(2)), row.GetDateTime(3))
+    );
 
     /// <param name="notedBefore">From <c>days_state</c>, read after the fence.</param>
     /// <returns>Null if no bucket is in such a day, which is the usual case.</returns>

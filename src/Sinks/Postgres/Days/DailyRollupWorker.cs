@@ -1,16 +1,18 @@
 using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
+using Pipeline.Sinks.Postgres.Queues;
 
 namespace Pipeline.Sinks.Postgres.Days;
 
 /// <summary>
-/// Rolls up days that have ended or changed, so that long-range queries read one row per day. An advisory lock lets one
-/// process do this at a time, and the progress is stored in PostgreSQL. Without it, queries are slower but still correct.
+/// Rolls up days that have ended or changed, so that long-range queries read one row per day. All processes that store
+/// events share this work. Without it, queries are slower but still correct.
 /// </summary>
 sealed partial class DailyRollupWorker(
     TimeSpan interval,
     [FromKeyedServices(DailyRollupWorker.Sessions)] WorkSessions sessions,
     ReadReplayRevisions replays,
+    LiveWork live,
     Failpoints failpoints,
     TimeProvider clock,
     ILogger<DailyRollupWorker> log
@@ -19,7 +21,7 @@ sealed partial class DailyRollupWorker(
     public const string Sessions = "closed-days";
 
     /// <summary>
-    /// Seconds of pause per second of work. A bulk import of old events keeps changing its days and must not be slowed.
+    /// Seconds of pause per second of work during a backlog, which keeps changing its days and must not be slowed.
     /// </summary>
     const int PauseFactor = 9;
 
@@ -28,26 +30,30 @@ sealed partial class DailyRollupWorker(
     /// </summary>
     const int ReplayLagMax = 20_000;
 
+    TimeSpan _lastPassTook;
+
     protected override TimeSpan Interval => interval;
 
     protected override string FailureMessage =>
         "The daily rollup failed. Long-range queries will be slower until it succeeds.";
 
-    protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) =>
-        elapsed * PauseFactor > Interval ? elapsed * PauseFactor : Interval;
+    protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) => Interval;
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        await using var session = await DailyRollup.TryLockAsync(sessions, cancellationToken);
+        await live.WaitForBacklogAsync((_lastPassTook * PauseFactor) - Interval, cancellationToken);
+        var started = Clock.GetTimestamp();
+        await using var session = await DailyRollup.TryJoinAsync(sessions, cancellationToken);
         if (session is null)
             return;
         var rollup = new DailyRollup(session, failpoints.Of<DaysPoint>());
         foreach (var revision in (string?[])[null, .. await replays(session, ReplayLagMax, cancellationToken)])
             if (
                 await rollup.PassAsync(Clock.GetUtcNow().UtcDateTime, cancellationToken, revision) is
-                { HasAdvanced: true } pass
+                { ClosedBefore: { } before } pass
             )
-                LogRolledUp(Logger, pass.Revision, pass.Before);
+                LogRolledUp(Logger, pass.Revision, before);
+        _lastPassTook = Clock.GetElapsedTime(started);
     }
 
     [LoggerMessage(58, LogLevel.Information, "{Revision}: rolled up the days before {Before:u}")]

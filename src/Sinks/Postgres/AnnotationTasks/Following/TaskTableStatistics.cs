@@ -1,7 +1,7 @@
 using Npgsql;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-namespace Pipeline.Sinks.Postgres.AnnotationTasks;
+namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 
 /// <summary>
 /// Analyzes the task tables while a backlog fills them faster than autovacuum notices. Without statistics, PostgreSQL may

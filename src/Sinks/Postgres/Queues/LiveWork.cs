@@ -1,4 +1,4 @@
-namespace Pipeline.Processors.Events;
+namespace Pipeline.Sinks.Postgres.Queues;
 
 /// <summary>How many live events this process stores just now.</summary>
 sealed class LiveWork(TimeProvider clock)
@@ -6,6 +6,11 @@ sealed class LiveWork(TimeProvider clock)
     /// <summary>A slow commit is no end of the work: whoever took the store over then would make it slower still.</summary>
     static readonly TimeSpan Lately = TimeSpan.FromSeconds(1),
         Window = TimeSpan.FromSeconds(1);
+
+    /// <summary>A batch this large means a backlog even if it isn't full, because limits in bytes also end batches.</summary>
+    const int BacklogRecords = 1000;
+
+    static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     readonly Lock _sync = new();
     long _notedAt,
@@ -16,11 +21,18 @@ sealed class LiveWork(TimeProvider clock)
 
     public bool IsUnderWay => IsLately(ref _notedAt);
 
-    /// <summary>Whether more waited than a batch holds.</summary>
+    /// <summary>Whether events are waiting to be stored, so that they need all the capacity.</summary>
     public bool HasBacklog => IsLately(ref _fullAt);
 
     /// <summary>Records a second, within the last full window.</summary>
     public double PerSecond => Volatile.Read(ref _perSecond);
+
+    /// <summary>Returns as soon as there is no backlog, or after the timeout.</summary>
+    public async Task WaitForBacklogAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        for (var started = clock.GetTimestamp(); HasBacklog && clock.GetElapsedTime(started) < timeout; )
+            await Task.Delay(PollInterval, clock, cancellationToken);
+    }
 
     bool IsLately(ref long time) => Volatile.Read(ref time) is > 0 and var at && clock.GetElapsedTime(at) < Lately;
 
@@ -37,7 +49,7 @@ sealed class LiveWork(TimeProvider clock)
             }
             _count += records;
             Volatile.Write(ref _notedAt, now);
-            if (isFull)
+            if (isFull || records >= BacklogRecords)
                 Volatile.Write(ref _fullAt, now);
         }
     }

@@ -1,18 +1,19 @@
 using Npgsql;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
+using Pipeline.Sinks.Postgres.Queues;
 
-namespace Pipeline.Sinks.Postgres.AnnotationTasks;
+namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 
 /// <summary>
-/// Derives the states, verdicts and times of annotation tasks from stored events, a second or two behind them. The
-/// process that gets the advisory lock keeps it until a run fails. The progress is stored in PostgreSQL.
+/// Runs the <see cref="TaskFollower"/> in every process that stores events, usually a second or two behind them.
 /// </summary>
 /// <param name="timesInterval">How far the time spent on tasks may lag behind.</param>
 sealed partial class TaskFollowerWorker(
     TimeSpan timesInterval,
     [FromKeyedServices(TaskFollowerWorker.Sessions)] WorkSessions sessions,
     ReadReplayRevisions replays,
+    LiveWork live,
     Failpoints failpoints,
     TimeProvider clock,
     ILogger<TaskFollowerWorker> log
@@ -20,56 +21,58 @@ sealed partial class TaskFollowerWorker(
 {
     public const string Sessions = "followed-tasks";
 
-    /// <summary>Seconds of pause per second spent on summing task times.</summary>
-    const int TimesPauseFactor = 9;
+    static readonly TimeSpan JoinInterval = TimeSpan.FromSeconds(10);
 
-    static readonly TimeSpan LockInterval = TimeSpan.FromSeconds(10),
-        PauseMin = TimeSpan.FromSeconds(1),
-        PauseMax = TimeSpan.FromSeconds(20);
+    /// <summary>A burst is stored at full speed for this long. After that, the tasks must not fall further behind.</summary>
+    static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(20);
 
     NpgsqlConnection? _session;
     TaskFollower? _follower;
-    TimeSpan _timesTook;
-    bool _isCaughtUp = true;
+    bool _isCaughtUp = true,
+        _isReplayBehind;
 
-    protected override TimeSpan Interval => PauseMin;
+    protected override TimeSpan Interval => TimeSpan.FromSeconds(1);
 
     protected override string FailureMessage =>
         "Updating annotation tasks failed. Their states will be out of date until it succeeds.";
 
     protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) =>
-        _session is null ? LockInterval : PauseAfter(elapsed, _timesTook, timesInterval);
-
-    /// <summary>
-    /// Pauses as long as it worked, so that catching up on old events leaves capacity for new ones. Summing task times
-    /// adds at most <paramref name="timesInterval"/> to the pause.
-    /// </summary>
-    internal static TimeSpan PauseAfter(TimeSpan elapsed, TimeSpan timesTook, TimeSpan timesInterval)
-    {
-        var added = Math.Min(timesTook.Ticks * (TimesPauseFactor - 1), timesInterval.Ticks);
-        return new(Math.Clamp(elapsed.Ticks + added, PauseMin.Ticks, PauseMax.Ticks));
-    }
+        _session is null ? JoinInterval
+        : !_isCaughtUp || (_isReplayBehind && !live.IsUnderWay) ? TimeSpan.Zero
+        : Interval;
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        _session ??= await TaskFollower.TakeTurnAsync(sessions, cancellationToken);
+        if (_isCaughtUp)
+            await live.WaitForBacklogAsync(PauseMax, cancellationToken);
+        _session ??= await TaskFollower.TryJoinAsync(sessions, cancellationToken);
         if (_session is null)
             return;
         try
         {
             _follower ??= new TaskFollower(_session, failpoints.Of<FollowPoint>());
-            var pass = await _follower.PassAsync(timesInterval, cancellationToken);
+            var passing = _follower.PassAsync(timesInterval, cancellationToken);
+            await Task.WhenAll(passing, _isCaughtUp ? Task.CompletedTask : AssistAsync(cancellationToken));
+            var pass = await passing;
             if (pass.IsCaughtUp != _isCaughtUp)
                 LogState(Logger, pass.IsCaughtUp ? "up to date" : "catching up on older events");
-            (_isCaughtUp, _timesTook) = (pass.IsCaughtUp, pass.TimesTook);
+            (_isCaughtUp, _isReplayBehind) = (pass.IsCaughtUp, false);
             foreach (var replay in await replays(_session, long.MaxValue, cancellationToken))
-                await _follower.PassAsync(timesInterval, cancellationToken, replay);
+                _isReplayBehind |= !(await _follower.PassAsync(timesInterval, cancellationToken, replay)).IsCaughtUp;
         }
         catch
         {
             await FinishAsync();
             throw;
         }
+    }
+
+    /// <summary>A second follower, because one can't keep up with a process that stores several batches at a time.</summary>
+    async Task AssistAsync(CancellationToken cancellationToken)
+    {
+        await using var session = await TaskFollower.TryJoinAsync(sessions, cancellationToken);
+        if (session is not null)
+            await new TaskFollower(session).PassAsync(timesInterval, cancellationToken);
     }
 
     /// <summary>Closing the session releases the lock.</summary>

@@ -1,0 +1,66 @@
+using Npgsql;
+using NpgsqlTypes;
+using Pipeline.Sinks.Postgres.AnnotationTasks.Times;
+using Pipeline.Sinks.Postgres.Queues;
+
+namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
+
+/// <summary>Annotation tasks that must be rebuilt, on their way into or out of table <c>changed_tasks</c>.</summary>
+sealed class ChangedTasks
+{
+    const string Insert = """
+        INSERT INTO changed_tasks (tenant, project_id, task_id, roles_changed_at, log_id, first_offset, id)
+        SELECT *, $5, $6, $7 FROM unnest($1::text[], $2::text[], $3::text[], $4::timestamptz[])
+        """;
+
+    public static readonly WorkQueue<(AnnotationTaskKey Task, long? RolesChangedUs)> Queue = new(
+        "changed_tasks",
+        ["tenant", "project_id", "task_id"],
+        TaskStateRows.Claim,
+        PageRows: 1000,
+        row => (TaskStepRows.KeyOf(row), row.IsDBNull(3) ? null : TaskStepRows.Us(row.GetDateTime(3)))
+    )
+    {
+        Values = ["roles_changed_at"],
+    };
+
+    readonly Dictionary<AnnotationTaskKey, long?> _tasks = [];
+
+    public int Count => _tasks.Count;
+
+    /// <param name="rolesChangedUs">From when on it may have changed who reviews the task. Null if it hasn't.</param>
+    public void Add(AnnotationTaskKey task, long? rolesChangedUs)
+    {
+        if (_tasks.GetValueOrDefault(task) is not { } earliest || rolesChangedUs < earliest)
+            _tasks[task] = rolesChangedUs;
+    }
+
+    /// <summary>The partition's progress stays at <paramref name="firstOffset"/> until these tasks are rebuilt.</summary>
+    public Task EnqueueAsync(
+        NpgsqlConnection session,
+        int logId,
+        long firstOffset,
+        CancellationToken cancellationToken
+    ) =>
+        session
+            .Command(
+                Insert,
+                [
+                    .. TaskStepRows.Keys(_tasks.Keys),
+                    TaskStepRows.Times(_tasks.Values),
+                    (logId, NpgsqlDbType.Integer),
+                    (firstOffset, NpgsqlDbType.Bigint),
+                    (Guid.NewGuid(), NpgsqlDbType.Uuid),
+                ]
+            )
+            .RunAsync(cancellationToken);
+
+    /// <summary>Also queues the days whose times depend on the change. The caller must have claimed the projects.</summary>
+    public async Task RebuildAsync(NpgsqlConnection session, CancellationToken cancellationToken)
+    {
+        foreach (var task in await TaskStateRows.ReplaceAsync(session, _tasks.Keys, cancellationToken))
+            Add(task, rolesChangedUs: 0);
+        var fromUs = _tasks.Where(t => t.Value is not null).ToDictionary(t => t.Key, t => t.Value!.Value);
+        await ChangedTaskDays.AddTasksAsync(session, fromUs, cancellationToken);
+    }
+}

@@ -1,0 +1,95 @@
+using Npgsql;
+using Pipeline.Contracts.Events;
+using Pipeline.Sinks.Postgres.AnnotationTasks.Times;
+using Pipeline.Sinks.Redaction;
+
+namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
+
+/// <summary>Extracts steps and marks from the stored events of one partition, at the offsets [from, to).</summary>
+sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
+{
+    const string InRange = """log_id = $1 AND "offset" >= $2 AND "offset" < $3 AND event_type <= 4""";
+
+    /// <summary>A packed row has its marks in its columns, so PostgreSQL returns one row per person, task and day.</summary>
+    const string GroupsSql = $"""
+        SELECT tenant, project_id, task_id, user_id, min(occurred_at), max(occurred_at),
+            array_agg(begun_at) FILTER (WHERE begun_at IS NOT NULL), array_agg(occurred_at) FILTER (WHERE is_change)
+        FROM events WHERE {InRange}
+        GROUP BY task_id, user_id, project_id, tenant, date_bin('24 hours', occurred_at, 'epoch')
+        """;
+
+    /// <summary>The task_status events, and the rows that aren't packed and may name a task.</summary>
+    const string UnparsedSql = $"""
+        SELECT {StoredEvents.Attributes}, value FROM unpacked_events e
+        WHERE {InRange} AND CASE WHEN event_type = 2 THEN true WHEN is_packed THEN false
+            ELSE position('task'::bytea IN value) > 0 OR position('\\u'::bytea IN value) > 0 END
+        """;
+
+    readonly List<FollowedEvent> _steps = [];
+    readonly TaskMarkRows _marks = new();
+    readonly ChangedTasks _tasks = new();
+    readonly HashSet<PersonDay> _days = [];
+
+    /// <summary>Stores the steps and marks, and queues their tasks and days, in the caller's transaction.</summary>
+    public async Task ExtractAsync(Tombstones tombstones, CancellationToken cancellationToken)
+    {
+        await ReadGroupsAsync(cancellationToken);
+        await ParseAsync(tombstones, cancellationToken);
+        await TaskStepRows.AddAsync(session, _steps, cancellationToken);
+        await _marks.WriteAsync(session, cancellationToken);
+        await _tasks.EnqueueAsync(session, logId, from, cancellationToken);
+        await ChangedTaskDays.AddAsync(session, _days, cancellationToken);
+    }
+
+    async Task ReadGroupsAsync(CancellationToken cancellationToken)
+    {
+        await using var command = session.Command(GroupsSql, logId, from, to);
+        await using var row = await command.ExecuteReaderAsync(cancellationToken);
+        while (await row.ReadAsync(cancellationToken))
+        {
+            // Events without a task also add to the time of the current task.
+            var person = new PersonKey(row.GetString(0), row.GetString(3), row.GetString(1));
+            foreach (var day in ChangedTaskDays.AffectedBy(row.GetDateTime(4), row.GetDateTime(5)))
+                _days.Add(new PersonDay(person, day));
+            if (row.IsDBNull(2))
+                continue;
+            var task = new AnnotationTaskKey(person.Tenant, person.ProjectId, row.GetString(2));
+            var (begunUs, changedUs) = (Times(6), Times(7));
+            _marks.Add(task, person.UserId, begunUs, changedUs);
+            if (changedUs.Length > 0)
+                _tasks.Add(task, changedUs.Min());
+        }
+
+        long[] Times(int column) =>
+            row.IsDBNull(column) ? [] : Array.ConvertAll(row.GetFieldValue<DateTime[]>(column), TaskStepRows.Us);
+    }
+
+    /// <summary>Skips the events that this version can't parse.</summary>
+    async Task ParseAsync(Tombstones tombstones, CancellationToken cancellationToken)
+    {
+        var version = await session.Command(Tombstones.ReadVersion).SingleAsync<long>(cancellationToken);
+        await tombstones.RefreshAsync(session, version, cancellationToken);
+        var rules = await StoredRules.ReadAsync(session, cancellationToken);
+        await using var command = session.Command(UnparsedSql, logId, from, to);
+        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
+        while (await reader.ReadAsync(cancellationToken))
+        {
+            if (
+                StoredEvents.Read(reader, out _) is not { Row: var row } stored
+                || FollowedEvent.Of(stored, rules.Of(stored)) is not { } followed
+            )
+                continue;
+            // Another person's event can assign a task to somebody who has been erased since.
+            if (
+                followed.Assignee is { } assignee
+                && tombstones.Covers(row.Tenant, assignee, row.ReceivedAtUs, row.OccurredAtUs)
+            )
+                followed = followed with { Assignee = null };
+            _marks.Add(followed);
+            if (followed.Action != TaskAction.None)
+                _steps.Add(followed);
+            if (followed.Action != TaskAction.None || followed.IsChange)
+                _tasks.Add(followed.Task, followed.IsTurn ? followed.OccurredAtUs : null);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+using Npgsql;
+using Pipeline.Sinks.Postgres.Queues;
+
+namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
+
+/// <summary>A partition with events that the task states don't include yet.</summary>
+/// <param name="End">The offset up to which it was stored at the time <paramref name="ListedAt"/>.</param>
+sealed record PendingPartition(int LogId, long End, DateTime ListedAt);
+
+/// <summary>Reads and records the task follower's progress, in tables <c>followed_logs</c> and <c>followed</c>.</summary>
+sealed class FollowerProgress(NpgsqlConnection session)
+{
+    const string Partitions = "offsets o LEFT JOIN followed_logs f USING (log_id)",
+        Published = "coalesce(f.next_offset, o.first_offset)";
+
+    /// <summary>The random order spreads the processes over the partitions, and leaves none out of every pass.</summary>
+    const string ListPending = $"""
+        SELECT log_id, o.next_offset AS "end", now() AS listed_at FROM {Partitions}
+        WHERE o.next_offset > {Published} ORDER BY random()
+        """;
+
+    /// <summary>
+    /// Followers of earlier releases set other <c>rules</c> or none, so they fail here instead of skipping the actions
+    /// and rows that they don't know.
+    /// </summary>
+    const string SetReadOffset = """
+        INSERT INTO followed_logs (log_id, next_offset, read_offset, rules) VALUES ($1, $2, $3, 3)
+        ON CONFLICT (log_id) DO UPDATE SET read_offset = $3
+        """;
+
+    const string LockUnpublished =
+        "SELECT log_id FROM followed_logs WHERE read_offset > next_offset FOR UPDATE SKIP LOCKED";
+
+    const string PublishOffsets = """
+        WITH p AS MATERIALIZED (
+            SELECT log_id, min(read_offset) AS next_offset FROM (
+                SELECT log_id, read_offset FROM followed_logs UNION ALL SELECT log_id, first_offset FROM changed_tasks) AS limits
+            GROUP BY 1)
+        UPDATE followed_logs f SET next_offset = p.next_offset FROM p
+        WHERE f.log_id = ANY ($1) AND f.log_id = p.log_id AND f.next_offset < p.next_offset
+        """;
+
+    /// <summary>When the oldest event was logged that is before the given ends and still unpublished.</summary>
+    const string OldestUnpublished = $"""
+        SELECT min(e.logged_at) FROM {Partitions}
+            JOIN unnest($1::int[], $2::bigint[]) AS p (log_id, end_offset) USING (log_id)
+            CROSS JOIN LATERAL (SELECT logged_at FROM events
+                WHERE log_id = o.log_id AND "offset" >= {Published} AND "offset" < end_offset
+                ORDER BY "offset" LIMIT 1) AS e
+        """;
+
+    /// <summary>The margin avoids a write in every pass.</summary>
+    const string AdvanceTime = """
+        UPDATE followed SET read_until = coalesce($1, now())
+        WHERE read_until IS NULL OR read_until < coalesce($1, now()) - interval '20 seconds'
+        """;
+
+    public Task<List<PendingPartition>> ListPendingAsync(CancellationToken cancellationToken) =>
+        session.Command(ListPending).ToListAsync<PendingPartition>(cancellationToken);
+
+    /// <summary>Claims a partition for the caller's transaction.</summary>
+    /// <returns>Its first unread offset, or null if another process is reading it.</returns>
+    public async Task<long?> TryClaimAsync(int logId, CancellationToken cancellationToken)
+    {
+        var claim = $"SELECT {BackgroundTransaction.TryClaim("'followed_partition', $1")}";
+        return await session.Command(claim, logId).SingleAsync<bool>(cancellationToken)
+            ? await session
+                .Command($"SELECT greatest({Published}, f.read_offset) FROM {Partitions} WHERE log_id = $1", logId)
+                .FirstOrDefaultAsync<long?>(cancellationToken)
+            : null;
+    }
+
+    public Task RecordReadAsync(int logId, long from, long to, CancellationToken cancellationToken) =>
+        session.Command(SetReadOffset, logId, from, to).RunAsync(cancellationToken);
+
+    /// <summary>Advances each partition to its first offset that is unread or still has a queued task.</summary>
+    public Task PublishOffsetsAsync(CancellationToken cancellationToken) =>
+        BackgroundTransaction.RunAsync(
+            session,
+            async () =>
+            {
+                // The rows are locked first, so that the update sees all tasks that were queued up to their offsets.
+                var logIds = await session.Command(LockUnpublished).ToListAsync<int>(cancellationToken);
+                return await session.Command(PublishOffsets, logIds.ToArray()).RunAsync(cancellationToken);
+            },
+            cancellationToken
+        );
+
+    /// <summary>Records the log time up to which the task states are complete.</summary>
+    /// <param name="pending">As listed at the start of the pass.</param>
+    /// <param name="isBehind">
+    /// Whether the pass left events unread. Only then does the time move back: events that another process is just
+    /// working on are no backlog, even if their log times are old.
+    /// </param>
+    public async Task PublishTimeAsync(
+        List<PendingPartition> pending,
+        bool isBehind,
+        CancellationToken cancellationToken
+    )
+    {
+        object time = DBNull.Value;
+        if (pending.Count > 0)
+        {
+            var (logIds, ends) = (pending.Select(p => p.LogId).ToArray(), pending.Select(p => p.End).ToArray());
+            var oldest = await session
+                .Command(OldestUnpublished, logIds, ends)
+                .SingleAsync<DateTime?>(cancellationToken);
+            time = oldest ?? pending[0].ListedAt;
+        }
+        var sql = isBehind ? "UPDATE followed SET read_until = $1" : AdvanceTime;
+        await session.Command(sql, (time, NpgsqlTypes.NpgsqlDbType.TimestampTz)).RunAsync(cancellationToken);
+    }
+}

@@ -1,0 +1,161 @@
+using Npgsql;
+using NpgsqlTypes;
+using Pipeline.Sinks.Postgres.AnnotationTasks.Times;
+using Pipeline.Sinks.Postgres.Queues;
+using Pipeline.Sinks.Redaction;
+
+namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
+
+/// <summary>The points in a pass at which a test can crash or pause the process. Each is just before a commit.</summary>
+enum FollowPoint
+{
+    InsideEvents,
+    InsideTasks,
+    InsideTimes,
+}
+
+/// <summary>How many offsets a pass read, how many tasks it rebuilt, and how many days it recomputed.</summary>
+/// <param name="IsCaughtUp">False if the pass stopped at one of its limits.</param>
+readonly record struct FollowPass(long Offsets, int Tasks, int Days, bool IsCaughtUp);
+
+/// <summary>
+/// Derives the states, verdicts and times of annotation tasks from stored events. Any number of followers can run at the
+/// same time. See docs/background-work.md.
+/// </summary>
+/// <param name="session">An unpooled connection.</param>
+/// <param name="armed">Called at each failpoint. Null in production.</param>
+/// <param name="rangeOffsets">Offsets per transaction. An erasure waits for it, and batches wait behind the erasure.</param>
+sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed = null, int rangeOffsets = 5000)
+{
+    /// <summary>
+    /// Transactions per pass for reading events, and again for task times. A longer pass rebuilds a task less often, but
+    /// publishes its progress later.
+    /// </summary>
+    const int TransactionsMax = 100;
+
+    /// <summary>A pass doesn't wait long for a replay that is locked, because live events come first.</summary>
+    const string UseRevision = """
+        SELECT set_config('search_path', coalesce($1, revision) || ', pg_catalog', false),
+            set_config('lock_timeout', CASE WHEN $1 IS NULL THEN '0' ELSE '2s' END, false) FROM control.live
+        """;
+
+    readonly FollowerProgress _progress = new(session);
+    readonly Tombstones _tombstones = new();
+
+    /// <summary>Opens the session for passes. Returns null while a process of an earlier release follows the tasks.</summary>
+    /// <remarks>A cached plan from when the tables were empty would read them whole during a large import.</remarks>
+    public static Task<NpgsqlConnection?> TryJoinAsync(WorkSessions sessions, CancellationToken cancellationToken) =>
+        sessions.TryJoinAsync(
+            "followed_tasks",
+            $"{BackgroundTransaction.SessionSettings}SET plan_cache_mode = force_custom_plan; ",
+            cancellationToken
+        );
+
+    /// <param name="timesDelay">How long a changed day waits for its task times while events keep arriving.</param>
+    /// <param name="replay">A revision that is about to be promoted, or null for the live revision.</param>
+    public async Task<FollowPass> PassAsync(
+        TimeSpan timesDelay,
+        CancellationToken cancellationToken,
+        string? replay = null
+    )
+    {
+        await session
+            .Command(UseRevision, ((object?)replay ?? DBNull.Value, NpgsqlDbType.Text))
+            .RunAsync(cancellationToken);
+        // A replay's passes are short, because they delay the next live pass.
+        var limit = replay is null ? TransactionsMax : TransactionsMax / 10;
+        var pending = await _progress.ListPendingAsync(cancellationToken);
+        // 1. Extract steps and marks, and queue their tasks and days. After a crash, the last range is read again.
+        var (offsets, isBehind) = await ReadAsync(pending, limit, cancellationToken);
+        // 2. Rebuild each queued task once. After a crash, the tasks are still queued.
+        var tasks = pending.Count > 0 ? await RebuildTasksAsync(cancellationToken) : 0;
+        // 3. Publish the progress. After a crash, readers consider the tasks behind until the next pass.
+        if (pending.Count > 0)
+            await _progress.PublishOffsetsAsync(cancellationToken);
+        await _progress.PublishTimeAsync(pending, isBehind, cancellationToken);
+        // 4. Recompute task times. After a crash, the days are still queued.
+        var delay = pending.Count > 0 ? timesDelay : TimeSpan.Zero;
+        var (days, hasMoreDays) = await RecomputeTimesAsync(delay, limit, cancellationToken);
+        return new FollowPass(offsets, tasks, days, IsCaughtUp: !isBehind && !hasMoreDays);
+    }
+
+    /// <summary>Reads the partitions in turn, because the events of one task come from several of them.</summary>
+    async Task<(long Offsets, bool IsBehind)> ReadAsync(
+        List<PendingPartition> pending,
+        int limit,
+        CancellationToken cancellationToken
+    )
+    {
+        var (partitions, offsets) = (new Queue<PendingPartition>(pending), 0L);
+        while (offsets < limit * rangeOffsets && partitions.TryDequeue(out var partition))
+        {
+            var read = await BackgroundTransaction.RunAsync(
+                session,
+                () => ReadRangeAsync(partition, cancellationToken),
+                cancellationToken
+            );
+            offsets += read;
+            if (read == rangeOffsets)
+                partitions.Enqueue(partition);
+            if (read >= rangeOffsets / 5)
+                await TaskTableStatistics.RefreshAsync(session, cancellationToken);
+        }
+        return (offsets, partitions.Count > 0);
+    }
+
+    /// <returns>The number of offsets.</returns>
+    async Task<long> ReadRangeAsync(PendingPartition partition, CancellationToken cancellationToken)
+    {
+        if (await _progress.TryClaimAsync(partition.LogId, cancellationToken) is not { } from || from >= partition.End)
+            return 0;
+        var to = Math.Min(from + rangeOffsets, partition.End);
+        await new EventRange(session, partition.LogId, from, to).ExtractAsync(_tombstones, cancellationToken);
+        await _progress.RecordReadAsync(partition.LogId, from, to, cancellationToken);
+        armed?.Invoke(FollowPoint.InsideEvents);
+        return to - from;
+    }
+
+    async Task<int> RebuildTasksAsync(CancellationToken cancellationToken)
+    {
+        var count = 0;
+        // A skipped task would hold back the progress of its partition, so a second sweep waits for busy projects.
+        foreach (var queue in new[] { ChangedTasks.Queue, ChangedTasks.Queue with { Waits = true } })
+        await foreach (var page in queue.SweepAsync(session, RebuildAsync, cancellationToken))
+            if (page.Count >= queue.PageRows / 5)
+                await TaskTableStatistics.RefreshAsync(session, cancellationToken);
+        return count;
+
+        async Task RebuildAsync(List<(AnnotationTaskKey Task, long? RolesChangedUs)> page)
+        {
+            var tasks = new ChangedTasks();
+            page.ForEach(row => tasks.Add(row.Task, row.RolesChangedUs));
+            await tasks.RebuildAsync(session, cancellationToken);
+            count += tasks.Count;
+            armed?.Invoke(FollowPoint.InsideTasks);
+        }
+    }
+
+    async Task<(int Days, bool HasMore)> RecomputeTimesAsync(
+        TimeSpan delay,
+        int limit,
+        CancellationToken cancellationToken
+    )
+    {
+        var (days, pages) = (0, 0);
+        await foreach (var page in ChangedTaskDays.Queue(delay).SweepAsync(session, ReplaceAsync, cancellationToken))
+        {
+            days += page.Count;
+            if (page.Count == TaskTimeCalculator.DaysMax)
+                await TaskTableStatistics.RefreshAsync(session, cancellationToken);
+            if (++pages == limit)
+                break;
+        }
+        return (days, pages == limit);
+
+        async Task ReplaceAsync(List<PersonDay> page)
+        {
+            await TaskTimeRows.ReplaceAsync(session, page, cancellationToken);
+            armed?.Invoke(FollowPoint.InsideTimes);
+        }
+    }
+}

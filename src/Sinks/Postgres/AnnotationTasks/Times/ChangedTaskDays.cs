@@ -1,0 +1,90 @@
+using Npgsql;
+using NpgsqlTypes;
+using Pipeline.Metrics;
+using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Queues;
+
+namespace Pipeline.Sinks.Postgres.AnnotationTasks.Times;
+
+/// <summary>
+/// The queue of days whose task times must be recomputed. To avoid deadlocks, a transaction adds to it only once, unless
+/// it excludes the task follower.
+/// </summary>
+static class ChangedTaskDays
+{
+    /// <summary>A day without marks has no task times.</summary>
+    static readonly string AddDays = Add(
+        """
+        SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::timestamptz[]) AS k (tenant, user_id, project_id, day)
+        WHERE EXISTS (SELECT FROM task_marks m
+            WHERE (m.tenant, m.user_id, m.project_id) = (k.tenant, k.user_id, k.project_id)
+                AND m.bucket >= k.day - $5 AND m.bucket < k.day + interval '24 hours' OFFSET 0)
+        """
+    );
+
+    static readonly string AddDaysOfTasks = Add(
+        """
+        SELECT DISTINCT k.tenant, m.user_id, k.project_id, date_bin('24 hours', m.bucket + reach, 'epoch') AS day
+        FROM unnest($1::text[], $2::text[], $3::text[], $4::timestamptz[]) AS k (tenant, project_id, task_id, at)
+            CROSS JOIN LATERAL (SELECT user_id, bucket FROM task_marks
+                WHERE (task_id, project_id, tenant) = (k.task_id, k.project_id, k.tenant) AND begun <> '{}' OFFSET 0) AS m
+            CROSS JOIN (VALUES (interval '0'), ($5)) AS r (reach)
+        WHERE m.bucket >= k.at - $5
+        """
+    );
+
+    /// <summary>The order by day keeps a task's annotator and reviewer on one page, so its history is read once.</summary>
+    /// <param name="delay">How long a day waits, so that current work isn't recomputed after each event.</param>
+    public static WorkQueue<PersonDay> Queue(TimeSpan delay) =>
+        new(
+            "changed_task_days",
+            ["tenant", "project_id", "day", "user_id"],
+            TaskStateRows.Claim,
+            TaskTimeCalculator.DaysMax,
+            row => new(new(row.GetString(0), row.GetString(3), row.GetString(1)), row.GetDateTime(2))
+        )
+        {
+            Filter = $"noted_at <= clock_timestamp() - interval '{(long)delay.TotalMilliseconds} ms'",
+        };
+
+    /// <summary>
+    /// The days that events of one day can change: their own, the one in which they began, and the next one, if the
+    /// person continues with the same task.
+    /// </summary>
+    public static DateTime[] AffectedBy(DateTime first, DateTime last) =>
+        [first.AddMicroseconds(-CountingRules.ReachUs).Date, first.Date, (last + TaskTimeline.Lookback).Date];
+
+    public static Task AddAsync(
+        NpgsqlConnection session,
+        HashSet<PersonDay> days,
+        CancellationToken cancellationToken
+    ) => session.Command(AddDays, [.. PersonDay.ToArrays(days), TaskTimeline.Lookback]).RunAsync(cancellationToken);
+
+    /// <summary>Adds the days on which anyone worked on these tasks, from the given times on.</summary>
+    public static Task AddTasksAsync(
+        NpgsqlConnection session,
+        Dictionary<AnnotationTaskKey, long> fromUs,
+        CancellationToken cancellationToken
+    ) =>
+        session
+            .Command(
+                AddDaysOfTasks,
+                [
+                    .. TaskStepRows.Keys(fromUs.Keys),
+                    TaskStepRows.Times(fromUs.Values),
+                    (TaskTimeline.Lookback, NpgsqlDbType.Interval),
+                ]
+            )
+            .RunAsync(cancellationToken);
+
+    /// <summary>
+    /// The update changes nothing, but it locks a day that is already queued. Otherwise, another process could take the
+    /// day from the queue before this transaction's changes are visible.
+    /// </summary>
+    static string Add(string days) =>
+        $"""
+            INSERT INTO changed_task_days (tenant, user_id, project_id, day) SELECT * FROM ({days}) AS days
+            ORDER BY tenant COLLATE "C", user_id COLLATE "C", project_id COLLATE "C", day
+            ON CONFLICT (tenant, user_id, project_id, day) DO UPDATE SET noted_at = excluded.noted_at WHERE false
+            """;
+}

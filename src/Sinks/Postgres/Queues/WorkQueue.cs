@@ -1,0 +1,90 @@
+using Npgsql;
+
+namespace Pipeline.Sinks.Postgres.Queues;
+
+/// <summary>A table of pending work that any number of processes share. See docs/background-work.md.</summary>
+/// <param name="Key">The columns of an index. The first two name the owner, such as a tenant and a project.</param>
+/// <param name="Claim">Queues with the same claim never process the same owner at the same time.</param>
+/// <param name="PageRows">Rows per transaction. Rows with the same key are never split.</param>
+/// <param name="Read">Reads the key's columns, followed by <see cref="Values"/>.</param>
+sealed record WorkQueue<T>(string Table, string[] Key, string Claim, int PageRows, Func<NpgsqlDataReader, T> Read)
+{
+    /// <summary>Owners per transaction. Each takes an entry in PostgreSQL's lock table, which has a fixed size.</summary>
+    const int OwnersMax = 32;
+
+    public string[] Values { get; init; } = [];
+
+    /// <summary>An SQL condition for the rows that are due.</summary>
+    public string Filter { get; init; } = "true";
+
+    /// <summary>Whether a sweep waits for the owners that other processes are working on, instead of skipping them.</summary>
+    public bool Waits { get; init; }
+
+    /// <summary>Goes through the queue once, in key order.</summary>
+    /// <param name="process">Runs in the transaction that deletes the rows.</param>
+    /// <returns>After each commit, the rows that were processed.</returns>
+    public async IAsyncEnumerable<List<T>> SweepAsync(
+        NpgsqlConnection session,
+        Func<List<T>, Task> process,
+        [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        object[] lastKey = [];
+        do
+        {
+            if (await BackgroundTransaction.RunAsync(session, ProcessPageAsync, cancellationToken) is [_, ..] rows)
+                yield return rows;
+        } while (lastKey.Length > 0);
+
+        async Task<List<T>> ProcessPageAsync()
+        {
+            (var rows, lastKey) = await TakePageAsync(session, lastKey, cancellationToken);
+            if (rows.Count > 0)
+                await process(rows);
+            return rows;
+        }
+    }
+
+    /// <returns>The deleted rows, and the page's last key, which is empty at the end of the queue.</returns>
+    async Task<(List<T>, object[])> TakePageAsync(
+        NpgsqlConnection session,
+        object[] afterKey,
+        CancellationToken cancellationToken
+    )
+    {
+        await using var command = session.Command(PageSql(isFirst: afterKey.Length == 0), afterKey);
+        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
+        var (rows, lastKey) = (new List<T>(), new object[reader.HasRows ? Key.Length : 0]);
+        while (await reader.ReadAsync(cancellationToken))
+        {
+            reader.GetValues(lastKey);
+            if (reader.GetBoolean(reader.FieldCount - 1))
+                rows.Add(Read(reader));
+        }
+        return (rows, lastKey);
+    }
+
+    /// <summary>A locked row stays in the queue, because its writer is about to commit another change.</summary>
+    string PageSql(bool isFirst)
+    {
+        var (key, owner) = (string.Join(", ", Key), $"{Key[0]}, {Key[1]}");
+        var columns = string.Join(", ", [.. Key, .. Values]);
+        var after = isFirst ? "true" : $"({key}) > ({string.Join(", ", Key.Select((_, i) => $"${i + 1}"))})";
+        var work = $"'{Claim}', {owner}";
+        var claim = Waits ? BackgroundTransaction.Claim(work) : BackgroundTransaction.TryClaim(work);
+        return $"""
+            WITH next AS MATERIALIZED (
+                SELECT ctid AS row_id, {columns} FROM {Table} WHERE {after} AND {Filter}
+                ORDER BY {key} FETCH FIRST {PageRows} ROWS WITH TIES),
+            page AS MATERIALIZED (
+                SELECT *, {claim} AS is_claimed
+                FROM (SELECT *, dense_rank() OVER (ORDER BY {owner}) AS owners FROM next) AS ranked
+                WHERE owners <= {OwnersMax}),
+            deleted AS (
+                DELETE FROM {Table} WHERE ctid = ANY (ARRAY(
+                    SELECT ctid FROM {Table} WHERE ctid = ANY (ARRAY(SELECT row_id FROM page WHERE is_claimed))
+                    FOR UPDATE SKIP LOCKED)) RETURNING ctid AS row_id)
+            SELECT {columns}, row_id IN (TABLE deleted) FROM page ORDER BY {key}
+            """;
+    }
+}

@@ -1,0 +1,29 @@
+using Pipeline.Oracle;
+using Pipeline.Support;
+
+namespace Pipeline.Pipeline.Tests.Metrics;
+
+[Slow]
+public sealed class FollowerTakeoverTests
+{
+    [Fact]
+    [ChildProcess("Processors")]
+    public async Task Another_processor_finishes_the_tasks_of_a_killed_one_and_a_frozen_one()
+    {
+        var trace = TeamQuarter.Of(Seeds.Next().Next(), days: 5);
+        await using var pipeline = await PipelineUnderTest.CreateAsync(partitions: 1);
+        var ingest = await pipeline.StartIngestAsync();
+        var killed = await pipeline.StartProcessorsAsync(("PIPELINE_ARMED", "InsideTasks:KILL:1"));
+        await pipeline.Topic.PublishAsync(trace.Select(StatisticsApiTests.Record));
+        Assert.Equal(128 + HostProcess.SigKill, await killed.EndedAsync());
+
+        var frozen = pipeline.LaunchProcessors(("PIPELINE_ARMED", "InsideTimes:STOP:1"));
+        await Until.TrueAsync("the processor is frozen", TimeSpan.FromSeconds(60), () => frozen.IsStopped);
+
+        await pipeline.StartProcessorsAsync();
+        await pipeline.StoredToTheEndAsync();
+        await pipeline.TasksFollowedAsync();
+        var actual = await StatisticsApiTests.AskAsync(ingest, "stats/projects/quarter");
+        Assert.Empty(MetricsOracle.Of(trace).Project("quarter").DifferencesTo(actual));
+    }
+}

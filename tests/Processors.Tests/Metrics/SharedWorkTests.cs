@@ -1,0 +1,246 @@
+using System.Text;
+using Pipeline.Contracts;
+using Pipeline.Oracle;
+using Pipeline.Reporting.People;
+using Pipeline.Reporting.Queries;
+using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
+using Pipeline.Sinks.Postgres.Days;
+
+namespace Pipeline.Processors.Tests.Metrics;
+
+/// <summary>Several task followers and daily rollups work on one database at the same time.</summary>
+public sealed class SharedWorkTests
+{
+    const string Unpublished = """
+        SELECT sum(o.next_offset - coalesce(f.next_offset, o.first_offset))::bigint
+        FROM rev_1.offsets o LEFT JOIN rev_1.followed_logs f USING (log_id)
+        """;
+
+    static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    readonly Random _random = new(AgreementTests.Seed);
+
+    [Fact]
+    public async Task Followers_and_rollups_that_race_and_crash_agree_with_the_oracle()
+    {
+        var trace = Projects(days: 10, "a", "b", "c");
+        await using var store = await MetricsStore.CreateAsync();
+        // Each person's events are spread over all partitions, so the followers meet at the same marks, tasks and days.
+        var parts = trace.GroupBy(_ => _random.Next(4)).ToList();
+        var writers = new List<Task>();
+        foreach (var part in parts)
+            writers.Add(MetricsStore.WriteAsync(await store.OwnerAsync(part.Key), part.Key, [.. part], () => 10));
+        var writing = Task.WhenAll(writers);
+        async Task WorkAsync(Random random)
+        {
+            for (var passes = 0; !writing.IsCompleted || passes < 5; passes++)
+                try
+                {
+                    await store.FollowAsync(_ => CrashIf(random.Next(20) == 0), rangeOffsets: 100);
+                    await store.AddUpAsync(DateTime.UtcNow, _ => CrashIf(random.Next(20) == 0));
+                }
+                catch (CrashException)
+                {
+                    // The other sessions take over.
+                }
+        }
+        await Task.WhenAll([writing, .. Enumerable.Range(0, 3).Select(_ => WorkAsync(new Random(_random.Next())))]);
+
+        await store.FollowAsync();
+        await store.AddUpAsync(DateTime.UtcNow);
+        Assert.Empty(await store.WrongDaysAsync());
+        await AssertFinalAsync(store, trace);
+    }
+
+    [Fact]
+    public async Task A_pass_rebuilds_each_task_once()
+    {
+        await using var store = await StoreAsync(Projects(days: 15, "a"), partitions: 3);
+        var pass = await store.FollowAsync(rangeOffsets: 200);
+        Assert.True(pass is { IsCaughtUp: true, Offsets: > 600 });
+        Assert.Equal(await CountAsync(store, "task_states"), pass.Tasks);
+    }
+
+    [Fact]
+    public async Task A_follower_reads_the_other_partitions_while_one_is_claimed()
+    {
+        var trace = Projects(days: 3, "a", "b");
+        await using var store = await MetricsStore.CreateAsync();
+        await store.WriteAsync(trace, i => IsOf(trace[i], "a") ? 0 : 1, () => 400, follows: false);
+        FollowPass other = default;
+        await CrashAsync(store, FollowPoint.InsideEvents, async () => other = await store.FollowAsync());
+
+        Assert.True(other is { Offsets: > 0, Tasks: > 0, Days: > 0 } && other.Offsets < trace.Count);
+        Assert.Equal(trace.Count - other.Offsets, await store.Database.ValueAsync<long>(Unpublished));
+        Assert.Equal(trace.Count - other.Offsets, (await store.FollowAsync()).Offsets);
+        await AssertFinalAsync(store, trace);
+    }
+
+    [Fact]
+    public async Task A_follower_works_on_the_other_projects_while_one_is_claimed()
+    {
+        var trace = Projects(days: 14, "a", "b");
+        await using var store = await StoreAsync(trace);
+        await CrashAsync(store, FollowPoint.InsideTimes, () => store.FollowAsync());
+
+        const string Timed = "SELECT string_agg(DISTINCT project_id, ' ') FROM rev_1.task_times";
+        Assert.Equal("b", await store.Database.ValueAsync<string>(Timed));
+        await store.FollowAsync();
+        await AssertFinalAsync(store, trace);
+    }
+
+    [Fact]
+    public async Task A_rollup_works_on_the_other_users_while_some_are_claimed()
+    {
+        await using var store = await StoreAsync(Projects(days: 30, "a", "b", "c"));
+        RollupPass other = default;
+        await Assert.ThrowsAsync<CrashException>(() =>
+            store.AddUpAsync(DateTime.UtcNow, point =>
+                CrashIf(point == DaysPoint.InsideChanged, async () => other = await store.AddUpAsync(DateTime.UtcNow))
+            )
+        );
+
+        Assert.True(other is { ClosedBefore: null, Days: > 0 });
+        Assert.Equal(other.Days, await CountAsync(store, "activity_days"));
+        Assert.True((await store.AddUpAsync(DateTime.UtcNow)).Days > other.Days);
+        Assert.Equal(0, await CountAsync(store, "changed_days"));
+        Assert.Empty(await store.WrongDaysAsync());
+    }
+
+    [Fact]
+    public async Task A_day_stays_queued_while_another_follower_is_adding_to_it()
+    {
+        var trace = Projects(days: 2, "a");
+        await using var store = await StoreAsync([.. trace.Where((_, i) => i % 2 == 0)]);
+        await CrashAsync(store, FollowPoint.InsideTimes);
+        var queued = await CountAsync(store, "changed_task_days");
+        await store.WriteAsync([.. trace.Where((_, i) => i % 2 == 1)], _ => 0, () => 400, follows: false);
+        FollowPass other = default;
+        await CrashAsync(store, FollowPoint.InsideEvents, async () => other = await store.FollowAsync());
+
+        Assert.True(other.Days < queued);
+        await store.FollowAsync();
+        await AssertFinalAsync(store, trace);
+    }
+
+    [Fact]
+    public async Task Progress_is_not_published_while_a_task_is_queued()
+    {
+        var trace = Projects(days: 2, "a");
+        await using var store = await StoreAsync(trace);
+        await CrashAsync(store, FollowPoint.InsideTasks);
+        await using var session = await store.Work.OpenAsync(Stop);
+        await using (var use = new Npgsql.NpgsqlCommand("SET search_path = rev_1", session))
+            await use.ExecuteNonQueryAsync(Stop);
+        await new FollowerProgress(session).PublishOffsetsAsync(Stop);
+
+        Assert.Equal(trace.Count, await store.Database.ValueAsync<long>(Unpublished));
+        Assert.True(await store.FollowAsync() is { Offsets: 0, Tasks: > 0 });
+        await AssertFinalAsync(store, trace);
+    }
+
+    [Fact]
+    public async Task Unpublished_events_are_read_again_after_a_replay_has_replaced_their_steps()
+    {
+        var trace = Projects(days: 2, "a");
+        await using var store = await StoreAsync(trace);
+        await CrashAsync(store, FollowPoint.InsideTasks);
+        await store.Database.RowsAsync(
+            "WITH s AS (DELETE FROM rev_1.task_steps) UPDATE rev_1.followed_logs SET next_offset = least(next_offset, 9)",
+            _ => 0
+        );
+
+        Assert.Equal(trace.Count, (await store.FollowAsync()).Offsets);
+        await AssertFinalAsync(store, trace);
+    }
+
+    [Fact]
+    public async Task Processes_of_earlier_releases_never_work_at_the_same_time()
+    {
+        await using var store = await MetricsStore.CreateAsync();
+        await using var earlierRollup = await store.Work.TakeTurnAsync("closed_days", "", Stop);
+        Assert.Null(await DailyRollup.TryJoinAsync(store.Work, Stop));
+        await using var follower = await TaskFollower.TryJoinAsync(store.Work, Stop);
+        Assert.Null(await store.Work.TakeTurnAsync("followed_tasks", "", Stop));
+    }
+
+    [Fact]
+    public async Task Stored_reviewing_time_by_bucket_equals_the_recomputed_one()
+    {
+        var trace = Projects(days: 10, "a");
+        await using var store = await StoreAsync(trace);
+        await store.FollowAsync();
+        var start = new DateTime(2026, 6, 30, 0, 15, 0, DateTimeKind.Utc);
+        var query = new MetricsQuery(Topics.DefaultTenant, null, null)
+        {
+            Edges = [.. Enumerable.Range(0, 500).Select(i => start.AddMinutes(45 * i))],
+        };
+        var (reader, users) = (new TimesheetReader(store.Pool), MetricsOracle.Of(trace).Users.ToArray());
+        var stored = await reader.ReadReviewSecondsAsync(query, users, Stop);
+
+        Assert.Equal(0, await CountAsync(store, "task_times WHERE reviewed_s > 0 AND reviewed_buckets IS NULL"));
+        Assert.Equal(
+            await store.Database.ValueAsync<long>("SELECT sum(reviewed_s) FROM rev_1.task_times WHERE reviewed_s > 0"),
+            stored.Values.Sum()
+        );
+        // As if an earlier release had written some of the rows.
+        await store.Database.RowsAsync(
+            "UPDATE rev_1.task_times SET reviewed_buckets = NULL WHERE hashtext(task_id) > 0",
+            _ => 0
+        );
+        Assert.Equal(stored, await reader.ReadReviewSecondsAsync(query, users, Stop));
+    }
+
+    static List<TraceEvent> Projects(int days, params string[] projects) =>
+        [
+            .. projects
+                .SelectMany(
+                    (project, i) => TeamQuarter.Of(AgreementTests.Seed + i, days).Select(e => In(e, project)).Index()
+                )
+                .OrderBy(e => e.Index)
+                .Select(e => e.Item),
+        ];
+
+    static TraceEvent In(TraceEvent e, string project) =>
+        e with
+        {
+            Bytes = Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(e.Bytes).Replace("\"quarter\"", $"\"{project}\"")),
+        };
+
+    static bool IsOf(TraceEvent e, string project) => Encoding.UTF8.GetString(e.Bytes).Contains($"\"{project}\"");
+
+    async Task<MetricsStore> StoreAsync(List<TraceEvent> trace, int partitions = 1)
+    {
+        var store = await MetricsStore.CreateAsync();
+        await store.WriteAsync(trace, _ => _random.Next(partitions), () => 400, follows: false);
+        return store;
+    }
+
+    static Task<long> CountAsync(MetricsStore store, string rows) =>
+        store.Database.ValueAsync<long>($"SELECT count(*) FROM rev_1.{rows}");
+
+    static async Task AssertFinalAsync(MetricsStore store, List<TraceEvent> trace)
+    {
+        Assert.Equal(0, await store.Database.ValueAsync<long>(Unpublished));
+        Assert.Equal(0, await CountAsync(store, "changed_tasks") + await CountAsync(store, "changed_task_days"));
+        var oracle = MetricsOracle.Of(trace);
+        foreach (var project in oracle.Projects)
+        foreach (var user in oracle.Users.Append(null))
+            await AgreementTests.CompareAsync(store.Reader, oracle, new Question { User = user, Projects = [project] });
+    }
+
+    /// <summary>Runs a pass up to the point, where it keeps its claims until <paramref name="meanwhile"/> is done.</summary>
+    static Task<CrashException> CrashAsync(MetricsStore store, FollowPoint point, Func<Task>? meanwhile = null) =>
+        Assert.ThrowsAsync<CrashException>(() => store.FollowAsync(p => CrashIf(p == point, meanwhile)));
+
+    static void CrashIf(bool isDue, Func<Task>? meanwhile = null)
+    {
+        if (!isDue)
+            return;
+        if (meanwhile is not null)
+            Task.Run(meanwhile).GetAwaiter().GetResult();
+        throw new CrashException();
+    }
+
+    sealed class CrashException : Exception;
+}

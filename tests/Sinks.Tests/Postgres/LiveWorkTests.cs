@@ -1,0 +1,51 @@
+using Pipeline.Sinks.Postgres.Queues;
+using Pipeline.Support;
+
+namespace Pipeline.Sinks.Tests.Postgres;
+
+public sealed class LiveWorkTests
+{
+    static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    readonly ManualClock _clock = new(DateTimeOffset.UnixEpoch);
+
+    public LiveWorkTests() => _clock.Advance(Hour);
+
+    [Theory]
+    [InlineData(999, false, false)]
+    [InlineData(1000, false, true)]
+    [InlineData(10, true, true)]
+    public async Task Background_work_pauses_only_while_there_is_a_backlog(int records, bool isFull, bool pauses)
+    {
+        var live = new LiveWork(_clock);
+        live.Note(records, isFull);
+        var pause = live.WaitForBacklogAsync(Hour, TestContext.Current.CancellationToken);
+        Assert.Equal(pauses, !pause.IsCompleted);
+        _clock.Advance(TimeSpan.FromSeconds(2));
+        await Until.DoneAsync("the pause ends", () => AdvanceAsync(pause), isOver => isOver);
+    }
+
+    [Fact]
+    public async Task A_backlog_that_goes_on_does_not_stop_background_work()
+    {
+        var live = new LiveWork(_clock);
+        live.Note(5000, isFull: true);
+        var pause = live.WaitForBacklogAsync(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
+        await Until.DoneAsync(
+            "the pause ends",
+            () =>
+            {
+                live.Note(5000, isFull: true);
+                return AdvanceAsync(pause);
+            },
+            isOver => isOver
+        );
+        Assert.True(live.HasBacklog);
+    }
+
+    Task<bool> AdvanceAsync(Task pause)
+    {
+        _clock.Advance(TimeSpan.FromSeconds(0.5));
+        return Task.FromResult(pause.IsCompletedSuccessfully);
+    }
+}
