@@ -31,11 +31,12 @@ static class AnswersBenchmark
         "TABLE pipeline.task_submissions",
         "SELECT project_id, task_id, n, at, before, state, user_id FROM pipeline.task_moves",
         "SELECT project_id, task_id, user_id, day, annotated_s, reviewed_s FROM pipeline.task_times",
+        "SELECT project_id, user_id, day, events, annotation_us, net, length(work_slots) FROM pipeline.activity_days",
     ];
 
     public static async Task RunAsync(Servers servers, Report report, bool quick)
     {
-        var backlog = await Backlog.OfLargeTeamAsync(servers, days: 91, quick ? 500_000 : int.MaxValue);
+        var backlog = await Backlog.OfLargeTeamAsync(servers, days: quick ? 7 : 91);
         report.Line($"  input: {backlog.Description}, {backlog.Count:N0} events");
         await using var database = await BenchDatabase.CreateAsync(servers);
         var now = await StoreAsync(servers, backlog, database);
@@ -52,7 +53,7 @@ static class AnswersBenchmark
             await using var earlierIngest = StartIngest(earlier, backlog, earlierDatabase);
             await QueryAsync(report, ingest, earlierIngest);
             await AssertSameTasksAsync(database, earlierDatabase);
-            report.Line("  Both builds derived the same states, verdicts and times.");
+            report.Line("  Both builds derived the same states, verdicts, times and rollups.");
         }
         else
         {
@@ -66,9 +67,10 @@ static class AnswersBenchmark
     static async Task<ProcessorRun> StoreAsync(Servers build, Backlog backlog, BenchDatabase database)
     {
         var run = await ProcessorRun.MeasureAsync(build, backlog, database);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(20));
         await using (ProcessorRun.Start(build, backlog, database))
             while (await database.CountAsync(RolledUpSql) == 0)
-                await Task.Delay(500);
+                await Task.Delay(500, timeout.Token);
         await database.CountAsync("VACUUM (ANALYZE)");
         return run;
     }

@@ -32,6 +32,13 @@ public sealed class KilledDaysTests
         );
         foreach (var point in (string[])["InsideMove", "InsideDays", "InsideChanged"])
         {
+            if (point == "InsideChanged")
+            {
+                // Finish the first rollup, so that the kill hits a day that is rolled up again.
+                processors = await pipeline.StartProcessorsAsync(Often);
+                await pipeline.DaysAddedUpAsync();
+                await processors.KillAsync();
+            }
             processors = await pipeline.StartProcessorsAsync(Often, ("PIPELINE_ARMED", $"{point}:KILL:1"));
             if (point == "InsideChanged")
                 await pipeline.Topic.PublishAsync(late.Select(StatisticsApiTests.Record));

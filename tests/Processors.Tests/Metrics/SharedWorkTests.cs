@@ -1,10 +1,14 @@
 using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
 using Pipeline.Contracts;
+using Pipeline.Hosting;
 using Pipeline.Oracle;
 using Pipeline.Reporting.People;
 using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 using Pipeline.Sinks.Postgres.Days;
+using Pipeline.Sinks.Postgres.Queues;
+using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Metrics;
 
@@ -151,6 +155,44 @@ public sealed class SharedWorkTests
         );
 
         Assert.Equal(trace.Count, (await store.FollowAsync()).Offsets);
+        await AssertFinalAsync(store, trace);
+    }
+
+    [Fact]
+    public async Task Task_times_wait_for_their_interval_only_while_events_arrive()
+    {
+        var trace = Projects(days: 2, "a");
+        await using var store = await StoreAsync(trace);
+        await using var session = await TaskFollower.TryJoinAsync(store.Work, Stop);
+        var follower = new TaskFollower(session!);
+
+        Assert.True(await follower.PassAsync(TimeSpan.FromHours(1), Stop) is { Tasks: > 0, Days: 0 });
+        Assert.True(await follower.PassAsync(TimeSpan.FromHours(1), Stop) is { Tasks: 0, Days: > 0 });
+        await AssertFinalAsync(store, trace);
+    }
+
+    [Fact]
+    public async Task The_worker_catches_up_on_more_work_than_one_pass_does()
+    {
+        var trace = Projects(days: 2, "z");
+        await using var store = await StoreAsync(trace);
+        await store.Database.RowsAsync(
+            "INSERT INTO rev_1.changed_task_days SELECT '2026-01-01Z', now(), 'default', n, n % 9 FROM generate_series(1, 4000) n",
+            _ => 0
+        );
+        using var worker = new TaskFollowerWorker(
+            TimeSpan.Zero,
+            store.Work,
+            (_, _, _) => Task.FromResult<IReadOnlyList<string>>([]),
+            new LiveWork(TimeProvider.System),
+            new Failpoints(),
+            // This clock stands still, so the worker gets no further than its first pause.
+            new ManualClock(DateTimeOffset.UnixEpoch),
+            NullLogger<TaskFollowerWorker>.Instance
+        );
+        await worker.StartAsync(Stop);
+        await Until.DoneAsync("no day is queued", () => CountAsync(store, "changed_task_days"), days => days == 0);
+        await worker.StopAsync(Stop);
         await AssertFinalAsync(store, trace);
     }
 

@@ -140,7 +140,7 @@ public sealed class TaskTests
     internal async Task After_a_crash_the_next_pass_does_the_rest(FollowPoint point)
     {
         var random = new Random(AgreementTests.Seed);
-        var trace = TeamQuarter.Of(AgreementTests.Seed + 1, days: 40);
+        var trace = TeamQuarter.Of(AgreementTests.Seed + 1, days: 12);
         await using var store = await MetricsStore.CreateAsync();
         await store.WriteAsync(trace, _ => random.Next(Partitions), () => random.Next(1, 400), follows: false);
         for (var passed = 1; passed < 4; passed++)

@@ -19,7 +19,7 @@ public sealed class LiveWorkTests
     {
         var live = new LiveWork(_clock);
         live.Note(records, isFull);
-        var pause = live.WaitForBacklogAsync(Hour, TestContext.Current.CancellationToken);
+        var pause = live.YieldToBacklogAsync(Hour, TestContext.Current.CancellationToken);
         Assert.Equal(pauses, !pause.IsCompleted);
         _clock.Advance(TimeSpan.FromSeconds(2));
         await Until.DoneAsync("the pause ends", () => AdvanceAsync(pause), isOver => isOver);
@@ -30,7 +30,7 @@ public sealed class LiveWorkTests
     {
         var live = new LiveWork(_clock);
         live.Note(5000, isFull: true);
-        var pause = live.WaitForBacklogAsync(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
+        var pause = live.YieldToBacklogAsync(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
         await Until.DoneAsync(
             "the pause ends",
             () =>

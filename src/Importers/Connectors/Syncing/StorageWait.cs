@@ -30,12 +30,16 @@ sealed class StorageWait(IEventsTopic topic, NpgsqlDataSource database, TimeProv
         var (total, last, movedAt) = (0L, long.MaxValue, clock.GetTimestamp());
         while (clock.GetElapsedTime(movedAt) < StallTimeout)
         {
-            var (unstored, unfollowed) = await CountRemainingAsync(topicId, ends, cancellationToken);
+            var (unstored, unread, unfollowed) = await CountRemainingAsync(topicId, ends, cancellationToken);
             if (unfollowed == 0)
                 return true;
-            if (unstored + unfollowed < last)
+            if (unstored + unread + unfollowed < last)
             {
-                (total, last, movedAt) = (Math.Max(total, unfollowed), unstored + unfollowed, clock.GetTimestamp());
+                (total, last, movedAt) = (
+                    Math.Max(total, unfollowed),
+                    unstored + unread + unfollowed,
+                    clock.GetTimestamp()
+                );
                 await report(new SyncProgress("storing", total - unfollowed, total, "events"));
             }
             await Task.Delay(PollInterval, clock, cancellationToken);
@@ -43,7 +47,7 @@ sealed class StorageWait(IEventsTopic topic, NpgsqlDataSource database, TimeProv
         return false;
     }
 
-    async Task<(long, long)> CountRemainingAsync(
+    async Task<(long, long, long)> CountRemainingAsync(
         string topicId,
         IReadOnlyDictionary<int, long> ends,
         CancellationToken cancellationToken
@@ -55,6 +59,7 @@ sealed class StorageWait(IEventsTopic topic, NpgsqlDataSource database, TimeProv
             .SingleAsync<string>(cancellationToken);
         var sql = $"""
             SELECT coalesce(sum(greatest(e.end_offset - coalesce(o.next_offset, 0), 0)), 0)::bigint,
+                coalesce(sum(greatest(e.end_offset - greatest(f.read_offset, f.next_offset, 0), 0)), 0)::bigint,
                 coalesce(sum(greatest(e.end_offset - coalesce(f.next_offset, o.first_offset, 0), 0)), 0)::bigint
             FROM unnest($2::int[], $3::bigint[]) AS e (partition, end_offset)
                 LEFT JOIN {live}.offsets o ON o.consumer = 'events-postgres' AND o.closed_at IS NULL
@@ -63,6 +68,6 @@ sealed class StorageWait(IEventsTopic topic, NpgsqlDataSource database, TimeProv
             """;
         return await database
             .Command(sql, topicId, ends.Keys.ToArray(), ends.Values.ToArray())
-            .SingleAsync<(long, long)>(cancellationToken);
+            .SingleAsync<(long, long, long)>(cancellationToken);
     }
 }

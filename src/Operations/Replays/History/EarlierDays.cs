@@ -21,7 +21,7 @@ sealed class EarlierDays(
     /// <summary>Days and weeks are in UTC, and an event's time is at most 25 hours after its log time.</summary>
     static readonly TimeSpan SkewMargin = TimeSpan.FromDays(2);
 
-    /// <summary>Each transaction of the task follower or the daily rollup changes one of these.</summary>
+    /// <summary>The progress and the queues of the task follower and the daily rollup.</summary>
     static readonly string[] ProgressTables =
     [
         "followed_logs",

@@ -29,7 +29,8 @@ sealed class EarlierRows(NpgsqlConnection session, string revision, string live,
     /// on from one task to the next, so the days after the cutoff are rolled up again.
     /// </summary>
     const string Follow = """
-        UPDATE {0}.followed_logs f SET next_offset = least(f.next_offset, coalesce(lf.next_offset, l.first_offset))
+        UPDATE {0}.followed_logs f SET next_offset = least(f.next_offset, coalesce(lf.next_offset, l.first_offset)),
+            read_offset = NULL
         FROM {0}.offsets o JOIN {1}.offsets l USING (consumer, topic_id, partition) LEFT JOIN {1}.followed_logs lf
             ON lf.log_id = l.log_id WHERE o.log_id = f.log_id;
         UPDATE {0}.followed SET complete_from = l.complete_from FROM {1}.followed l;

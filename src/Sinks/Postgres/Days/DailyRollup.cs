@@ -88,7 +88,11 @@ sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = nu
 
     /// <summary>Opens the session for a pass. Returns null while a process of an earlier release runs one.</summary>
     public static Task<NpgsqlConnection?> TryJoinAsync(WorkSessions sessions, CancellationToken cancellationToken) =>
-        sessions.TryJoinAsync("closed_days", BackgroundTransaction.SessionSettings, cancellationToken);
+        sessions.TryJoinAsync(
+            "closed_days",
+            $"{BackgroundTransaction.SessionSettings}SET idle_session_timeout = '30s'; ",
+            cancellationToken
+        );
 
     /// <param name="replay">A revision that is about to be promoted, or null for the live revision.</param>
     public async Task<RollupPass> PassAsync(DateTime now, CancellationToken cancellationToken, string? replay = null)

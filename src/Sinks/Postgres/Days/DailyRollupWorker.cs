@@ -41,7 +41,7 @@ sealed partial class DailyRollupWorker(
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        await live.WaitForBacklogAsync((_lastPassTook * PauseFactor) - Interval, cancellationToken);
+        await live.YieldToBacklogAsync((_lastPassTook * PauseFactor) - Interval, cancellationToken);
         var started = Clock.GetTimestamp();
         await using var session = await DailyRollup.TryJoinAsync(sessions, cancellationToken);
         if (session is null)

@@ -28,7 +28,7 @@ sealed class LiveWork(TimeProvider clock)
     public double PerSecond => Volatile.Read(ref _perSecond);
 
     /// <summary>Returns as soon as there is no backlog, or after the timeout.</summary>
-    public async Task WaitForBacklogAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    public async Task YieldToBacklogAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         for (var started = clock.GetTimestamp(); HasBacklog && clock.GetElapsedTime(started) < timeout; )
             await Task.Delay(PollInterval, clock, cancellationToken);

@@ -32,44 +32,61 @@ sealed record WorkQueue<T>(string Table, string[] Key, string Claim, int PageRow
         object[] lastKey = [];
         do
         {
-            if (await BackgroundTransaction.RunAsync(session, ProcessPageAsync, cancellationToken) is [_, ..] rows)
+            (var rows, lastKey) = await ProcessPageAsync(session, lastKey, process, cancellationToken);
+            if (rows.Count > 0)
                 yield return rows;
         } while (lastKey.Length > 0);
-
-        async Task<List<T>> ProcessPageAsync()
-        {
-            (var rows, lastKey) = await TakePageAsync(session, lastKey, cancellationToken);
-            if (rows.Count > 0)
-                await process(rows);
-            return rows;
-        }
     }
 
-    /// <returns>The deleted rows, and the page's last key, which is empty at the end of the queue.</returns>
+    /// <summary>One transaction of a sweep.</summary>
+    /// <param name="afterKey">Empty for the first page.</param>
+    /// <returns>The processed rows, and the key after which to continue. That is empty at the end of the queue.</returns>
+    public Task<(List<T> Rows, object[] LastKey)> ProcessPageAsync(
+        NpgsqlConnection session,
+        object[] afterKey,
+        Func<List<T>, Task> process,
+        CancellationToken cancellationToken
+    ) =>
+        BackgroundTransaction.RunAsync(
+            session,
+            async () =>
+            {
+                var (rows, lastKey) = await TakePageAsync(session, afterKey, cancellationToken);
+                if (rows.Count > 0)
+                    await process(rows);
+                return (rows, lastKey);
+            },
+            cancellationToken
+        );
+
     async Task<(List<T>, object[])> TakePageAsync(
         NpgsqlConnection session,
         object[] afterKey,
         CancellationToken cancellationToken
     )
     {
-        await using var command = session.Command(PageSql(isFirst: afterKey.Length == 0), afterKey);
+        await using var command = session.Command(PageSql(Key[..afterKey.Length]), afterKey);
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         var (rows, lastKey) = (new List<T>(), new object[reader.HasRows ? Key.Length : 0]);
+        var isClaimed = true;
         while (await reader.ReadAsync(cancellationToken))
         {
             reader.GetValues(lastKey);
+            isClaimed = reader.GetBoolean(reader.FieldCount - 2);
             if (reader.GetBoolean(reader.FieldCount - 1))
                 rows.Add(Read(reader));
         }
-        return (rows, lastKey);
+        // Skip all the rows of an owner that another process has claimed.
+        return (rows, isClaimed ? lastKey : lastKey[..2]);
     }
 
     /// <summary>A locked row stays in the queue, because its writer is about to commit another change.</summary>
-    string PageSql(bool isFirst)
+    string PageSql(string[] afterColumns)
     {
         var (key, owner) = (string.Join(", ", Key), $"{Key[0]}, {Key[1]}");
         var columns = string.Join(", ", [.. Key, .. Values]);
-        var after = isFirst ? "true" : $"({key}) > ({string.Join(", ", Key.Select((_, i) => $"${i + 1}"))})";
+        var parameters = string.Join(", ", afterColumns.Select((_, i) => $"${i + 1}"));
+        var after = afterColumns is [] ? "true" : $"({string.Join(", ", afterColumns)}) > ({parameters})";
         var work = $"'{Claim}', {owner}";
         var claim = Waits ? BackgroundTransaction.Claim(work) : BackgroundTransaction.TryClaim(work);
         return $"""
@@ -84,7 +101,7 @@ sealed record WorkQueue<T>(string Table, string[] Key, string Claim, int PageRow
                 DELETE FROM {Table} WHERE ctid = ANY (ARRAY(
                     SELECT ctid FROM {Table} WHERE ctid = ANY (ARRAY(SELECT row_id FROM page WHERE is_claimed))
                     FOR UPDATE SKIP LOCKED)) RETURNING ctid AS row_id)
-            SELECT {columns}, row_id IN (TABLE deleted) FROM page ORDER BY {key}
+            SELECT {columns}, is_claimed, row_id IN (TABLE deleted) FROM page ORDER BY {key}
             """;
     }
 }

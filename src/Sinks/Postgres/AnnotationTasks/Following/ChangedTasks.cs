@@ -28,7 +28,7 @@ sealed class ChangedTasks
 
     public int Count => _tasks.Count;
 
-    /// <param name="rolesChangedUs">From when on it may have changed who reviews the task. Null if it hasn't.</param>
+    /// <param name="rolesChangedUs">The earliest time at which the task's reviewers may have changed, if any.</param>
     public void Add(AnnotationTaskKey task, long? rolesChangedUs)
     {
         if (_tasks.GetValueOrDefault(task) is not { } earliest || rolesChangedUs < earliest)

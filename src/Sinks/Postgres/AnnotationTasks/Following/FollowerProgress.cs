@@ -13,7 +13,7 @@ sealed class FollowerProgress(NpgsqlConnection session)
     const string Partitions = "offsets o LEFT JOIN followed_logs f USING (log_id)",
         Published = "coalesce(f.next_offset, o.first_offset)";
 
-    /// <summary>The random order spreads the processes over the partitions, and leaves none out of every pass.</summary>
+    /// <summary>The random order spreads the processes over the partitions, and lets no partition starve.</summary>
     const string ListPending = $"""
         SELECT log_id, o.next_offset AS "end", now() AS listed_at FROM {Partitions}
         WHERE o.next_offset > {Published} ORDER BY random()
@@ -40,7 +40,7 @@ sealed class FollowerProgress(NpgsqlConnection session)
         WHERE f.log_id = ANY ($1) AND f.log_id = p.log_id AND f.next_offset < p.next_offset
         """;
 
-    /// <summary>When the oldest event was logged that is before the given ends and still unpublished.</summary>
+    /// <summary>The log time of the oldest unpublished event before the given offsets.</summary>
     const string OldestUnpublished = $"""
         SELECT min(e.logged_at) FROM {Partitions}
             JOIN unnest($1::int[], $2::bigint[]) AS p (log_id, end_offset) USING (log_id)

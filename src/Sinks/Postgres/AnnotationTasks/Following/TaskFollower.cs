@@ -1,6 +1,5 @@
 using Npgsql;
 using NpgsqlTypes;
-using Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 using Pipeline.Sinks.Postgres.Queues;
 using Pipeline.Sinks.Redaction;
 
@@ -28,10 +27,10 @@ readonly record struct FollowPass(long Offsets, int Tasks, int Days, bool IsCaug
 sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed = null, int rangeOffsets = 5000)
 {
     /// <summary>
-    /// Transactions per pass for reading events, and again for task times. A longer pass rebuilds a task less often, but
+    /// Full ranges of events per pass, and also pages of task times. A longer pass rebuilds a task less often, but
     /// publishes its progress later.
     /// </summary>
-    const int TransactionsMax = 100;
+    const int PassLimit = 100;
 
     /// <summary>A pass doesn't wait long for a replay that is locked, because live events come first.</summary>
     const string UseRevision = """
@@ -40,6 +39,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
         """;
 
     readonly FollowerProgress _progress = new(session);
+    readonly TaskTimeSweep _liveTimes = new(session, armed);
     readonly Tombstones _tombstones = new();
 
     /// <summary>Opens the session for passes. Returns null while a process of an earlier release follows the tasks.</summary>
@@ -63,7 +63,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
             .Command(UseRevision, ((object?)replay ?? DBNull.Value, NpgsqlDbType.Text))
             .RunAsync(cancellationToken);
         // A replay's passes are short, because they delay the next live pass.
-        var limit = replay is null ? TransactionsMax : TransactionsMax / 10;
+        var limit = replay is null ? PassLimit : PassLimit / 10;
         var pending = await _progress.ListPendingAsync(cancellationToken);
         // 1. Extract steps and marks, and queue their tasks and days. After a crash, the last range is read again.
         var (offsets, isBehind) = await ReadAsync(pending, limit, cancellationToken);
@@ -74,8 +74,8 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
             await _progress.PublishOffsetsAsync(cancellationToken);
         await _progress.PublishTimeAsync(pending, isBehind, cancellationToken);
         // 4. Recompute task times. After a crash, the days are still queued.
-        var delay = pending.Count > 0 ? timesDelay : TimeSpan.Zero;
-        var (days, hasMoreDays) = await RecomputeTimesAsync(delay, limit, cancellationToken);
+        var times = replay is null ? _liveTimes : new TaskTimeSweep(session, armed);
+        var (days, hasMoreDays) = await times.RunAsync(timesDelay, limit, cancellationToken);
         return new FollowPass(offsets, tasks, days, IsCaughtUp: !isBehind && !hasMoreDays);
     }
 
@@ -132,30 +132,6 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
             await tasks.RebuildAsync(session, cancellationToken);
             count += tasks.Count;
             armed?.Invoke(FollowPoint.InsideTasks);
-        }
-    }
-
-    async Task<(int Days, bool HasMore)> RecomputeTimesAsync(
-        TimeSpan delay,
-        int limit,
-        CancellationToken cancellationToken
-    )
-    {
-        var (days, pages) = (0, 0);
-        await foreach (var page in ChangedTaskDays.Queue(delay).SweepAsync(session, ReplaceAsync, cancellationToken))
-        {
-            days += page.Count;
-            if (page.Count == TaskTimeCalculator.DaysMax)
-                await TaskTableStatistics.RefreshAsync(session, cancellationToken);
-            if (++pages == limit)
-                break;
-        }
-        return (days, pages == limit);
-
-        async Task ReplaceAsync(List<PersonDay> page)
-        {
-            await TaskTimeRows.ReplaceAsync(session, page, cancellationToken);
-            armed?.Invoke(FollowPoint.InsideTimes);
         }
     }
 }

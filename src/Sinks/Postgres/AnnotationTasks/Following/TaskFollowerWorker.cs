@@ -44,35 +44,47 @@ sealed partial class TaskFollowerWorker(
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         if (_isCaughtUp)
-            await live.WaitForBacklogAsync(PauseMax, cancellationToken);
+            await live.YieldToBacklogAsync(PauseMax, cancellationToken);
         _session ??= await TaskFollower.TryJoinAsync(sessions, cancellationToken);
         if (_session is null)
             return;
         try
         {
             _follower ??= new TaskFollower(_session, failpoints.Of<FollowPoint>());
-            var passing = _follower.PassAsync(timesInterval, cancellationToken);
-            await Task.WhenAll(passing, _isCaughtUp ? Task.CompletedTask : AssistAsync(cancellationToken));
-            var pass = await passing;
-            if (pass.IsCaughtUp != _isCaughtUp)
-                LogState(Logger, pass.IsCaughtUp ? "up to date" : "catching up on older events");
-            (_isCaughtUp, _isReplayBehind) = (pass.IsCaughtUp, false);
+            var passes = await Task.WhenAll(
+                _follower.PassAsync(timesInterval, cancellationToken),
+                AssistAsync(cancellationToken)
+            );
+            var isCaughtUp = passes.All(pass => pass.IsCaughtUp);
+            if (isCaughtUp != _isCaughtUp)
+                LogState(Logger, isCaughtUp ? "up to date" : "catching up on older events");
+            (_isCaughtUp, _isReplayBehind) = (isCaughtUp, false);
             foreach (var replay in await replays(_session, long.MaxValue, cancellationToken))
                 _isReplayBehind |= !(await _follower.PassAsync(timesInterval, cancellationToken, replay)).IsCaughtUp;
         }
+        catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.LockNotAvailable)
+        {
+            // Only a replay's pass has a lock timeout. The next run continues it.
+        }
         catch
         {
+            // The next run does without a second follower, for which there may be no connection.
+            _isCaughtUp = true;
             await FinishAsync();
             throw;
         }
     }
 
-    /// <summary>A second follower, because one can't keep up with a process that stores several batches at a time.</summary>
-    async Task AssistAsync(CancellationToken cancellationToken)
+    /// <summary>
+    /// Runs a second follower while the first is behind. One can't keep up with a process that stores several batches at
+    /// a time.
+    /// </summary>
+    async Task<FollowPass> AssistAsync(CancellationToken cancellationToken)
     {
-        await using var session = await TaskFollower.TryJoinAsync(sessions, cancellationToken);
-        if (session is not null)
-            await new TaskFollower(session).PassAsync(timesInterval, cancellationToken);
+        await using var session = _isCaughtUp ? null : await TaskFollower.TryJoinAsync(sessions, cancellationToken);
+        return session is null
+            ? new FollowPass { IsCaughtUp = true }
+            : await new TaskFollower(session).PassAsync(timesInterval, cancellationToken);
     }
 
     /// <summary>Closing the session releases the lock.</summary>

@@ -8,7 +8,7 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 
 /// <summary>
 /// The queue of days whose task times must be recomputed. To avoid deadlocks, a transaction adds to it only once, unless
-/// it excludes the task follower.
+/// it has locked table <c>offsets</c> exclusively.
 /// </summary>
 static class ChangedTaskDays
 {
@@ -35,13 +35,9 @@ static class ChangedTaskDays
 
     /// <summary>The order by day keeps a task's annotator and reviewer on one page, so its history is read once.</summary>
     /// <param name="delay">How long a day waits, so that current work isn't recomputed after each event.</param>
-    public static WorkQueue<PersonDay> Queue(TimeSpan delay) =>
-        new(
-            "changed_task_days",
-            ["tenant", "project_id", "day", "user_id"],
-            TaskStateRows.Claim,
-            TaskTimeCalculator.DaysMax,
-            row => new(new(row.GetString(0), row.GetString(3), row.GetString(1)), row.GetDateTime(2))
+    public static WorkQueue<PersonDay> Queue(TimeSpan delay, int pageDays) =>
+        new("changed_task_days", ["tenant", "project_id", "day", "user_id"], TaskStateRows.Claim, pageDays, row =>
+            new(new(row.GetString(0), row.GetString(3), row.GetString(1)), row.GetDateTime(2))
         )
         {
             Filter = $"noted_at <= clock_timestamp() - interval '{(long)delay.TotalMilliseconds} ms'",

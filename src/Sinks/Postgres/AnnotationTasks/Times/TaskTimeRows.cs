@@ -23,7 +23,8 @@ static class TaskTimeRows
     /// Writes only the rows that differ, because a day is recomputed many times while the person works. The caller must
     /// have claimed the projects.
     /// </summary>
-    public static async Task ReplaceAsync(
+    /// <returns>The number of rows that these days have now.</returns>
+    public static async Task<int> ReplaceAsync(
         NpgsqlConnection session,
         List<PersonDay> days,
         CancellationToken cancellationToken
@@ -48,12 +49,13 @@ static class TaskTimeRows
             }
         tasks.UnionWith(missing.Values.Select(t => TaskOf(t.Day, t.TaskId)));
         if (tasks.Count == 0)
-            return;
+            return times.Count;
         await session
             .Command("DELETE FROM task_times WHERE ctid = ANY ($1::tid[])", (object)outdated.ToArray())
             .RunAsync(cancellationToken);
         await InsertAsync(session, [.. missing.Values], cancellationToken);
         await session.Command(TaskStateRows.AddTimes, TaskStepRows.Keys(tasks)).RunAsync(cancellationToken);
+        return times.Count;
     }
 
     static AnnotationTaskKey TaskOf(PersonDay day, string taskId) =>

@@ -2,8 +2,8 @@
 -- Batches and the task follower wait here, before they hold any other lock.
 LOCK TABLE offsets IN EXCLUSIVE MODE;
 
--- The tasks that must be rebuilt because of events from first_offset on. A task can have several rows. From
--- roles_changed_at on, it may have changed who reviews the task.
+-- The tasks that must be rebuilt because of events from first_offset on. A task can have several rows.
+-- roles_changed_at is the earliest time at which the task's reviewers may have changed.
 CREATE TABLE changed_tasks (
     id               uuid NOT NULL,
     first_offset     bigint NOT NULL,
@@ -18,8 +18,8 @@ CREATE TABLE changed_tasks (
 -- The events from next_offset to read_offset are read, but their tasks may still be queued.
 ALTER TABLE followed_logs ADD COLUMN read_offset bigint;
 
--- A replay sets next_offset back, or to the same value, to have the later events read again. Earlier releases do that
--- too, and they don't know read_offset.
+-- A replay sets next_offset back, or to the same value, to have the later events read again. This trigger is for
+-- processes of earlier releases, which do that without clearing read_offset.
 CREATE FUNCTION clear_read_offset() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
     NEW.read_offset := NULL;

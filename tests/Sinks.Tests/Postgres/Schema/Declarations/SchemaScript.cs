@@ -67,6 +67,8 @@ static class SchemaScript
         WHERE pronamespace IN {Schemas} AND (prosqlbody IS NOT NULL) = $1
         """;
 
+    const string Triggers = "SELECT pg_get_triggerdef(oid, true) || ';' FROM pg_trigger WHERE NOT tgisinternal";
+
     public static async Task<string> ReadAsync(TestDatabase database)
     {
         async Task<IEnumerable<string>> SortedAsync(string sql, params object[] values) =>
@@ -78,6 +80,7 @@ static class SchemaScript
         parts.AddRange(await SortedAsync(ForeignKeys));
         parts.AddRange(await SortedAsync(Functions, false));
         parts.AddRange(await SortedAsync(Functions, true));
+        parts.AddRange(await SortedAsync(Triggers));
         return string.Join("\n\n", parts) + "\n";
     }
 }

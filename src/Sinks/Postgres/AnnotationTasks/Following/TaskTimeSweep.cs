@@ -1,0 +1,50 @@
+using Npgsql;
+using Pipeline.Sinks.Postgres.AnnotationTasks.Times;
+
+namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
+
+/// <summary>
+/// Recomputes the queued days of one revision. Each run continues where the last one stopped, so no project starves.
+/// </summary>
+sealed class TaskTimeSweep(NpgsqlConnection session, Action<FollowPoint>? armed)
+{
+    /// <summary>Pages have fewer days where people work on many tasks a day, which keeps transactions short.</summary>
+    const int TasksPerPage = 2000;
+
+    const string StoredOffsets = "SELECT coalesce(sum(next_offset), 0)::bigint FROM offsets";
+
+    object[] _lastKey = [];
+    int _daysPerPage = 4;
+    long _storedOffsets;
+
+    /// <param name="delay">How long a day waits, unless no event was stored since the last run.</param>
+    public async Task<(int Days, bool HasMore)> RunAsync(
+        TimeSpan delay,
+        int pagesMax,
+        CancellationToken cancellationToken
+    )
+    {
+        var storedBefore = _storedOffsets;
+        _storedOffsets = await session.Command(StoredOffsets).SingleAsync<long>(cancellationToken);
+        var (days, isContinued) = (0, _lastKey.Length > 0);
+        for (var pages = 0; pages < pagesMax; pages++)
+        {
+            var queue = ChangedTaskDays.Queue(_storedOffsets == storedBefore ? TimeSpan.Zero : delay, _daysPerPage);
+            (var page, _lastKey) = await queue.ProcessPageAsync(session, _lastKey, ReplaceAsync, cancellationToken);
+            if (_lastKey is [])
+                return (days, HasMore: isContinued);
+            days += page.Count;
+            if (page.Count == queue.PageRows)
+                await TaskTableStatistics.RefreshAsync(session, cancellationToken);
+        }
+        return (days, HasMore: true);
+
+        async Task ReplaceAsync(List<PersonDay> page)
+        {
+            var tasks = await TaskTimeRows.ReplaceAsync(session, page, cancellationToken);
+            var daysMax = Math.Min(2 * _daysPerPage, TaskTimeCalculator.DaysMax);
+            _daysPerPage = Math.Clamp(page.Count * TasksPerPage / Math.Max(tasks, 1), 1, daysMax);
+            armed?.Invoke(FollowPoint.InsideTimes);
+        }
+    }
+}
