@@ -60,28 +60,29 @@ public sealed record IngestHeader(
     /// </summary>
     public sealed class Parser
     {
-        byte[] _before = [],
-            _after = [];
+        readonly ArrayBufferWriter<byte> _before = new(),
+            _after = new();
         IngestHeader? _last;
 
         public bool TryParse(ReadOnlySpan<byte> value, out IngestHeader? header)
         {
+            ReadOnlySpan<byte> before = _before.WrittenSpan,
+                after = _after.WrittenSpan;
             if (
                 _last is not null
-                && value.Length > _before.Length + _after.Length
-                && value.StartsWith(_before)
-                && value.EndsWith(_after)
-                && value[_before.Length] != '+'
-                && Utf8Parser.TryParse(value[_before.Length..^_after.Length], out int position, out var used)
-                && used == value.Length - _before.Length - _after.Length
+                && value.Length > before.Length + after.Length
+                && value.StartsWith(before)
+                && value.EndsWith(after)
+                && value[before.Length] != '+'
+                && Utf8Parser.TryParse(value[before.Length..^after.Length], out int position, out var used)
+                && used == value.Length - before.Length - after.Length
                 && position >= 0
             )
             {
                 header = _last with { Position = position };
                 return true;
             }
-            _last = null;
-            if (!IngestHeader.TryParse(value, out header))
+            if (!IngestHeader.TryParse(value, _last, out header))
                 return false;
             Remember(value, header!);
             return true;
@@ -95,7 +96,11 @@ public sealed record IngestHeader(
             var length = value[start..].IndexOf((byte)';');
             if (length == 0)
                 return;
-            (_before, _after, _last) = (value[..start].ToArray(), value[(start + length)..].ToArray(), header);
+            _before.ResetWrittenCount();
+            _before.Write(value[..start]);
+            _after.ResetWrittenCount();
+            _after.Write(value[(start + length)..]);
+            _last = header;
         }
     }
 
@@ -110,7 +115,11 @@ public sealed record IngestHeader(
     /// <summary>
     /// False for anything this version did not write: the record is then dead-lettered, not guessed at.
     /// </summary>
-    public static bool TryParse(ReadOnlySpan<byte> value, out IngestHeader? header)
+    public static bool TryParse(ReadOnlySpan<byte> value, out IngestHeader? header) =>
+        TryParse(value, null, out header);
+
+    /// <param name="previous">Its strings are reused where they are equal.</param>
+    static bool TryParse(ReadOnlySpan<byte> value, IngestHeader? previous, out IngestHeader? header)
     {
         header = null;
         Span<Range> parts = stackalloc Range[Fields + 1];
@@ -132,12 +141,12 @@ public sealed record IngestHeader(
                 return false;
         header = new IngestHeader(
             receivedAt.Value,
-            Unescape(text[parts[2]]) ?? Topics.DefaultTenant,
+            Unescape(text[parts[2]], previous?.Tenant) ?? Topics.DefaultTenant,
             Unescape(text[parts[3]]),
             (int)(position ?? 0),
             sentAt,
-            Unescape(text[parts[6]]),
-            Unescape(text[parts[7]])
+            Unescape(text[parts[6]], previous?.Tool),
+            Unescape(text[parts[7]], previous?.Version)
         );
         return true;
     }
@@ -185,5 +194,8 @@ public sealed record IngestHeader(
 
     static string Escape(string? text) => text is null ? "" : Uri.EscapeDataString(text);
 
-    static string? Unescape(ReadOnlySpan<char> text) => text.Length == 0 ? null : Uri.UnescapeDataString(text);
+    static string? Unescape(ReadOnlySpan<char> text, string? previous = null) =>
+        text.Length == 0 ? null
+        : text.SequenceEqual(previous) && !text.Contains('%') ? previous
+        : Uri.UnescapeDataString(text);
 }

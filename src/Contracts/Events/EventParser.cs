@@ -186,10 +186,12 @@ public static class EventParser
     /// </summary>
     static ref Token Slot(ref ParsedEvent parsed, scoped ref Utf8JsonReader reader, out string? name)
     {
-        Span<byte> scratch = stackalloc byte[256];
         scoped var text = reader.ValueSpan;
         if (reader.ValueIsEscaped)
+        {
+            Span<byte> scratch = stackalloc byte[256];
             text = TryUnescape(ref reader, scratch, out var length) ? scratch[..length] : default;
+        }
         switch (text.Length)
         {
             case 4 when text.SequenceEqual("data"u8):

@@ -15,7 +15,13 @@ public static class JsonStrings
     /// <summary>
     /// The fault of a string that becomes part of a key: 1 to 128 code points without control characters.
     /// </summary>
-    public static EventFault CheckKey(Token token, ReadOnlySpan<byte> body, string field)
+    public static EventFault CheckKey(Token token, ReadOnlySpan<byte> body, string field) =>
+        token is { Escaped: false, Length: > 0 and <= EventLimits.KeyCharactersMax }
+        && !token.Raw(body).ContainsAnyExceptInRange((byte)' ', (byte)'~')
+            ? EventFault.None
+            : DecodeAndCheckKey(token, body, field);
+
+    static EventFault DecodeAndCheckKey(Token token, ReadOnlySpan<byte> body, string field)
     {
         Span<byte> scratch = stackalloc byte[DecodedKeyBytesMax];
         if (
@@ -41,11 +47,13 @@ public static class JsonStrings
         out ReadOnlySpan<byte> text
     )
     {
-        var raw = token.Raw(body);
-        text = raw;
-        if (!token.Escaped)
-            return raw.Length <= DecodedKeyBytesMax;
-        if (raw.Length > EscapedKeyBytesMax)
+        text = token.Raw(body);
+        return token.Escaped ? TryUnescapeKey(token, body, scratch, ref text) : text.Length <= DecodedKeyBytesMax;
+    }
+
+    static bool TryUnescapeKey(Token token, ReadOnlySpan<byte> body, Span<byte> scratch, ref ReadOnlySpan<byte> text)
+    {
+        if (token.Length > EscapedKeyBytesMax)
             return false;
         Span<byte> unescaped = stackalloc byte[EscapedKeyBytesMax];
         // The reader undoes escapes only of whole tokens, so the quotes around the slice are read again.
