@@ -10,6 +10,9 @@ sealed class FetchProgress
     long _position,
         _received;
 
+    /// <summary>The offset that the client returns next.</summary>
+    public long Position => _position;
+
     public void Start(long offset) => (_position, _isWanted) = (offset, true);
 
     public void Stop() => _isWanted = false;

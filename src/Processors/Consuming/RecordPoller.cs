@@ -112,8 +112,12 @@ sealed class RecordPoller : IRecordSource, IDisposable
     public void Resume(PartitionWorker worker) =>
         _commands.Enqueue(() =>
         {
-            if (IsCurrent(worker) && worker.Started && _unpaused.Add(worker.Partition))
-                _consumer.Resume([worker.Partition]);
+            if (!IsCurrent(worker) || !worker.Started || !_unpaused.Add(worker.Partition))
+                return;
+            _consumer.Resume([worker.Partition]);
+            // If all of a broker's partitions were paused, librdkafka's thread for that broker sleeps for up to a
+            // second. Resuming doesn't wake it, but seeking does.
+            Seek(worker, worker.Fetch.Position);
         });
 
     /// <summary>The client commits it to Kafka every second.</summary>
@@ -176,9 +180,10 @@ sealed class RecordPoller : IRecordSource, IDisposable
         }
     }
 
-    void Rewind(PartitionWorker worker)
+    void Rewind(PartitionWorker worker) => Seek(worker, worker.Queue.Rewind());
+
+    void Seek(PartitionWorker worker, long offset)
     {
-        var offset = worker.Queue.Rewind();
         worker.Fetch.Start(offset);
         try
         {
