@@ -75,10 +75,10 @@ public sealed class ProcessorsOptions : IValidatableObject, ITunableSettings
 
     /// <summary>
     /// How many bytes a partition queues in memory before it is paused. Each record counts as its value plus 700 bytes.
-    /// Default 4 MiB.
+    /// Default 6 MiB.
     /// </summary>
     [Range(1024, 256 * 1024 * 1024)]
-    public int QueueBytesMax { get; set; } = 4 * 1024 * 1024;
+    public int QueueBytesMax { get; set; } = 6 * 1024 * 1024;
 
     /// <summary>
     /// How many batches a consumer processes concurrently, across all its partitions. The analysis role has its own

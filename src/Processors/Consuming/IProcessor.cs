@@ -76,6 +76,7 @@ interface IPartitionProcessor : IAsyncDisposable
     /// next batch come. If that is less than the batch's end, the rest is consumed again. After an exception the
     /// partition is acquired again, and consumed from the offset that then holds.
     /// </summary>
+    /// <param name="batch">Its list of records can be read only until the returned task completes.</param>
     Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop);
 
     /// <summary>

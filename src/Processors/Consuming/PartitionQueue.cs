@@ -15,7 +15,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
 
     readonly Lock _sync = new();
     readonly Queue<QueuedRecord> _records = new();
-    readonly QueuedRecord.Writer _writer = new();
+    QueuedRecord.Writer _writer = new();
     TaskCompletionSource _changed = NewSignal();
     OverlapCheck _overlap = new(default);
     long _bytes;
@@ -33,6 +33,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
         lock (_sync)
         {
             _records.Clear();
+            _writer = new();
             _bytes = 0;
             _open = _broken = false;
         }
@@ -45,6 +46,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
         lock (_sync)
         {
             _records.Clear();
+            _writer = new();
             _bytes = 0;
             _position = _end = position;
             _overlap = new OverlapCheck(anchor ?? new Anchor(position, null));
@@ -79,9 +81,11 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
                 _end = record.Offset + 1;
             }
             _changed.TrySetResult();
-            return _records.Count >= recordsMax || _bytes >= bytesMax;
+            return IsFull;
         }
     }
+
+    bool IsFull => _records.Count >= recordsMax || _bytes >= bytesMax;
 
     /// <summary>Whether <see cref="Rewind"/> must be called. For the poll thread only.</summary>
     public bool NeedsRewind => _overlap.NeedsRewind;
@@ -156,7 +160,8 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
                     if (lingerEnds == long.MaxValue)
                         lingerEnds = clock.GetTimestamp() + (long)(linger.TotalSeconds * clock.TimestampFrequency);
                     if (
-                        _records.Count >= batchRecordsMax
+                        IsFull
+                        || _records.Count >= batchRecordsMax
                         || _bytes >= batchBytesMax
                         || clock.GetTimestamp() >= lingerEnds
                     )
@@ -180,6 +185,13 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
             ThrowIfBroken();
             return Dequeue(batchRecordsMax, batchBytesMax, before);
         }
+    }
+
+    /// <summary>Frees the memory of all batches taken so far. Their records can't be read afterwards.</summary>
+    public void ReleaseTaken()
+    {
+        lock (_sync)
+            _writer.Release(_position);
     }
 
     void ThrowIfBroken()

@@ -216,6 +216,7 @@ sealed class PartitionWorker(
                 _processingMs = batch.Records.Count > 0 ? batch.Records[0].Message.Timestamp.UnixTimestampMs : null;
                 NextOffset = await ProcessTimedAsync(batch);
                 _processingMs = null;
+                Queue.ReleaseTaken();
             }
             settings.Metrics.Processed(settings.Consumer, batch.Records.Count);
             _limit.Succeeded();

@@ -3,25 +3,35 @@ using System.Runtime.InteropServices;
 using Confluent.Kafka;
 using Pipeline.Contracts;
 using Pipeline.Processors.Verification;
+using Pipeline.Sinks;
 
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
 /// A record that waits for its batch. The Kafka client makes ten objects of each record, and the garbage collector
-/// would move all of them while they wait. So small records are copied into shared chunks, and rebuilt when read.
+/// would move all of them while they wait. So small records are copied into pooled chunks, and read in place.
 /// </summary>
+/// <remarks>The segments that it returns are valid only until its batch has been processed.</remarks>
 readonly struct QueuedRecord
 {
-    readonly ConsumeResult<byte[], byte[]>? _large;
-    readonly Chunk? _chunk;
+    readonly RecordChunk? _chunk;
     readonly int _start;
 
-    QueuedRecord(ConsumeResult<byte[], byte[]> record, Chunk? chunk)
+    /// <summary>Wraps a record without copying it.</summary>
+    public QueuedRecord(ConsumeResult<byte[], byte[]> record)
+        : this(record, null, checksum: 0) { }
+
+    QueuedRecord(ConsumeResult<byte[], byte[]> record, RecordChunk? chunk, int checksum)
     {
-        (_large, _chunk, _start) = (chunk is null ? record : null, chunk, chunk?.Length ?? 0);
+        (Original, _chunk, _start) = (chunk is null ? record : null, chunk, chunk?.Length ?? 0);
         (Offset, Timestamp, ValueBytes) = (record.Offset, record.Message.Timestamp, record.Message.Value?.Length ?? 0);
-        Checksum = RecordChecksum.Of(record.Message);
+        (HeaderCount, Checksum) = (record.Message.Headers?.Count ?? 0, checksum);
     }
+
+    /// <summary>Null if the record was copied into a chunk.</summary>
+    public ConsumeResult<byte[], byte[]>? Original { get; }
+
+    public Partition Partition => _chunk?.Partition ?? Original!.Partition;
 
     public long Offset { get; }
 
@@ -29,23 +39,60 @@ readonly struct QueuedRecord
 
     public int ValueBytes { get; }
 
+    public int HeaderCount { get; }
+
+    /// <summary>Set only by the <see cref="Writer"/>.</summary>
     public int Checksum { get; }
 
-    /// <summary>Each call makes new objects.</summary>
+    public ArraySegment<byte> Value => _chunk is null ? Original!.Message.Value.AsSegment() : BytesAt(_start);
+
+    public ArraySegment<byte> Key => _chunk is null ? Original!.Message.Key.AsSegment() : BytesAt(KeyStart);
+
+    int KeyStart => _start + sizeof(int) + ValueBytes;
+
+    int HeadersStart => KeyStart + sizeof(int) + Key.Count;
+
+    /// <returns>The value of the last header with this name, or null if there is no such header.</returns>
+    public ArraySegment<byte>? FindHeader(string name)
+    {
+        ArraySegment<byte>? found = null;
+        if (_chunk is null)
+        {
+            if (HeaderCount > 0 && Original!.Message.Headers.TryGetLastBytes(name, out var bytes))
+                found = bytes.AsSegment();
+            return found;
+        }
+        for (int i = 0, position = HeadersStart; i < HeaderCount; i++)
+        {
+            var isMatch = NameOf(_chunk.ReadBytes(ref position)).SequenceEqual(name);
+            var value = _chunk.ReadBytes(ref position);
+            if (isMatch)
+                found = value;
+        }
+        return found;
+    }
+
+    /// <summary>Rebuilds the client's objects, which stay valid after the record is released.</summary>
+    /// <exception cref="ObjectDisposedException">The record's chunk was released.</exception>
     public ConsumeResult<byte[], byte[]> Read()
     {
         if (_chunk is null)
-            return _large!;
-        ReadOnlySpan<byte> rest = _chunk.Bytes.AsSpan(_start);
+            return Original!;
         var message = new Message<byte[], byte[]>
         {
-            Key = ReadArray(ref rest)!,
-            Value = ReadArray(ref rest)!,
+            Key = Key.AsArray()!,
+            Value = Value.AsArray()!,
             Headers = [],
             Timestamp = Timestamp,
         };
-        for (var headers = ReadInt(ref rest); headers > 0; headers--)
-            message.Headers.Add(ReadName(ref rest), ReadArray(ref rest));
+        for (int i = 0, position = HeadersStart; i < HeaderCount; i++)
+        {
+            var name = NameOf(_chunk.ReadBytes(ref position));
+            message.Headers.Add(
+                name is Topics.IngestHeaderName ? Topics.IngestHeaderName : new string(name),
+                _chunk.ReadBytes(ref position).AsArray()
+            );
+        }
         return new ConsumeResult<byte[], byte[]>
         {
             Topic = _chunk.Topic,
@@ -55,49 +102,47 @@ readonly struct QueuedRecord
         };
     }
 
-    static int ReadInt(ref ReadOnlySpan<byte> rest) => MemoryMarshal.Read<int>(Take(ref rest, sizeof(int)));
+    ArraySegment<byte> BytesAt(int position) => _chunk!.ReadBytes(ref position);
 
-    static byte[]? ReadArray(ref ReadOnlySpan<byte> rest) =>
-        ReadInt(ref rest) is >= 0 and var length ? Take(ref rest, length).ToArray() : null;
+    static ReadOnlySpan<char> NameOf(ReadOnlySpan<byte> bytes) => MemoryMarshal.Cast<byte, char>(bytes);
 
-    static string ReadName(ref ReadOnlySpan<byte> rest)
-    {
-        var length = ReadInt(ref rest);
-        var name = MemoryMarshal.Cast<byte, char>(Take(ref rest, length));
-        return name is Topics.IngestHeaderName ? Topics.IngestHeaderName : new string(name);
-    }
-
-    static ReadOnlySpan<byte> Take(ref ReadOnlySpan<byte> rest, int length)
-    {
-        var taken = rest[..length];
-        rest = rest[length..];
-        return taken;
-    }
-
-    /// <summary>Copies the records of one partition. Chunks are never reused, so a record stays valid.</summary>
+    /// <summary>Copies the records of one partition.</summary>
     public sealed class Writer
     {
-        const int RecordBytesMax = Chunk.Size / 8;
+        const int RecordBytesMax = RecordChunk.Size / 8;
 
-        Chunk? _chunk;
+        /// <summary>The full chunks, oldest first. The records of each are before its <c>End</c> offset.</summary>
+        readonly Queue<(RecordChunk Chunk, long End)> _full = new();
+        RecordChunk? _chunk;
+
+        /// <summary>Returns the chunks to the pool that have only records before this offset.</summary>
+        public void Release(long before)
+        {
+            while (_full.TryPeek(out var oldest) && oldest.End <= before)
+                _full.Dequeue().Chunk.Release();
+        }
 
         public QueuedRecord Add(ConsumeResult<byte[], byte[]> record)
         {
             var (message, headers) = (record.Message, record.Message.Headers ?? []);
-            var size = (3L * sizeof(int)) + (message.Key?.Length ?? 0) + (message.Value?.Length ?? 0);
+            var size = (2L * sizeof(int)) + (message.Key?.Length ?? 0) + (message.Value?.Length ?? 0);
             for (var i = 0; i < headers.Count; i++)
                 size +=
                     (2 * sizeof(int))
                     + (headers[i].Key.Length * sizeof(char))
                     + (headers[i].GetValueBytes()?.Length ?? 0);
+            var checksum = RecordChecksum.Of(message);
             if (size > RecordBytesMax)
-                return new QueuedRecord(record, null);
-            if (_chunk is null || _chunk.Length + size > Chunk.Size)
-                _chunk = new Chunk(record.Topic, record.Partition);
-            var queued = new QueuedRecord(record, _chunk);
-            _chunk.Write(message.Key);
+                return new QueuedRecord(record, null, checksum);
+            if (_chunk is null || _chunk.Length + size > RecordChunk.Size)
+            {
+                if (_chunk is not null)
+                    _full.Enqueue((_chunk, record.Offset));
+                _chunk = new RecordChunk(record.Topic, record.Partition);
+            }
+            var queued = new QueuedRecord(record, _chunk, checksum);
             _chunk.Write(message.Value);
-            _chunk.Write(headers.Count);
+            _chunk.Write(message.Key);
             for (var i = 0; i < headers.Count; i++)
             {
                 _chunk.Write(MemoryMarshal.AsBytes(headers[i].Key.AsSpan()));
@@ -114,47 +159,11 @@ readonly struct QueuedRecord
 
         public ConsumeResult<byte[], byte[]> this[int index] => records[index].Read();
 
-        public (long Offset, int Checksum) ChecksumAt(int index) => (records[index].Offset, records[index].Checksum);
+        public QueuedRecord InPlace(int index) => records[index];
 
         public IEnumerator<ConsumeResult<byte[], byte[]>> GetEnumerator() =>
             records.Select(record => record.Read()).GetEnumerator();
 
         IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
-    }
-
-    /// <summary>Byte strings, each after its length. The length of null is -1.</summary>
-    sealed class Chunk(string topic, Partition partition)
-    {
-        /// <summary>Too small for the large object heap, which only a full collection frees.</summary>
-        public const int Size = 32 * 1024;
-
-        public string Topic => topic;
-
-        public Partition Partition => partition;
-
-        public byte[] Bytes { get; } = GC.AllocateUninitializedArray<byte>(Size);
-
-        public int Length { get; private set; }
-
-        public void Write(int number)
-        {
-            MemoryMarshal.Write(Bytes.AsSpan(Length), number);
-            Length += sizeof(int);
-        }
-
-        public void Write(byte[]? bytes)
-        {
-            if (bytes is null)
-                Write(-1);
-            else
-                Write(new ReadOnlySpan<byte>(bytes));
-        }
-
-        public void Write(ReadOnlySpan<byte> bytes)
-        {
-            Write(bytes.Length);
-            bytes.CopyTo(Bytes.AsSpan(Length));
-            Length += bytes.Length;
-        }
     }
 }

@@ -1,3 +1,5 @@
+using Pipeline.Sinks;
+
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
@@ -9,4 +11,6 @@ static class ReadFailpoint
     public static Action<byte[]?>? Passed { get; set; }
 
     public static void Pass(byte[]? value) => Passed?.Invoke(value);
+
+    public static void Pass(ArraySegment<byte> value) => Passed?.Invoke(value.AsArray());
 }

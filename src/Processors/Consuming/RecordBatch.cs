@@ -17,6 +17,10 @@ public sealed record RecordBatch(IReadOnlyList<ConsumeResult<byte[], byte[]>> Re
     /// <summary>Whether offsets without a record are known to have none: nobody has to look again.</summary>
     public bool IsComplete { get; init; }
 
+    /// <summary>One of the records, without the copy that <see cref="Records"/> makes of a queued one.</summary>
+    internal QueuedRecord InPlace(int index) =>
+        Records is QueuedRecord.Reader queued ? queued.InPlace(index) : new QueuedRecord(Records[index]);
+
     /// <summary>The first records with the offsets before each of them, and what comes behind them.</summary>
     public (RecordBatch First, RecordBatch Others) Split(int count)
     {

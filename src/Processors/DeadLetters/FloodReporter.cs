@@ -28,10 +28,10 @@ sealed class FloodReporter(
     {
         Dictionary<string, (long Records, long DeadLetters)>? tenants = null;
         foreach (var row in batch.Events)
-            if (row.Header is not null && row.Redriven is null)
+            if (row.HasHeader && row.Redriven is null)
                 Add(ref tenants, row.Tenant, 1, 0);
         foreach (var row in batch.Conflicting)
-            if (row.Header is not null && row.Redriven is null)
+            if (row.HasHeader && row.Redriven is null)
                 Add(ref tenants, row.Tenant, 0, 1);
         foreach (var deadLetter in batch.DeadLetters)
             if (

@@ -5,6 +5,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Processors.Consuming;
+using Pipeline.Sinks;
 using Pipeline.Sinks.Envelopes;
 
 namespace Pipeline.Processors.Events;
@@ -20,7 +21,7 @@ readonly record struct EventOrigin(
     long LoggedAtUs,
     long OccurredAtUs,
     bool Corrected,
-    byte[]? Header
+    ArraySegment<byte> Header
 )
 {
     /// <summary>The sender's clock when it sent the batch.</summary>
@@ -93,11 +94,14 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
 {
     readonly IngestHeader.Parser _headers = new();
 
-    /// <summary>The event as places in <see cref="Value"/>. Valid until the next call of <see cref="Read"/>.</summary>
+    /// <summary>The event as places in <see cref="Bytes"/>. Valid until the next record is read.</summary>
     public ParsedEvent Parsed;
 
     /// <summary>The event's bytes: the record's value without its envelopes.</summary>
-    public byte[] Value { get; private set; } = [];
+    public ArraySegment<byte> Bytes { get; private set; }
+
+    /// <summary><see cref="Bytes"/> as an array, which is a copy if the record was read in place.</summary>
+    public byte[] Value => Bytes.AsArray() ?? [];
 
     /// <summary>The dead letter's message, if there is more to say than the fault's own sentence.</summary>
     public string? FaultMessage { get; private set; }
@@ -108,7 +112,7 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
     /// The fault that keeps the record from being stored, or none. <see cref="Origin"/> holds at least tenant and times
     /// either way.
     /// </returns>
-    public EventFault Read(ConsumeResult<byte[], byte[]> record)
+    public EventFault Read(in QueuedRecord record)
     {
         Origin = OriginUnread(record);
         FaultMessage = null;
@@ -136,12 +140,16 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
             AttemptSentAtMs = attemptSentAtMs,
             SkewUs = OccurredAt.SkewUs(sentAtUs, attemptUs, receivedUs),
         };
-        var value = record.Message.Value;
+        var value = record.Value;
         ReadFailpoint.Pass(value);
         if (RecordParser.TryParsePlain(value, ref Parsed))
-            Value = value;
+            Bytes = value;
         else
-            (Value, fault, FaultMessage) = RecordParser.ParseWrapped(value, HeadersOf(record), ref Parsed);
+        {
+            var unwrapped = RecordParser.ParseWrapped(value.AsArray(), HeadersOf(record.Read()), ref Parsed);
+            Bytes = unwrapped.Event;
+            (fault, FaultMessage) = (unwrapped.Fault, unwrapped.Message);
+        }
         if (fault.Exists)
             return fault;
         if (
@@ -161,6 +169,9 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
         return EventFault.None;
     }
 
+    /// <inheritdoc cref="Read(in QueuedRecord)"/>
+    public EventFault Read(ConsumeResult<byte[], byte[]> record) => Read(new QueuedRecord(record));
+
     public static IReadOnlyList<KeyValuePair<string, byte[]?>> HeadersOf(ConsumeResult<byte[], byte[]> record) =>
         record.Message.Headers is not { Count: > 0 } headers
             ? []
@@ -172,13 +183,13 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
     /// <summary>
     /// What is known of a record before anything of it is read: the topic's tenant and the broker's time.
     /// </summary>
-    public EventOrigin OriginUnread(ConsumeResult<byte[], byte[]> record)
+    public EventOrigin OriginUnread(in QueuedRecord record)
     {
-        var recordUs = Math.Clamp(record.Message.Timestamp.UnixTimestampMs, 0, MsMax) * 1000;
-        var settings = (record as StoredResult)?.Settings ?? topic;
+        var recordUs = Math.Clamp(record.Timestamp.UnixTimestampMs, 0, MsMax) * 1000;
+        var settings = (record.Original as StoredResult)?.Settings ?? topic;
         var loggedUs =
-            record is StoredResult stored ? stored.LoggedAtUs
-            : record.Message.Timestamp.Type == TimestampType.LogAppendTime ? recordUs
+            record.Original is StoredResult stored ? stored.LoggedAtUs
+            : record.Timestamp.Type == TimestampType.LogAppendTime ? recordUs
             : clock.GetUtcNow().ToUnixTimeMilliseconds() * 1000;
         return new EventOrigin(
             settings.Tenant,
@@ -188,7 +199,7 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
             loggedUs,
             0,
             false,
-            null
+            default
         )
         {
             HeadersTrusted = settings.TrustHeaders,
@@ -206,31 +217,31 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
 
     /// <summary>A redriven event has the header <c>ingest</c> besides; most records have no second one.</summary>
     /// <returns>False where the header cannot be read.</returns>
-    bool TryReadRedrive(ConsumeResult<byte[], byte[]> record, out RedriveHeader? redriven)
+    bool TryReadRedrive(in QueuedRecord record, out RedriveHeader? redriven)
     {
         redriven = null;
         return !Origin.HeadersTrusted
-            || record.Message.Headers is not { Count: > 1 } headers
-            || !headers.TryGetLastBytes(Topics.RedriveHeaderName, out var bytes)
+            || record.HeaderCount < 2
+            || record.FindHeader(Topics.RedriveHeaderName) is not { } bytes
             || RedriveHeader.TryParse(bytes, out redriven);
     }
 
     EventFault ReadHeaders(
-        ConsumeResult<byte[], byte[]> record,
+        in QueuedRecord record,
         out IngestHeader? header,
-        out byte[]? bytes,
+        out ArraySegment<byte> bytes,
         out long? attemptSentAtMs
     )
     {
-        (header, bytes, attemptSentAtMs) = (null, null, null);
-        if (!Origin.HeadersTrusted || record.Message.Headers is not { Count: > 0 } headers)
+        (header, bytes, attemptSentAtMs) = (null, default(ArraySegment<byte>), null);
+        if (!Origin.HeadersTrusted)
             return EventFault.None;
-        if (headers.TryGetLastBytes(Topics.IngestHeaderName, out bytes) && !_headers.TryParse(bytes, out header))
+        if (record.FindHeader(Topics.IngestHeaderName) is { } ingest && !_headers.TryParse(bytes = ingest, out header))
             return new EventFault(FaultReason.InvalidHeader, Topics.IngestHeaderName);
         // Most records have the one header, and looking for another by its name costs as much as reading it.
         if (
-            (bytes is not null && headers.Count == 1)
-            || !headers.TryGetLastBytes(Topics.AttemptHeaderName, out var attempt)
+            (header is not null && record.HeaderCount == 1)
+            || record.FindHeader(Topics.AttemptHeaderName) is not { } attempt
         )
             return EventFault.None;
         if (!AttemptHeader.TryParse(attempt, out var sentAtMs))
@@ -239,16 +250,14 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
         return EventFault.None;
     }
 
-    Guid IdOf(ConsumeResult<byte[], byte[]> record, IngestHeader? header) =>
+    Guid IdOf(in QueuedRecord record, IngestHeader? header) =>
         Parsed.EventIdToken.Kind == JsonTokenType.String ? Parsed.EventId
-        : record is StoredResult { EventId: { } stored } ? stored
+        : record.Original is StoredResult { EventId: { } stored } ? stored
         : Origin.Redriven is { } redriven ? redriven.DerivedId
         // A redrive derives the id without parsing the record, so it includes the envelope.
-        : Value != record.Message.Value
-            ? RedriveHeader
-                .Of(topicId, record.Partition.Value, record.Offset.Value, record.Message.Value, header)
-                .DerivedId
+        : Bytes != record.Value
+            ? RedriveHeader.Of(topicId, record.Partition.Value, record.Offset, record.Value.AsArray(), header).DerivedId
         : header?.BatchId is { } batch
-            ? EventIdentity.FromBatch(batch, header.Position, Value.AsSpan(Parsed.Start, Parsed.Length))
-        : EventIdentity.FromLog(topicId, record.Partition.Value, record.Offset.Value);
+            ? EventIdentity.FromBatch(batch, header.Position, Bytes.AsSpan(Parsed.Start, Parsed.Length))
+        : EventIdentity.FromLog(topicId, record.Partition.Value, record.Offset);
 }

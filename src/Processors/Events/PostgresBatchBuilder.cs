@@ -2,6 +2,7 @@ using Confluent.Kafka;
 using Pipeline.Contracts;
 using Pipeline.Contracts.Events;
 using Pipeline.Processors.Consuming;
+using Pipeline.Sinks;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors.Events;
@@ -12,13 +13,15 @@ namespace Pipeline.Processors.Events;
 sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordReading reading, TimeProvider clock)
 {
     readonly EventRecord _record = new(topic, topicId, clock);
-    readonly Utf8Strings _strings = new();
+    readonly TextOf _textOf = new Utf8Strings().Get;
 
+    /// <returns>Rows that refer to the records' memory, so they are valid only as long as the records are.</returns>
     public EventBatch Build(RecordBatch records)
     {
         var batch = new EventBatch(records.From, topic.Tenant) { Next = records.Next };
-        foreach (var record in records.Records)
-            Add(batch, record);
+        batch.Events.Capacity = records.Records.Count;
+        for (var i = 0; i < records.Records.Count; i++)
+            Add(batch, records.InPlace(i));
         return batch;
     }
 
@@ -30,7 +33,7 @@ sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordRead
             DeadLetter(
                 records.Records.Single(),
                 new EventFault(FaultReason.KilledProcessor),
-                _record.OriginUnread(records.Records[0]),
+                _record.OriginUnread(records.InPlace(0)),
                 message,
                 kind: "fatal"
             )
@@ -47,23 +50,23 @@ sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordRead
     static bool Untrusted(IReadOnlyList<KeyValuePair<string, byte[]?>> headers) =>
         headers.Any(h => h.Key == Topics.IngestHeaderName);
 
-    void Add(EventBatch batch, ConsumeResult<byte[], byte[]> record)
+    void Add(EventBatch batch, in QueuedRecord record)
     {
         try
         {
             var fault = _record.Read(record);
             if (fault.Exists)
-                batch.DeadLetters.Add(DeadLetter(record, fault, _record.Origin, _record.FaultMessage));
+                batch.DeadLetters.Add(DeadLetter(record.Read(), fault, _record.Origin, _record.FaultMessage));
             else
                 batch.Events.Add(Row(record));
         }
         catch (Exception e)
         {
             // A bug of ours that one record meets must not keep the others back.
-            reading.Threw(record.TopicPartitionOffset, e, _record.Origin.Redriven is not null);
+            reading.Threw(record.Read().TopicPartitionOffset, e, _record.Origin.Redriven is not null);
             batch.DeadLetters.Add(
                 DeadLetter(
-                    record,
+                    record.Read(),
                     new EventFault(FaultReason.ProcessorFailed),
                     _record.OriginUnread(record) with
                     {
@@ -101,14 +104,14 @@ sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordRead
             LoggedAtUs = origin.Redriven is null ? origin.LoggedAtUs : origin.ReceivedAtUs,
         };
 
-    EventRow Row(ConsumeResult<byte[], byte[]> record)
+    EventRow Row(in QueuedRecord record)
     {
         var origin = _record.Origin;
         var row = EventReading.Row(
             _record.Parsed,
-            _record.Value,
+            _record.Bytes,
             new EventOccasion(
-                record.Offset.Value,
+                record.Offset,
                 origin.EventId,
                 origin.OccurredAtUs,
                 origin.ReceivedAtUs,
@@ -118,28 +121,27 @@ sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordRead
                 origin.Header
             )
             {
-                GrownUs = (record as StoredResult)?.GrownUs,
+                GrownUs = (record.Original as StoredResult)?.GrownUs,
             },
-            _strings.Get
+            _textOf
         );
         row.SentAtUs = origin.SentAtUs;
         row.AttemptSentAtMs = origin.AttemptSentAtMs;
         row.Corrected = origin.Corrected;
         row.Redriven = origin.Redriven;
-        row.RecordKey = record.Message.Key;
-        if (_record.Value != record.Message.Value)
-            row.WrappedValue = record.Message.Value;
-        row.OtherHeaders =
-            record.Message.Headers is { Count: 1 } && origin.Header is not null ? [] : OtherHeaders(record, origin);
+        row.RecordKey = record.Key;
+        if (_record.Bytes != record.Value)
+            row.WrappedValue = record.Value.AsArray();
+        if (record.HeaderCount > (row.HasHeader ? 1 : 0))
+            row.OtherHeaders = OtherHeaders(record, row);
         return row;
     }
 
-    static IReadOnlyList<KeyValuePair<string, byte[]?>> OtherHeaders(
-        ConsumeResult<byte[], byte[]> record,
-        in EventOrigin origin
-    )
+    static List<KeyValuePair<string, byte[]?>> OtherHeaders(in QueuedRecord record, EventRow row)
     {
-        var header = origin.Header;
-        return [.. EventRecord.HeadersOf(record).Where(h => header is null || !ReferenceEquals(h.Value, header))];
+        var headers = EventRecord.HeadersOf(record.Read()).ToList();
+        if (row.HasHeader)
+            headers.RemoveAt(headers.FindLastIndex(h => h.Key == Topics.IngestHeaderName));
+        return headers;
     }
 }

@@ -76,7 +76,7 @@ sealed class RowPoints(PointWriter points) : IRowPointWriter
             Us(row.Record.LoggedAt),
             Us(row.OccurredAt),
             Corrected: false,
-            Header: null
+            Header: default
         )
         {
             HeadersTrusted = true,

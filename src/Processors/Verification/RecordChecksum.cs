@@ -25,7 +25,7 @@ static class RecordChecksum
         var (offsets, checksums) = (new long[batch.Records.Count], new int[batch.Records.Count]);
         for (var i = 0; i < offsets.Length; i++)
             (offsets[i], checksums[i]) = batch.Records is QueuedRecord.Reader queued
-                ? queued.ChecksumAt(i)
+                ? (queued.InPlace(i).Offset, queued.InPlace(i).Checksum)
                 : (batch.Records[i].Offset.Value, Of(batch.Records[i].Message));
         return new ChecksumRange(batch.From, batch.Next, offsets, checksums);
     }

@@ -92,7 +92,7 @@ sealed class UserQuality(
         ParsedEvent parsed = default;
         if (EventParser.Parse(value, ref parsed).Exists)
             return;
-        var occasion = new EventOccasion(0, stored.EventId, occurredUs, receivedUs, 0, query.Tenant, null, null)
+        var occasion = new EventOccasion(0, stored.EventId, occurredUs, receivedUs, 0, query.Tenant, null, default)
         {
             GrownUs = stored.GrownUs,
         };

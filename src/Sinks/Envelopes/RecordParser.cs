@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Pipeline.Contracts.Events;
 
 namespace Pipeline.Sinks.Envelopes;
@@ -20,14 +19,14 @@ static class RecordParser
         byte[]? value,
         IEnumerable<KeyValuePair<string, byte[]?>> headers,
         ref ParsedEvent parsed
-    ) => TryParsePlain(value, ref parsed) ? new ParsedRecord(value) : ParseWrapped(value, headers, ref parsed);
+    ) => TryParsePlain(value, ref parsed) ? new ParsedRecord(value!) : ParseWrapped(value, headers, ref parsed);
 
     /// <summary>
     /// The fast path. A valid plain event is taken as it is, whatever its headers say, so it has the same id in every
     /// release. A frame is ruled out first, because the JSON reader would throw on it, which is slow.
     /// </summary>
-    public static bool TryParsePlain([NotNullWhen(true)] byte[]? value, ref ParsedEvent parsed) =>
-        value is not null && !SchemaRegistryFrame.HasMagicByte(value) && !EventParser.Parse(value, ref parsed).Exists;
+    public static bool TryParsePlain(ReadOnlySpan<byte> value, ref ParsedEvent parsed) =>
+        !value.IsEmpty && !SchemaRegistryFrame.HasMagicByte(value) && !EventParser.Parse(value, ref parsed).Exists;
 
     /// <summary>Parses a record that <see cref="TryParsePlain"/> rejected.</summary>
     public static ParsedRecord ParseWrapped(

@@ -103,7 +103,7 @@ static class StoredEvents
                 Us(reader.GetDateTime(5)),
                 reader.GetString(6),
                 reader.IsDBNull(7) ? null : reader.GetString(7),
-                null
+                default
             )
             {
                 UserId = reader.GetString(8),

@@ -160,7 +160,7 @@ sealed class Tombstones
         if (
             _erasures.Count > 0
             && Assignees.MayBeIn(row.Value)
-            && Assignees.Remove(row.Value, IsErased(row.Tenant, row.ReceivedAtUs, row.OccurredAtUs)) is { } value
+            && Assignees.Remove([.. row.Value], IsErased(row.Tenant, row.ReceivedAtUs, row.OccurredAtUs)) is { } value
         )
             row.Redact(value);
     }

@@ -26,7 +26,7 @@ public sealed class StatedBucketsTests
             ProjectId = "streets",
             TimeKind = TimeKind.Stated,
             StatedUs = 5000,
-            Value = [],
+            Value = default,
         };
         var buckets = new ActivityBuckets();
         // The stored credits: this event's, and that of an object with an id.

@@ -173,6 +173,16 @@ public sealed class PartitionQueueTests
             .WaitAsync(TimeSpan.FromSeconds(10), Stop);
     }
 
+    [Theory]
+    [InlineData(1, 1_000_000)]
+    [InlineData(10, 1)]
+    public void A_full_queue_does_not_wait_for_a_larger_batch(int records, long bytes)
+    {
+        var queue = Queue(records: records, bytes: bytes);
+        Assert.True(queue.Add(Record(0)));
+        Assert.True(queue.FilledAsync(5, long.MaxValue, Linger, Stop).IsCompletedSuccessfully);
+    }
+
     [Fact]
     public async Task A_broken_queue_fails_its_worker_until_it_is_suspended()
     {
@@ -187,6 +197,33 @@ public sealed class PartitionQueueTests
         queue.Restart(0);
         queue.Add(Record(0));
         Assert.Single((await TakeAsync(queue, 1)).Records);
+    }
+
+    [Fact]
+    public void Only_the_memory_of_processed_batches_is_reused()
+    {
+        static byte[] Value(long offset) => $"{offset}".PadRight(offset % 40 == 39 ? 9000 : 3000).Bytes();
+        var (queue, random, next) = (Queue(), new Random(1), 0L);
+        void Add(int count)
+        {
+            for (; count > 0; count--, next++)
+                queue.Add(Record(next, Value(next)));
+        }
+        RecordBatch? first = null;
+        for (var round = 1; round <= 100; round++)
+        {
+            if (round % 30 == 0)
+                queue.Restart(next -= 500);
+            Add(random.Next(1, 60));
+            var batch = queue.Take(random.Next(1, 120), long.MaxValue);
+            Add(random.Next(60));
+
+            Assert.All(batch.Records, record => Assert.Equal(Value(record.Offset), record.Message.Value));
+            queue.ReleaseTaken();
+            first ??= batch;
+        }
+
+        Assert.Throws<ObjectDisposedException>(() => first!.Records[0]);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Processors.Consuming;
+using Pipeline.Sinks;
 
 namespace Pipeline.Processors.Tests.Consuming;
 
@@ -31,6 +32,12 @@ public sealed class QueuedRecordTests
         var read = new QueuedRecord.Reader(records.ConvertAll(writer.Add));
 
         Assert.Equal(records.Select(Describe), read.Select(Describe));
+        Assert.All(records, (record, i) =>
+            Assert.Equal(
+                record.Message.Headers.TryGetLastBytes("ingest", out var last) ? Hex(last) : null,
+                read.InPlace(i).FindHeader("ingest") is { } found ? Hex(found.AsArray()) : null
+            )
+        );
     }
 
     static string Describe(ConsumeResult<byte[], byte[]> record) =>

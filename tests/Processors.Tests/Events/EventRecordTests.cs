@@ -47,7 +47,7 @@ public sealed class EventRecordTests
                 Logged * 1000,
                 Logged * 1000,
                 false,
-                null
+                default
             )
             {
                 HeadersTrusted = true,
@@ -67,7 +67,7 @@ public sealed class EventRecordTests
             (origin.Tenant, origin.Tool, origin.ReceivedAtUs, origin.LoggedAtUs, origin.Corrected)
         );
         Assert.Equal(EventIdentity.FromBatch("b;1", 4, Value.Bytes()), origin.EventId);
-        Assert.Equal(header.Bytes(), origin.Header);
+        Assert.Equal(header.Bytes(), origin.Header.ToArray());
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class EventRecordTests
                     Logged * 1000,
                     Logged * 1000,
                     false,
-                    null
+                    default
                 ),
                 origin
             );

@@ -36,6 +36,24 @@ public sealed class PostgresBatchBuilderTests
         );
     }
 
+    [Fact]
+    public void A_row_that_is_read_in_place_gives_its_dead_letter_a_copy_of_the_record()
+    {
+        var headers = Header("1;1704067200000;team;b;0;;;");
+        headers.Add("other", null);
+        var record = Record(1, Event("performance", "{}").Bytes(), headers);
+        var queued = new QueuedRecord.Writer().Add(record);
+        var row = Assert.Single(Builder.Build(new RecordBatch(new QueuedRecord.Reader([queued]), 1, 2)).Events);
+
+        var deadLetter = row.ToDeadLetter(new EventFault(FaultReason.StoreRefused));
+        Array.Clear(queued.Value.Array!);
+
+        Assert.Same(queued.Value.Array, row.Value.Array);
+        Assert.Equal(record.Message.Value, deadLetter.Value);
+        Assert.Equal(record.Message.Key, deadLetter.Key);
+        Assert.Equal(EventRecord.HeadersOf(record), deadLetter.Headers);
+    }
+
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 3)]
@@ -80,7 +98,7 @@ public sealed class PostgresBatchBuilderTests
             ("u😀", "p", "batch-tool", "box", 1.5, true, "team"),
             (row.UserId, row.ProjectId, row.Tool, row.AnnotationType, row.DurationMs, row.Success, row.Tenant)
         );
-        Assert.Same(value, row.Value);
+        Assert.Same(value, row.Value.Array);
         var digest = new byte[EventIdentity.DigestBytes];
         EventIdentity.Digest(value, digest);
         Assert.Equal(digest, row.Digest);

@@ -39,7 +39,7 @@ public sealed class WriteCostTests
         var following = await MeasureAsync(() => store.FollowAsync());
 
         Assert.Multiple(
-            () => AssertWithin("Storing", storing, new Cost(AllocatedBytes: 3500, WalBytes: 890, Statements: 0.0125)),
+            () => AssertWithin("Storing", storing, new Cost(AllocatedBytes: 3250, WalBytes: 890, Statements: 0.0125)),
             () =>
                 AssertWithin(
                     "Following tasks",

@@ -39,7 +39,8 @@ sealed class Checker(World world)
     {
         foreach (var stored in rows)
         {
-            if (!_stored.Add(stored.EventId) || !row.Rows.TryAdd(stored.Offset, stored))
+            var copy = new StoredRow(stored.EventId, stored.DurationMs, [.. stored.Value]);
+            if (!_stored.Add(stored.EventId) || !row.Rows.TryAdd(stored.Offset, copy))
                 Violated(Invariant.StoredOnce, $"{row} offset {stored.Offset}: id {stored.EventId} is stored already");
             if (row.Log.Find(stored.Offset, stored.LoggedAtUs).Message?.Value.SequenceEqual(stored.Value) != true)
                 Violated(Invariant.RowIsItsRecord, $"{row} offset {stored.Offset}: the row is another record's");

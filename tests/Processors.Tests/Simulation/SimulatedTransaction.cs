@@ -77,7 +77,7 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
         if (rows.Find(r => r.Tool == SimulatedEvents.LethalTool) is { } lethal && !session.Process.Actor.Ended)
         {
             world.Met(Transition.KilledByWriting);
-            session.Process.KillBy(lethal.Value);
+            session.Process.KillBy([.. lethal.Value]);
         }
         await session.AskAsync(() => Task.FromResult(true), stop, copying: true);
         await session.AskAsync(

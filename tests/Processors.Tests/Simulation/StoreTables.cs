@@ -66,7 +66,7 @@ sealed class LogRow(int logId, string topicId, SimulatedLog log, long first)
 
     public List<(long From, long To)> Losses { get; private set; } = [];
 
-    public Dictionary<long, EventRow> Rows { get; private set; } = [];
+    public Dictionary<long, StoredRow> Rows { get; private set; } = [];
 
     /// <summary>The records that got an outcome, by offset. Kafka may have lost them since.</summary>
     public Dictionary<long, Entry> Records { get; private set; } = [];
@@ -128,3 +128,6 @@ sealed class RowLock
         }
     }
 }
+
+/// <summary>A row of table <c>events</c>. It has its own copy of the bytes, because the consumer reuses its memory.</summary>
+sealed record StoredRow(Guid EventId, double DurationMs, byte[] Value);

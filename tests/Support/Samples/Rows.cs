@@ -53,8 +53,8 @@ static class Rows
             Action = action,
             ObjectId = objectId,
             TaskId = taskId,
-            Header = [1, 2],
-            RecordKey = [3],
+            Header = new([1, 2]),
+            RecordKey = new([3]),
             OtherHeaders = [new("empty", null)],
             Value = bytes,
         };

@@ -72,7 +72,7 @@ sealed class LiveCopies(NpgsqlDataSource database)
         {
             row.IsLaterCopy = later.Contains(row.Offset) && !deadLetters.ContainsKey(row.Offset);
             if (redacted.Contains(row.Offset) && !row.IsLaterCopy && !conflicts.Contains(row.Offset))
-                row.Redact(Assignees.Remove(row.Value, _ => true) ?? row.Value);
+                row.Redact(Assignees.Remove([.. row.Value], _ => true) ?? row.Value);
             // A redrive that fails gets no dead letter of its own: the original one stays open.
             if (
                 row is { IsLaterCopy: true, Redriven: { } first }

@@ -9,7 +9,7 @@ namespace Pipeline.Sinks.Postgres.Events;
 /// Folds events into the rows of table <c>activity</c>: sums, counts, histograms, least and greatest only, so that the
 /// order of events and the way they were cut into batches never matters.
 /// </summary>
-sealed class ActivityBuckets(int capacity = 0)
+sealed class ActivityBuckets
 {
     public const long BucketUs = 15 * 60 * Rfc3339.MicrosecondsPerSecond;
     const double FpsMax = 1e6;
@@ -83,7 +83,7 @@ sealed class ActivityBuckets(int capacity = 0)
             (FirstUs, LastUs) = (Math.Min(FirstUs, bucketUs + BucketUs - 1), Math.Max(LastUs, bucketUs));
     }
 
-    readonly Dictionary<Key, Sums> _buckets = new(capacity);
+    readonly Dictionary<Key, Sums> _buckets = [];
 
     public int Count => _buckets.Count;
 
@@ -283,7 +283,7 @@ sealed class ActivityBuckets(int capacity = 0)
             : (c = string.CompareOrdinal(a.UserId, b.UserId)) != 0 ? c
             : (c = string.CompareOrdinal(a.ProjectId, b.ProjectId)) != 0 ? c
             : (c = a.BucketUs.CompareTo(b.BucketUs)) != 0 ? c
-            : (c = a.Type.CompareTo(b.Type)) != 0 ? c
+            : (c = (int)a.Type - (int)b.Type) != 0 ? c
             : (c = string.CompareOrdinal(a.Tool, b.Tool)) != 0 ? c
             : string.CompareOrdinal(a.AnnotationType, b.AnnotationType);
     }

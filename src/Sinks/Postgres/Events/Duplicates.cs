@@ -79,7 +79,7 @@ sealed class Duplicates
             var first = _firsts[row.Key];
             var isSame = _known.TryGetValue(row.Key, out var known)
                 ? SaysTheSame(row, known.Digest, known.Value)
-                : SaysTheSame(row, first.Digest, first.IsErased || first.IsRedacted ? null : first.Value);
+                : SaysTheSame(row, first.Digest, first.IsErased || first.IsRedacted ? null : first.Value.AsArray());
             (isSame ? repeated : conflicting).Add(row);
         }
         // A replay knows the ids of erased events from the start. That doesn't make their records duplicates.
@@ -98,7 +98,7 @@ sealed class Duplicates
         || Same(digest, row.Digest)
         || value is null
         || EventIdentity.IsOfSource(row.EventId)
-        || JsonContent.Same(value, row.Value);
+        || JsonContent.Same(value, [.. row.Value]);
 
     static bool Same(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b) => a.SequenceEqual(b);
 }

@@ -19,7 +19,7 @@ readonly record struct EventOccasion(
     long LoggedAtUs,
     string Tenant,
     string? Tool,
-    byte[]? Header
+    ArraySegment<byte> Header
 )
 {
     /// <summary>
@@ -55,8 +55,15 @@ static class EventReading
     /// <summary>The longest table row.</summary>
     const double StatedExtraMsMax = 16 * 3600 * 1000;
 
+    static readonly TextOf NewString = Encoding.UTF8.GetString;
+
     /// <param name="value">The event's bytes, which <paramref name="parsed"/> was read from.</param>
-    public static EventRow Row(in ParsedEvent parsed, byte[] value, in EventOccasion occasion, TextOf textOf)
+    public static EventRow Row(
+        in ParsedEvent parsed,
+        ArraySegment<byte> value,
+        in EventOccasion occasion,
+        TextOf textOf
+    )
     {
         var text = parsed.Text(value);
         var totalUs = TotalUs(parsed, text, occasion.EventId);
@@ -96,15 +103,9 @@ static class EventReading
             StatedExtraMs = statedUs is null ? 0 : StatedExtraMs(parsed, text),
             Success = parsed[DataField.Success].Kind == JsonTokenType.True,
             Action = EventActions.Of(parsed, text),
-            ObjectId =
-                parsed.Type == EventType.Annotation
-                    ? Text(parsed[DataField.ObjectId], text, Encoding.UTF8.GetString)
-                    : null,
+            ObjectId = parsed.Type == EventType.Annotation ? Text(parsed[DataField.ObjectId], text, NewString) : null,
             Source = EventActions.SourceOf(parsed, text),
-            TaskId =
-                parsed.Type == EventType.TaskStatus
-                    ? Text(parsed[DataField.TaskId], text, Encoding.UTF8.GetString)
-                    : null,
+            TaskId = parsed.Type == EventType.TaskStatus ? Text(parsed[DataField.TaskId], text, NewString) : null,
             AnnotationTaskId = TaskPart.TaskIdOf(parsed, text, textOf),
             SubmissionId = parsed.Type == EventType.TaskStatus ? TaskActions.SubmissionIdOf(parsed, text) : null,
             Fps =
@@ -126,7 +127,7 @@ static class EventReading
     /// <summary>What switches go by, of an event that gets no row.</summary>
     public static EventAttributes AttributesOf(
         in ParsedEvent parsed,
-        byte[] value,
+        ReadOnlySpan<byte> value,
         Guid eventId,
         string tenant,
         string? tool
@@ -136,10 +137,10 @@ static class EventReading
         return new EventAttributes(
             eventId,
             tenant,
-            Id(parsed.UserId, text, Encoding.UTF8.GetString),
-            Id(parsed.ProjectId, text, Encoding.UTF8.GetString),
+            Id(parsed.UserId, text, NewString),
+            Id(parsed.ProjectId, text, NewString),
             parsed.Type,
-            Text(parsed.Tool, text, Encoding.UTF8.GetString) ?? tool
+            Text(parsed.Tool, text, NewString) ?? tool
         );
     }
 
@@ -180,6 +181,8 @@ static class EventReading
     {
         if (token.Kind != JsonTokenType.String)
             return null;
+        if (!token.Escaped)
+            return textOf(token.Raw(value));
         Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
         JsonStrings.TryDecodeKey(token, value, scratch, out var text);
         return textOf(text);

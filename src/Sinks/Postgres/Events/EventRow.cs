@@ -8,9 +8,10 @@ using Pipeline.Sinks.TrafficRules;
 namespace Pipeline.Sinks.Postgres.Events;
 
 /// <summary>One valid event on its way into PostgreSQL. Times are unix microseconds.</summary>
+/// <remarks>Its segments may refer to pooled memory. Copy them to keep them after the batch has been written.</remarks>
 sealed class EventRow
 {
-    byte[] _value = [];
+    ArraySegment<byte> _value;
     DigestBytes _digest;
 
     public required long Offset { get; init; }
@@ -90,14 +91,16 @@ sealed class EventRow
     /// <summary>What the header <c>attempt-sent-at</c> says.</summary>
     public long? AttemptSentAtMs { get; set; }
 
-    /// <summary>The <c>ingest</c> header as it came, null where there was none.</summary>
-    public byte[]? Header { get; init; }
+    /// <summary>The <c>ingest</c> header as it came.</summary>
+    public ArraySegment<byte> Header { get; init; }
+
+    public bool HasHeader => Header.Array is not null;
 
     /// <summary>
     /// The record's key and its headers other than <see cref="Header"/>, for the dead letter that this event may
     /// become.
     /// </summary>
-    public byte[]? RecordKey { get; set; }
+    public ArraySegment<byte> RecordKey { get; set; }
 
     public IReadOnlyList<KeyValuePair<string, byte[]?>> OtherHeaders { get; set; } = [];
 
@@ -108,7 +111,7 @@ sealed class EventRow
     public IReadOnlyList<ReadingNote>? Notes { get; set; }
 
     /// <summary>The event's bytes; empty after <see cref="DropValue"/>.</summary>
-    public required byte[] Value
+    public required ArraySegment<byte> Value
     {
         get => _value;
         init => EventIdentity.Digest(_value = value, _digest);
@@ -158,10 +161,10 @@ sealed class EventRow
     /// <summary>An erased assignee was removed from <see cref="Value"/>. The ledger gets an empty digest.</summary>
     public bool IsRedacted { get; private set; }
 
-    public void Redact(byte[] value) => (_value, IsRedacted) = (value, true);
+    public void Redact(ArraySegment<byte> value) => (_value, IsRedacted) = (value, true);
 
     /// <summary>For callers that hold many events and don't need their bytes.</summary>
-    public void DropValue() => _value = [];
+    public void DropValue() => _value = ArraySegment<byte>.Empty;
 
     /// <summary>In a replay: the live revision stored another copy of this event, so this one is a duplicate.</summary>
     public bool IsLaterCopy { get; set; }
@@ -176,13 +179,13 @@ sealed class EventRow
             Tenant = Tenant,
             Fault = fault,
             Message = message,
-            Key = RecordKey,
-            Headers = Header is null ? OtherHeaders : [new(Topics.IngestHeaderName, Header), .. OtherHeaders],
+            Key = RecordKey.AsArray(),
+            Headers = HasHeader ? [new(Topics.IngestHeaderName, Header.AsArray()), .. OtherHeaders] : OtherHeaders,
             HeadersTrusted =
-                Header is not null ? true
+                HasHeader ? true
                 : OtherHeaders.Any(h => h.Key == Topics.IngestHeaderName) ? false
                 : null,
-            Value = IsRedacted ? Value : WrappedValue ?? Value,
+            Value = IsRedacted || WrappedValue is null ? Value.AsArray() : WrappedValue,
             Redriven = Redriven,
             LoggedAtUs = Redriven is null ? LoggedAtUs : ReceivedAtUs,
         };

@@ -63,7 +63,10 @@ static class EventTable
         buffer.Text(row.UserId);
         buffer.Text(row.ProjectId);
         buffer.Text(row.Tool);
-        buffer.Bytea(row.Header);
+        if (row.HasHeader)
+            buffer.Bytes(row.Header);
+        else
+            buffer.Null();
         buffer.BigInt(row.AttemptSentAtMs);
         buffer.BigInt(row.GrownUs);
     }
@@ -73,7 +76,7 @@ static class EventTable
     {
         if (packed.IsEmpty)
         {
-            buffer.Bytea(row.Value);
+            buffer.Bytes(row.Value);
             buffer.Null();
         }
         else

@@ -233,7 +233,7 @@ sealed class PostgresEventStore(
         {
             if (rows.Count == 0)
                 return;
-            var buckets = new ActivityBuckets(rows.Count);
+            var buckets = new ActivityBuckets();
             foreach (var row in rows)
                 buckets.Add(row, _rules);
             if (await writers.Objects.ApplyAsync(transaction, writers.Buffer, rows, buckets, stop) is { } objects)

@@ -97,7 +97,7 @@ sealed class SubjectWriter<TState>(SubjectTable<TState> table)
 
     (SubjectKey Key, EventRow Row)[] InKeyOrder(List<EventRow> rows)
     {
-        var events = new List<(SubjectKey Key, EventRow Row)>(rows.Count);
+        var events = new List<(SubjectKey Key, EventRow Row)>();
         foreach (var row in rows)
             if (table.Concerns(row))
                 events.Add((table.KeyOf(row), row));

@@ -137,7 +137,7 @@ public sealed class ActivityBucketsTests
                 UserId = row.UserId,
                 ProjectId = row.ProjectId,
                 DurationMs = row.DurationMs,
-                Value = [],
+                Value = default,
             },
             new CountingRules(CountingRules.DurationMsGreatest, tasksOccupyDuration)
         );

@@ -82,7 +82,7 @@ public sealed class DuplicateWritingTests
             )
         );
         Assert.Equal(
-            [Row(0, Id(1), "first").Value],
+            [Row(0, Id(1), "first").Value.ToArray()],
             await store.Database.RowsAsync(
                 "SELECT value FROM pipeline.events WHERE event_id = $1",
                 r => r.GetFieldValue<byte[]>(0),

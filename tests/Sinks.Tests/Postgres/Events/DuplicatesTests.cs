@@ -45,7 +45,7 @@ public sealed class DuplicatesTests
         var undecided = duplicates.Undecided().ToDictionary(k => k.Offset);
         Assert.Equal([2, 3, 4], undecided.Keys.Order());
         undecided[2].Value = [(byte)' ', .. spaced.Value];
-        undecided[3].Value = third.Value;
+        undecided[3].Value = [.. third.Value];
         var (isNew, repeated, conflicting) = duplicates.Resolve();
         Assert.Equal([fresh], isNew);
         Assert.Equal([1L, 2, 4, 5, 8], repeated.Select(r => r.Offset).Order());

@@ -113,7 +113,7 @@ public sealed class SubjectStateTests
                     ObjectId = "o",
                     TaskId = "t",
                     Source = (ObjectSource)random.Next(4),
-                    Value = [],
+                    Value = default,
                 }),
         ];
 }

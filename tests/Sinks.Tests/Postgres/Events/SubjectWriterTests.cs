@@ -130,7 +130,7 @@ public sealed class SubjectWriterTests
                         Action = action,
                         ObjectId = $"object-{o}",
                         Source = source,
-                        Value = [1],
+                        Value = new([1]),
                     }
             )
         );
