@@ -13,6 +13,7 @@ using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Ledger;
 using Pipeline.Sinks.Postgres.Queues;
 using Pipeline.Sinks.Redaction;
 

@@ -1,7 +1,7 @@
 using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.IngestCounts;
-using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Outcomes;
 
 namespace Pipeline.Reporting.Quality;
 

@@ -5,6 +5,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Outcomes;
 
 namespace Pipeline.Reporting.Quality;
 

@@ -1,6 +1,7 @@
 using Npgsql;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Outcomes;
 
 namespace Pipeline.Sinks.AnalysisJobs;
 

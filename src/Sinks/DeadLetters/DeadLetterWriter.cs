@@ -4,6 +4,7 @@ using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Outcomes;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Sinks.DeadLetters;

@@ -4,6 +4,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 
 namespace Pipeline.Sinks.Redaction;
 

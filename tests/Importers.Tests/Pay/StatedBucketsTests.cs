@@ -1,6 +1,7 @@
 using Pipeline.Contracts.Events;
 using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
 
 namespace Pipeline.Importers.Tests.Pay;
 

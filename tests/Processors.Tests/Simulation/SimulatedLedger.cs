@@ -1,4 +1,5 @@
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Ledger;
 
 namespace Pipeline.Processors.Tests.Simulation;
 

@@ -3,6 +3,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Ledger;
 
 namespace Pipeline.Processors.Tests.Simulation;
 

@@ -4,6 +4,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Envelopes;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Ledger;
 using Pipeline.Sinks.Redaction;
 using Pipeline.Support.Fuzzing;
 using static Pipeline.Support.Samples.Wrapped;

@@ -1,5 +1,5 @@
 using Pipeline.Contracts.Events;
-using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Ledger;
 
 namespace Pipeline.Operations.DeadLetters.Redrive;
 

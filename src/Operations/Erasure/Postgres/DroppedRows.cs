@@ -1,4 +1,4 @@
-using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Erasure.Postgres;

@@ -3,6 +3,8 @@ using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Erasure.Postgres;

@@ -1,5 +1,6 @@
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
 

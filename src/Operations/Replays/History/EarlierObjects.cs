@@ -1,4 +1,6 @@
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Operations.Replays.History;

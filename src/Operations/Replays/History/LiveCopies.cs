@@ -1,6 +1,7 @@
 using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Outcomes;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Replays.History;

@@ -1,6 +1,7 @@
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Undo.Postgres;

@@ -2,7 +2,7 @@ using NpgsqlTypes;
 using Pipeline.Contracts.Events;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
-using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Undo.Postgres;

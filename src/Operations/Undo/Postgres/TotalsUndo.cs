@@ -1,5 +1,6 @@
 using Pipeline.Contracts.Ids;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Undo.Postgres;

@@ -1,6 +1,9 @@
 using System.Data;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
+using Pipeline.Sinks.Postgres.Events.Packing;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Undo.Postgres;

@@ -1,6 +1,6 @@
 using Npgsql;
 using Pipeline.Metrics;
-using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
 
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 

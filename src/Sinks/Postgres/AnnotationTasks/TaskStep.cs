@@ -1,6 +1,6 @@
 using Pipeline.Contracts.Events;
 using Pipeline.Metrics;
-using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 

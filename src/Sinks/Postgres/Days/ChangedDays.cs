@@ -1,6 +1,7 @@
 using Npgsql;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
 using Pipeline.Sinks.Postgres.Queues;
 
 namespace Pipeline.Sinks.Postgres.Days;

@@ -1,6 +1,8 @@
 using System.Globalization;
 using Npgsql;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 
 namespace Pipeline.Sinks.Postgres.Days;
 

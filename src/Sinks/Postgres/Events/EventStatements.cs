@@ -2,6 +2,9 @@ using Npgsql;
 using Pipeline.Contracts.Events;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Offsets;
+using Pipeline.Sinks.Postgres.Events.Outcomes;
+using Pipeline.Sinks.Postgres.Events.Packing;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 using Pipeline.Sinks.Redaction;
 using Pipeline.Sinks.TrafficRules;
 

@@ -1,4 +1,5 @@
 using Pipeline.Sinks.Offsets;
+using Pipeline.Sinks.Postgres.Events.Ledger;
 
 namespace Pipeline.Sinks.Postgres.Events;
 

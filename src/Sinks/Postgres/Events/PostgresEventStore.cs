@@ -2,6 +2,11 @@ using Npgsql;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Days;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
+using Pipeline.Sinks.Postgres.Events.Ledger;
+using Pipeline.Sinks.Postgres.Events.Outcomes;
+using Pipeline.Sinks.Postgres.Events.Packing;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 using Pipeline.Sinks.Redaction;
 using Pipeline.Sinks.Undo;
 

@@ -4,6 +4,7 @@ using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Retention;
 using Pipeline.Operations.Tests.Retention;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 using Pipeline.Sinks.Redaction;
 using Pipeline.Support;
 using static Pipeline.Support.Samples.Rows;

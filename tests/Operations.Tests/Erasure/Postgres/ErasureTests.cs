@@ -4,6 +4,7 @@ using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Ledger;
 using Pipeline.Support;
 
 namespace Pipeline.Operations.Tests.Erasure.Postgres;

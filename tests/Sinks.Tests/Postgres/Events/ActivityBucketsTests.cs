@@ -1,6 +1,8 @@
 using Pipeline.Contracts.Events;
 using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 using Pipeline.Support;
 using static Pipeline.Support.Samples.Rows;
 

@@ -2,6 +2,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
 using Pipeline.Support;
 using static Pipeline.Support.Samples.Rows;
 

@@ -1,4 +1,5 @@
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Ledger;
 using static Pipeline.Support.Samples.Rows;
 
 namespace Pipeline.Sinks.Tests.Postgres.Events;

@@ -1,6 +1,6 @@
 using System.Text;
 using Pipeline.Contracts.Events;
-using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Ledger;
 
 namespace Pipeline.Sinks.Tests.Postgres.Events;
 

@@ -1,5 +1,6 @@
 using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 using Pipeline.Support;
 
 namespace Pipeline.Sinks.Tests.Postgres.Events;

@@ -1,5 +1,5 @@
 using Pipeline.Operations.Tenants;
-using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Support;
 

@@ -2,8 +2,9 @@ using System.Runtime.InteropServices;
 using Pipeline.Contracts.Events;
 using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.Days;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 
 /// <summary>
 /// Folds events into the rows of table <c>activity</c>: sums, counts, histograms, least and greatest only, so that the

@@ -1,6 +1,7 @@
 using Pipeline.Contracts.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>
 /// What the metrics need to know of one object: the first event of each kind that counts once, and its last change.

@@ -1,8 +1,9 @@
 using Npgsql;
 using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Offsets;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 
 /// <summary>
 /// Counts by the time of receipt what became of the events of a batch, and how well they came: table <c>quality</c>.

@@ -1,7 +1,7 @@
 using Npgsql;
 using Pipeline.Sinks.Offsets;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 
 /// <summary>
 /// Counts what became of every offset of a batch. The sum of the counts is the number of offsets passed, whatever the

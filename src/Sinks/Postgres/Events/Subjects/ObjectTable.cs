@@ -1,7 +1,8 @@
 using Npgsql;
 using Pipeline.Contracts.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>
 /// Firsts are of the composite type <c>control.first_event</c>: most objects lack most of them, and a null of one

@@ -1,7 +1,7 @@
 using Npgsql;
 using Pipeline.Sinks.Offsets;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Ledger;
 
 /// <summary>
 /// Enters a batch's ids in the ledger and finds out which of them were known. Most batches hold only new ids, so that a

@@ -1,6 +1,6 @@
 using Pipeline.Contracts.Events;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Ledger;
 
 /// <summary>
 /// What the ledger knew of an id before this batch: the digest of the bytes and the place of the row.

@@ -1,7 +1,7 @@
 using System.Text;
 using Pipeline.Contracts.Events;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>
 /// An object or a task. Its row is found by the hash alone: one comparison of 16 bytes where the three texts would be

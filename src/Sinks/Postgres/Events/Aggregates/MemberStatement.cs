@@ -1,6 +1,6 @@
 using Npgsql;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 
 /// <summary>
 /// Notes who was seen in which project: table <c>members</c>. A session remembers whom it noted, so that most batches

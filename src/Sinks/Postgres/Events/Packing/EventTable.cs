@@ -1,6 +1,6 @@
 using Npgsql;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Packing;
 
 /// <summary>Copies a batch's new events into table <c>events</c>.</summary>
 static class EventTable

@@ -2,7 +2,7 @@ using Npgsql;
 using NpgsqlTypes;
 using Pipeline.Contracts.Ids;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>
 /// Some tools tell how long an object has taken since it was begun, and not how long this change took. What that grew by

@@ -1,6 +1,6 @@
 using Npgsql;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Ledger;
 
 /// <summary>When stored events happened, by their ids.</summary>
 sealed class StoredTimes(NpgsqlDataSource database)

@@ -3,7 +3,7 @@ using System.Text.Unicode;
 using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Redaction;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Packing;
 
 /// <summary>
 /// Shortens an event's JSON to a format string for PostgreSQL's <c>format()</c>. Parts that the row has as columns, and

@@ -1,7 +1,7 @@
 using Npgsql;
 using Pipeline.Contracts;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 
 /// <summary>
 /// Closes the dead letters whose events came back and were taken. One that an operator discarded meanwhile, or before,

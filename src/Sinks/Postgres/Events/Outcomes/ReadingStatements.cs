@@ -1,8 +1,9 @@
 using Npgsql;
 using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Offsets;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 
 /// <summary>
 /// Counts what of new events was read otherwise than it was written: tables <c>readings</c> and <c>unknown_words</c>.

@@ -1,6 +1,6 @@
 using Pipeline.Contracts.Events;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>
 /// The first of the events that decide about an object or a task: where it is counted. First is the least by time, user

@@ -1,6 +1,7 @@
 using Npgsql;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>
 /// Brings the states of a batch's objects, or of its tasks, up to date, and adds what that changes in the counts to the

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Pipeline.Metrics;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 
 /// <summary>The bins of one histogram's values in a batch, as <see cref="LogLinearHistogram"/> stores them.</summary>
 struct Bins

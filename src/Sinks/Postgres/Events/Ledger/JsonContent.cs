@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Pipeline.Contracts.Events;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Ledger;
 
 /// <summary>
 /// Whether two events say the same: equal JSON values, whatever the white space, key order, escapes or way to write a

@@ -1,6 +1,7 @@
 using Npgsql;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>The statements on states of objects and tasks, which are the only rows that several logs write.</summary>
 static class SubjectStatements

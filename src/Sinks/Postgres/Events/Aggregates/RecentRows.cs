@@ -1,4 +1,4 @@
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 
 /// <summary>
 /// The rows of table <c>activity</c> that a session wrote last, each by the batch in which it began (<c>since</c>).

@@ -3,7 +3,7 @@ using NpgsqlTypes;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Offsets;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 
 /// <summary>Rows of a <c>dead_letters</c> table. Repeated for the same coordinates it changes nothing.</summary>
 static class DeadLetterStatement

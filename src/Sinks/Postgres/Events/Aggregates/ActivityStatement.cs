@@ -1,7 +1,8 @@
 using Npgsql;
 using Pipeline.Metrics;
+using Pipeline.Sinks.Postgres.Events.Subjects;
 
-namespace Pipeline.Sinks.Postgres.Events;
+namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 
 /// <summary>
 /// Adds a batch's sums to table <c>activity</c>. What this session wrote last it adds to, by way of a temporary table;
