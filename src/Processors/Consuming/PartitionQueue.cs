@@ -11,7 +11,7 @@ namespace Pipeline.Processors.Consuming;
 sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
 {
     /// <summary>Key, headers and the objects around a record, roughly, on top of its value.</summary>
-    const int RecordOverheadBytes = 700;
+    public const int RecordOverheadBytes = 700;
 
     readonly Lock _sync = new();
     readonly Queue<QueuedRecord> _records = new();

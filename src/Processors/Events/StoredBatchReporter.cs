@@ -1,4 +1,5 @@
 using Pipeline.Operations.Advisor.Snapshots;
+using Pipeline.Processors.Consuming;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Queues;
@@ -20,8 +21,14 @@ sealed class StoredBatchReporter(
         floods?.Count(batch);
         foreach (var (tenant, events) in batch.Events.CountBy(e => e.Tenant))
             tenants?.Add(tenant, events);
-        work?.Note(batch.Next - batch.From, batch.Next - batch.From >= options.BatchEventsMax);
+        work?.Note(batch.Next - batch.From, IsFull(batch, options));
         metrics.Written(Roles.EventsPostgres, outcome, clock.GetUtcNow(), batch);
         metrics.UntrustedHeaders(Roles.EventsPostgres, topic, untrustedHeaders);
     }
+
+    /// <summary>Whether the batch reached one of its limits. The margin allows for envelopes and dead letters.</summary>
+    internal static bool IsFull(EventBatch batch, ProcessorsOptions options) =>
+        batch.Next - batch.From >= Math.Min(options.BatchEventsMax, options.QueueRecordsMax)
+        || batch.Events.Sum(e => (long)e.Value.Count + PartitionQueue.RecordOverheadBytes)
+            >= 0.9 * Math.Min(options.BatchBytesMax, options.QueueBytesMax);
 }

@@ -12,15 +12,14 @@ public sealed class LiveWorkTests
     public LiveWorkTests() => _clock.Advance(Hour);
 
     [Theory]
-    [InlineData(999, false, false)]
-    [InlineData(1000, false, true)]
-    [InlineData(10, true, true)]
-    public async Task Background_work_pauses_only_while_there_is_a_backlog(int records, bool isFull, bool pauses)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Background_work_pauses_only_while_there_is_a_backlog(bool isFull)
     {
         var live = new LiveWork(_clock);
-        live.Note(records, isFull);
+        live.Note(1000, isFull);
         var pause = live.YieldToBacklogAsync(Hour, TestContext.Current.CancellationToken);
-        Assert.Equal(pauses, !pause.IsCompleted);
+        Assert.Equal(isFull, !pause.IsCompleted);
         _clock.Advance(TimeSpan.FromSeconds(2));
         await Until.DoneAsync("the pause ends", () => AdvanceAsync(pause), isOver => isOver);
     }

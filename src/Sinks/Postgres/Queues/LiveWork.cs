@@ -7,9 +7,6 @@ sealed class LiveWork(TimeProvider clock)
     static readonly TimeSpan Lately = TimeSpan.FromSeconds(1),
         Window = TimeSpan.FromSeconds(1);
 
-    /// <summary>A batch this large means a backlog even if it isn't full, because limits in bytes also end batches.</summary>
-    const int BacklogRecords = 1000;
-
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     readonly Lock _sync = new();
@@ -49,7 +46,7 @@ sealed class LiveWork(TimeProvider clock)
             }
             _count += records;
             Volatile.Write(ref _notedAt, now);
-            if (isFull || records >= BacklogRecords)
+            if (isFull)
                 Volatile.Write(ref _fullAt, now);
         }
     }
