@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Confluent.Kafka;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Processors.Consuming;
@@ -20,6 +21,9 @@ sealed class EventsInfluxProcessor(
     TimeProvider clock
 ) : IProcessor
 {
+    /// <summary>Partitions share these buffers, so there are only as many as there are concurrent batches.</summary>
+    readonly ConcurrentStack<PointBatch> _idleBatches = new();
+
     public string Name => Roles.EventsInflux;
 
     public IReadOnlyList<string> TopicNames { get; } = [.. kafka.Events.Select(t => t.Name)];
@@ -32,6 +36,7 @@ sealed class EventsInfluxProcessor(
             place,
             newVerifier(partition, BeyondHead.Continue),
             points,
+            _idleBatches,
             postgres,
             reading,
             rules,

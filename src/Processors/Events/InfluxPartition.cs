@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Confluent.Kafka;
 using Pipeline.Contracts.Events;
 using Pipeline.Hosting;
@@ -21,6 +22,7 @@ sealed class InfluxPartition(
     CommittedPlace place,
     PartitionVerifier verifier,
     PointWriter points,
+    ConcurrentStack<PointBatch> idleBatches,
     EventsPostgresState postgres,
     RecordReading reading,
     TrafficRuleMonitor rules,
@@ -31,72 +33,91 @@ sealed class InfluxPartition(
     EventRecord? _record;
     IReadOnlySet<long> _killed = new HashSet<long>();
     IReadOnlyList<EventRule> _switches = [];
-    readonly PointBatch _points = new();
     readonly Tombstones _tombstones = new();
     readonly List<(int Index, string Tenant, Guid EventId, DateTime LoggedAt)> _suspects = [];
     readonly List<(int Index, EventCopy Copy)> _maybeUndone = [];
     readonly HashSet<int> _erased = [];
     readonly List<DeadLetter> _deadLetters = [];
 
-    /// <summary>Records whose time has to be asked for before their points are written.</summary>
-    readonly List<ConsumeResult<byte[], byte[]>> _untimed = [];
+    /// <summary>The indexes of the records whose time must be looked up before their points are written.</summary>
+    readonly List<int> _untimed = [];
     CorrectedTimes? _times;
 
     public PartitionCounts Counts { get; private set; } = PartitionCounts.None;
 
     public PartitionVerifier Verifier => verifier;
 
-    public async Task<long> AcquireAsync(CancellationToken stop)
+    public async Task<long> AcquireAsync(CancellationToken cancellationToken)
     {
-        var (topicId, offset, end, lost) = await place.FindAsync(partition, source, verifier, stop);
+        var (topicId, offset, end, lost) = await place.FindAsync(partition, source, verifier, cancellationToken);
         Counts += new PartitionCounts(LostOffsets: lost);
         _log = new ConsumerPartition(Roles.EventsInflux, partition.Topic, topicId, partition.Partition.Value);
         _record = new EventRecord(topic, topicId, clock);
         _times = new CorrectedTimes(postgres, clock, _log, offset);
-        _killed = await postgres.KilledAsync(_log, (offset, end), reading.IsSuspected(partition), clock, stop);
+        _killed = await postgres.KilledAsync(
+            _log,
+            (offset, end),
+            reading.IsSuspected(partition),
+            clock,
+            cancellationToken
+        );
         return offset;
     }
 
-    public async Task<long> ProcessAsync(RecordBatch records, CancellationToken stop)
+    public async Task<long> ProcessAsync(RecordBatch records, CancellationToken cancellationToken)
     {
-        using var trace = MessageTraces.Process(_log!.Traced(records.Records.Count), records.Records.TracesOf());
-        await verifier.VerifyAsync(records, stop);
-        // A write of points that were read before a tombstone came ends within its timeout: the erasure waits for that.
-        if (await postgres.RefreshAsync(_tombstones, stop))
-            await _times!.RenewAsync(stop);
-        _switches = rules.Events;
-        await reading.TogetherAsync(_log!.ToString(), () => Read(records), stop);
-        if (_untimed.Count > 0)
-        {
-            await _times!.FindAsync(records.From, stop);
-            await reading.TogetherAsync(_log!.ToString(), ReadUntimed, stop);
-        }
-        foreach (var (i, stretch) in (await ArrangedAsync(stop)).Index())
-        {
-            // An erasure waits for one write, and this may come long after the look above: the batch begins again, and its
-            // points stay one.
-            if ((i > 0 || _untimed.Count > 0) && await postgres.RefreshAsync(_tombstones, stop))
-            {
-                await _times!.RenewAsync(stop);
-                return await ProcessAsync(records, stop);
-            }
-            await points.WriteAsync(_log!, _points, stretch, counts => Counts += counts, stop, UnerasedAsync);
-        }
-        foreach (var deadLetter in _deadLetters)
-        {
-            await points.WriteDeadLetterAsync(_log!, deadLetter, stop);
-            Counts += new PartitionCounts(DeadLetters: 1);
-        }
-        CountUntrusted(records);
-        // Otherwise every partition would keep the records of its last batch alive.
-        _points.Clear();
-        _untimed.Clear();
+        var batch = idleBatches.TryPop(out var idle) ? idle : new PointBatch();
+        await WriteAsync(records, batch, cancellationToken);
+        // A failed batch isn't reused, so an abandoned request can never send another partition's lines.
+        batch.Reset([]);
+        idleBatches.Push(batch);
         return records.Next;
     }
 
-    async Task UnerasedAsync(CancellationToken stop)
+    async Task WriteAsync(RecordBatch records, PointBatch batch, CancellationToken cancellationToken)
     {
-        if (await postgres.RefreshAsync(_tombstones, stop))
+        using var trace = MessageTraces.Process(_log!.Traced(records.Records.Count), records.Records.TracesOf());
+        await verifier.VerifyAsync(records, cancellationToken);
+        // A write of points that were read before a tombstone came ends within its timeout: the erasure waits for that.
+        if (await postgres.RefreshAsync(_tombstones, cancellationToken))
+            await _times!.RenewAsync(cancellationToken);
+        _switches = rules.Events;
+        await reading.TogetherAsync(_log!.ToString(), () => Read(records, batch), cancellationToken);
+        if (_untimed.Count > 0)
+        {
+            await _times!.FindAsync(records.From, cancellationToken);
+            await reading.TogetherAsync(_log!.ToString(), () => ReadUntimed(records, batch), cancellationToken);
+        }
+        foreach (var (i, stretch) in (await ArrangedAsync(batch, cancellationToken)).Index())
+        {
+            // An erasure waits for one write, and this may come long after the look above: the batch begins again, and its
+            // points stay one.
+            if ((i > 0 || _untimed.Count > 0) && await postgres.RefreshAsync(_tombstones, cancellationToken))
+            {
+                await _times!.RenewAsync(cancellationToken);
+                await WriteAsync(records, batch, cancellationToken);
+                return;
+            }
+            await points.WriteAsync(
+                _log!,
+                batch,
+                stretch,
+                counts => Counts += counts,
+                cancellationToken,
+                UnerasedAsync
+            );
+        }
+        foreach (var deadLetter in _deadLetters)
+        {
+            await points.WriteDeadLetterAsync(_log!, deadLetter, cancellationToken);
+            Counts += new PartitionCounts(DeadLetters: 1);
+        }
+        CountUntrusted(records);
+    }
+
+    async Task UnerasedAsync(CancellationToken cancellationToken)
+    {
+        if (await postgres.RefreshAsync(_tombstones, cancellationToken))
             throw new FencedException(
                 $"events were erased or undone while a batch of {_log} was being written in parts; the batch will be retried"
             );
@@ -110,31 +131,31 @@ sealed class InfluxPartition(
         points.UntrustedHeaders(topic.Name, untrusted);
     }
 
-    int Read(RecordBatch records)
+    int Read(RecordBatch records, PointBatch batch)
     {
-        _points.Clear();
+        batch.Reset(records.Records);
         _deadLetters.Clear();
         _suspects.Clear();
         _maybeUndone.Clear();
         _erased.Clear();
         _untimed.Clear();
         _times!.Begin();
-        foreach (var record in records.Records)
-            Read(record);
-        return _points.Count;
+        for (var index = 0; index < records.Records.Count; index++)
+            Read(records.Records[index], index, batch);
+        return batch.Count;
     }
 
-    int ReadUntimed()
+    int ReadUntimed(RecordBatch records, PointBatch batch)
     {
-        foreach (var record in _untimed)
-            Read(record);
+        foreach (var index in _untimed)
+            Read(records.Records[index], index, batch);
         return _untimed.Count;
     }
 
     /// <summary>
     /// Faults that events-postgres meets as well are its dead letters; what only the point meets becomes one here.
     /// </summary>
-    void Read(ConsumeResult<byte[], byte[]> record)
+    void Read(ConsumeResult<byte[], byte[]> record, int index, PointBatch batch)
     {
         if (_killed.Contains(record.Offset))
         {
@@ -151,11 +172,11 @@ sealed class InfluxPartition(
             else if (IsBlockedByRule())
                 points.Skipped(new EventFault(FaultReason.SwitchedOff));
             else if (!_times!.TryResolve(_record))
-                _untimed.Add(record);
+                _untimed.Add(index);
             else if (!_tombstones.Any)
-                Add(record);
+                Add(index, batch);
             else
-                AddUnlessErased(record);
+                AddUnlessErased(index, batch);
         }
         catch (Exception e)
         {
@@ -190,15 +211,15 @@ sealed class InfluxPartition(
         )
             is not null;
 
-    void Add(ConsumeResult<byte[], byte[]> record)
+    void Add(int index, PointBatch batch)
     {
-        _points.Add(record, _record!);
+        batch.Add(index, _record!);
         var (id, receivedUs) = (_record!.Origin.EventId, _record.Origin.ReceivedAtUs);
         if (_tombstones.MayBeUndone(id, receivedUs))
-            _maybeUndone.Add((_points.Count - 1, new(_record.Origin.Tenant, id, EventStatements.Time(receivedUs))));
+            _maybeUndone.Add((batch.Count - 1, new(_record.Origin.Tenant, id, EventStatements.Time(receivedUs))));
     }
 
-    void AddUnlessErased(ConsumeResult<byte[], byte[]> record)
+    void AddUnlessErased(int index, PointBatch batch)
     {
         var value = _record!.Value;
         Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
@@ -209,10 +230,10 @@ sealed class InfluxPartition(
             points.Erased();
             return;
         }
-        Add(record);
+        Add(index, batch);
         if (_tombstones.Contains(origin.Tenant, userId))
             _suspects.Add(
-                (_points.Count - 1, origin.Tenant, origin.EventId, DateTime.UnixEpoch.AddTicks(origin.LoggedAtUs * 10))
+                (batch.Count - 1, origin.Tenant, origin.EventId, DateTime.UnixEpoch.AddTicks(origin.LoggedAtUs * 10))
             );
     }
 
@@ -220,18 +241,22 @@ sealed class InfluxPartition(
     /// Of a user who was erased, what came after the tombstone may be new, or a resend of what was erased.
     /// </summary>
     /// <returns>What is to be written, a stretch for each bucket.</returns>
-    async Task<IReadOnlyList<PointStretch>> ArrangedAsync(CancellationToken stop)
+    async Task<IReadOnlyList<PointStretch>> ArrangedAsync(PointBatch batch, CancellationToken cancellationToken)
     {
         foreach (var tenant in _suspects.GroupBy(s => s.Tenant))
         {
-            var erased = await postgres.ErasedAsync(tenant.Key, [.. tenant.Select(t => (t.EventId, t.LoggedAt))], stop);
+            var erased = await postgres.ErasedAsync(
+                tenant.Key,
+                [.. tenant.Select(t => (t.EventId, t.LoggedAt))],
+                cancellationToken
+            );
             _erased.UnionWith(tenant.Where(t => erased.Contains(t.EventId)).Select(t => t.Index));
         }
         if (_maybeUndone.Count > 0)
-            foreach (var i in await postgres.UndoneAsync(_maybeUndone.ConvertAll(m => m.Copy), stop))
+            foreach (var i in await postgres.UndoneAsync(_maybeUndone.ConvertAll(m => m.Copy), cancellationToken))
                 _erased.Add(_maybeUndone[i].Index);
         foreach (var _ in _erased)
             points.Erased();
-        return _points.Arrange(_erased);
+        return batch.Arrange(_erased);
     }
 }

@@ -7,7 +7,10 @@ using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors.Events;
 
-/// <summary>Lines of one batch and the records they were made of.</summary>
+/// <summary>
+/// The lines of one batch. A point refers to its record by index, and the record is read again only if InfluxDB rejects
+/// the point. Keeping each record's objects during a write would make the garbage collector move all of them.
+/// </summary>
 sealed class PointBatch
 {
     LineProtocol _lines = new(),
@@ -15,25 +18,27 @@ sealed class PointBatch
 
     /// <summary>The line being made, so that one that fails halfway leaves nothing between the others.</summary>
     readonly LineProtocol _line = new();
-    List<(int End, ConsumeResult<byte[], byte[]> Record, EventOrigin Origin)> _points = [];
+    List<(int End, int RecordIndex, EventOrigin Origin)> _points = [];
+    IReadOnlyList<ConsumeResult<byte[], byte[]>> _records = [];
 
     public int Count => _points.Count;
 
-    public void Clear()
+    /// <summary>Empties the batch and sets the records that its next points refer to.</summary>
+    public void Reset(IReadOnlyList<ConsumeResult<byte[], byte[]>> records)
     {
+        _records = records;
         _lines.Clear();
         _points.Clear();
     }
 
-    public void Add(ConsumeResult<byte[], byte[]> record, EventRecord read) =>
-        Add(record, read.Value, read.Parsed, read.Origin);
+    public void Add(int recordIndex, EventRecord read) => Add(recordIndex, read.Value, read.Parsed, read.Origin);
 
     /// <param name="value">The event's bytes, without the record's envelopes.</param>
-    public void Add(ConsumeResult<byte[], byte[]> record, byte[] value, in ParsedEvent parsed, in EventOrigin origin)
+    public void Add(int recordIndex, byte[] value, in ParsedEvent parsed, in EventOrigin origin)
     {
         Write(value, parsed, origin, contractOnly: false);
         _lines.Raw(_line.Bytes.Span);
-        _points.Add((_lines.Length, record, origin));
+        _points.Add((_lines.Length, recordIndex, origin));
     }
 
     void Write(byte[] value, in ParsedEvent parsed, in EventOrigin origin, bool contractOnly)
@@ -54,7 +59,7 @@ sealed class PointBatch
     /// <summary>The point with the fields of the contract alone. Valid until the next call.</summary>
     public ReadOnlyMemory<byte> Reduced(int index)
     {
-        var (_, record, origin) = _points[index];
+        var (record, origin) = (_records[_points[index].RecordIndex], _points[index].Origin);
         var parsed = default(ParsedEvent);
         var value = RecordParser.Parse(record.Message.Value, EventRecord.HeadersOf(record), ref parsed).Event;
         Write(value, parsed, origin, contractOnly: true);
@@ -79,7 +84,7 @@ sealed class PointBatch
         if (without.Count == 0 && _points.TrueForAll(p => p.Origin.Tenant == tenant))
             return [new(tenant, 0, _points.Count)];
         var stretches = new List<PointStretch>();
-        var points = new List<(int, ConsumeResult<byte[], byte[]>, EventOrigin)>(_points.Count);
+        var points = new List<(int, int, EventOrigin)>(_points.Count);
         _arranged.Clear();
         foreach (
             var group in Enumerable
@@ -93,7 +98,7 @@ sealed class PointBatch
             foreach (var i in group)
             {
                 _arranged.Raw(_lines.Bytes.Span[BeginOf(i)..BeginOf(i + 1)]);
-                points.Add((_arranged.Length, _points[i].Record, _points[i].Origin));
+                points.Add((_arranged.Length, _points[i].RecordIndex, _points[i].Origin));
             }
             stretches.Add(new(group.Key, first, points.Count));
         }
@@ -102,12 +107,18 @@ sealed class PointBatch
     }
 
     /// <summary>Which dead letters they were before.</summary>
-    public IReadOnlyList<RedriveHeader> Redriven(PointStretch stretch) =>
-        [.. _points[stretch.First..stretch.Last].Select(p => p.Origin.Redriven).OfType<RedriveHeader>()];
+    public IReadOnlyList<RedriveHeader> Redriven(PointStretch stretch)
+    {
+        var headers = new List<RedriveHeader>();
+        for (var i = stretch.First; i < stretch.Last; i++)
+            if (_points[i].Origin.Redriven is { } header)
+                headers.Add(header);
+        return headers;
+    }
 
     public DeadLetter DeadLetter(int index, string message)
     {
-        var (_, record, origin) = _points[index];
+        var (record, origin) = (_records[_points[index].RecordIndex], _points[index].Origin);
         return PostgresBatchBuilder.DeadLetter(
             record,
             new EventFault(FaultReason.InfluxRefused),

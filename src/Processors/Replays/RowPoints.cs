@@ -1,3 +1,4 @@
+using Confluent.Kafka;
 using Pipeline.Contracts.Events;
 using Pipeline.Operations.Replays.Points;
 using Pipeline.Processors.Events;
@@ -12,6 +13,7 @@ sealed class RowPoints(PointWriter points) : IRowPointWriter
         BytesMax = 4 << 20;
 
     readonly PointBatch _batch = new();
+    readonly List<ConsumeResult<byte[], byte[]>> _records = [];
 
     public async Task WriteAsync(IAsyncEnumerable<TimedRow> rows, CancellationToken stop)
     {
@@ -34,7 +36,8 @@ sealed class RowPoints(PointWriter points) : IRowPointWriter
     {
         foreach (var log in page.GroupBy(r => r.Partition))
         {
-            _batch.Clear();
+            _records.Clear();
+            _batch.Reset(_records);
             foreach (var row in log)
                 Add(row);
             foreach (var stretch in _batch.Arrange(new HashSet<int>()))
@@ -54,12 +57,10 @@ sealed class RowPoints(PointWriter points) : IRowPointWriter
             if (EventParser.Parse(row.Record.Value!, ref parsed) is { Exists: true } fault)
                 points.Skipped(fault);
             else
-                _batch.Add(
-                    StoredResult.Of(new(row.Partition.Topic, row.Partition.Partition), row.Record),
-                    row.Record.Value!,
-                    parsed,
-                    Origin(row)
-                );
+            {
+                _records.Add(StoredResult.Of(new(row.Partition.Topic, row.Partition.Partition), row.Record));
+                _batch.Add(_records.Count - 1, row.Record.Value!, parsed, Origin(row));
+            }
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

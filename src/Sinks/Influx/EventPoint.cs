@@ -78,8 +78,7 @@ static class EventPoint
     /// <summary>By the one spelling that is asked for, as in PostgreSQL.</summary>
     static void Id(LineProtocol lines, ReadOnlySpan<byte> name, Token token, ReadOnlySpan<byte> body)
     {
-        Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
-        JsonStrings.TryDecodeKey(token, body, scratch, out var text);
+        var text = TextOf(token, body);
         lines.Raw(name);
         // Most ids are ASCII without spaces at their ends, which have one spelling.
         if (Ascii.IsValid(text) && text[0] != ' ' && text[^1] != ' ')
@@ -93,10 +92,11 @@ static class EventPoint
     static void Tag(LineProtocol lines, ReadOnlySpan<byte> name, Token token, ReadOnlySpan<byte> body)
     {
         lines.Raw(name);
-        Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
-        JsonStrings.TryDecodeKey(token, body, scratch, out var text);
-        lines.Tag(text);
+        lines.Tag(TextOf(token, body));
     }
+
+    static ReadOnlySpan<byte> TextOf(Token key, ReadOnlySpan<byte> body) =>
+        key.Escaped ? Encoding.UTF8.GetBytes(JsonStrings.GetString(key, body)) : key.Raw(body);
 
     /// <summary>
     /// Numbers as floats and booleans of the object's first level; texts only where their values are few. Nested values
@@ -129,7 +129,7 @@ static class EventPoint
             {
                 case JsonTokenType.Number:
                     FieldName(lines, name, ours: isText || IsOurs(name) || name.SequenceEqual("success"u8));
-                    lines.Float(JsonNumbers.ToDouble(reader.ValueSpan));
+                    lines.Float(reader.ValueSpan);
                     break;
                 case JsonTokenType.True or JsonTokenType.False:
                     FieldName(lines, name, ours: isText || IsOurs(name) || IsNumberOfTheContract(name));

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Text;
+using Pipeline.Contracts.Events;
 
 namespace Pipeline.Sinks.Influx;
 
@@ -17,7 +18,11 @@ sealed class LineProtocol
 
     public void Clear() => _buffer.ResetWrittenCount();
 
-    public void Raw(ReadOnlySpan<byte> ascii) => _buffer.Write(ascii);
+    public void Raw(ReadOnlySpan<byte> ascii)
+    {
+        ascii.CopyTo(_buffer.GetSpan(ascii.Length));
+        _buffer.Advance(ascii.Length);
+    }
 
     /// <summary>
     /// A tag value. InfluxDB takes a comma, an equals sign or a space as text if a backslash stands right before it,
@@ -44,7 +49,7 @@ sealed class LineProtocol
     void Escaped(ReadOnlySpan<byte> text, bool doublesBackslashes)
     {
         var target = _buffer.GetSpan(text.Length * 2 + 2);
-        if (text.IndexOfAny(Special) < 0 && text.IndexOfAnyInRange((byte)0, (byte)0x1F) < 0)
+        if (!text.ContainsAny(Special))
         {
             text.CopyTo(target);
             _buffer.Advance(text.Length);
@@ -74,7 +79,10 @@ sealed class LineProtocol
         }
     }
 
-    static readonly SearchValues<byte> Special = SearchValues.Create(",= \\"u8);
+    static readonly SearchValues<byte> Special = SearchValues.Create([
+        .. ",= \\"u8,
+        .. Enumerable.Range(0, 0x20).Select(control => (byte)control),
+    ]);
 
     /// <summary>A string field's value with its quotes.</summary>
     public void Text(ReadOnlySpan<byte> text)
@@ -92,14 +100,17 @@ sealed class LineProtocol
         _buffer.Advance(written);
     }
 
+    /// <summary>Writes a JSON number as a float. A short one without an exponent is already valid line protocol.</summary>
+    public void Float(ReadOnlySpan<byte> jsonNumber)
+    {
+        if (jsonNumber.Length <= 15 && !jsonNumber.ContainsAny((byte)'e', (byte)'E'))
+            Raw(jsonNumber);
+        else
+            Float(JsonNumbers.ToDouble(jsonNumber));
+    }
+
     public void Float(double value)
     {
-        // Most values are whole numbers, which give the same text in a fraction of the time.
-        if (double.IsPositive(value) && value < 1e15 && double.IsInteger(value))
-        {
-            Integer((long)value);
-            return;
-        }
         Utf8Formatter.TryFormat(value, _buffer.GetSpan(32), out var written);
         _buffer.Advance(written);
     }

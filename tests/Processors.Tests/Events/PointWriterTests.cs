@@ -86,7 +86,7 @@ public sealed class PointWriterTests
                 """{"event_type":"performance","timestamp":"2024-01-01T00:00:00Z","user_id":"u","project_id":"p","data":{"fps":60}}""".Bytes()
             );
             Assert.Equal(EventFault.None, record.Read(read));
-            points.Add(read, record);
+            points.Add(i, record);
         }
         return points;
     }

@@ -65,7 +65,7 @@ public sealed class TenantPointsTests : IAsyncLifetime
                 Header($"1;1704067200000;{tenant};b;{i};;;")
             );
             Assert.False(record.Read(read).Exists);
-            batch.Add(read, record);
+            batch.Add(i, record);
         }
         // The last one's user was erased.
         var stretches = batch.Arrange(new HashSet<int> { 6 });

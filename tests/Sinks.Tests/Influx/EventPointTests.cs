@@ -111,6 +111,15 @@ public sealed class EventPointTests
         }
     }
 
+    [Theory]
+    [InlineData("0", "0")]
+    [InlineData("-12.50", "-12.50")]
+    [InlineData("1E3", "1000")]
+    [InlineData("1e-999", "0")]
+    [InlineData("0.10000000000000000000000001", "0.1")]
+    public void Only_short_numbers_without_an_exponent_are_copied(string sent, string written) =>
+        Assert.Equal(written, ParsedLine.Read(LineOf(Event($$"""{"x":{{sent}}}"""))).Fields["x"]);
+
     [Fact]
     public void Only_three_texts_are_fields()
     {
