@@ -1,17 +1,20 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
-using Pipeline.Contracts.Events;
+using Pipeline.Benchmarks.Postgres;
 
 namespace Pipeline.Benchmarks;
 
 /// <summary>
-/// Kafka → InfluxDB: ours, the same lines posted by HttpClient alone, and Telegraf. Events of one month.
+/// From Kafka to InfluxDB: this build, the one given by <c>--before</c>, Telegraf and ready-made lines, in turns.
 /// </summary>
 static class InfluxBenchmark
 {
+    const string Ours = "events-influx";
+
+    sealed record Run(double Rate, string Details);
+
     public static async Task RunAsync(Servers servers, Report report, bool quick)
     {
         if (!servers.InfluxV2)
@@ -20,28 +23,46 @@ static class InfluxBenchmark
             return;
         }
         var trace = new Trace(servers.Repository, InOneMonth);
-        int count = Math.Min(trace.Count, quick ? 40_000 : int.MaxValue) * (quick ? 1 : 4);
+        var count = trace.Count * (quick ? 1 : 4);
         report.Line($"  input: {trace.Description}, {count} events with fresh ids, all in June 2026");
         var topic = await servers.NewTopicAsync("influx");
         trace.Publish(servers.Kafka, topic, count, seed: 6, header: false);
-        List<double> ours = [],
-            peers = [],
-            raw = [];
-        for (var round = 0; round < (quick ? 1 : 3); round++)
+        List<(string Name, Func<string, Task<Run>> MeasureAsync)> writers =
+        [
+            (Ours, bucket => OursAsync(servers, bucket, topic, count)),
+        ];
+        if (servers.Toolbox is not null)
+            writers.Add(("Telegraf", bucket => TelegrafAsync(servers, bucket, topic, count)));
+        if (servers.Before is { } before)
+            writers.Insert(
+                0,
+                ("before", bucket => OursAsync(new Servers { Repository = before }, bucket, topic, count))
+            );
+        var bodies = Enumerable.Range(0, count).Chunk(5000).Select(indexes => Lines(trace, indexes)).ToList();
+        writers.Add(("lines alone", bucket => RawAsync(servers, bucket, bodies, count)));
+        var rates = writers.ToDictionary(writer => writer.Name, _ => new List<double>());
+        for (var round = 0; round < (quick ? 3 : 5); round++)
         {
-            ours.Add(await OursAsync(servers, report, topic, count));
-            raw.Add(await RawAsync(servers, trace, count));
-            if (servers.Toolbox is not null)
-                peers.Add(await TelegrafAsync(servers, report, topic, count));
+            foreach (var (name, measureAsync) in writers)
+            {
+                var bucket = await NewBucketAsync(servers);
+                try
+                {
+                    var run = await measureAsync(bucket);
+                    report.Line($"  {name, -14} {run.Rate:N0} events/s, {run.Details}");
+                    rates[name].Add(run.Rate);
+                }
+                finally
+                {
+                    await DropBucketAsync(servers, bucket);
+                }
+            }
+            writers.Reverse();
         }
-        report.Figure("events-influx", Report.Median(ours), "events/s");
-        report.Figure("the lines alone by HttpClient, two at a time", Report.Median(raw), "events/s");
-        report.Ratio("events-influx / lines alone", Report.Median(ours), Report.Median(raw), "(for orientation)");
-        if (peers.Count > 0)
-        {
-            report.Figure("Telegraf", Report.Median(peers), "events/s");
-            report.Ratio("events-influx / Telegraf", Report.Median(ours), Report.Median(peers), "≥ 1.3");
-        }
+        foreach (var (name, values) in rates)
+            report.Figure(name, Report.Median(values), "events/s");
+        foreach (var (name, values) in rates.Where(other => other.Key != Ours))
+            report.Ratio($"{Ours} / {name}", [.. rates[Ours].Zip(values, (ours, other) => ours / other)]);
         await servers.DropTopicAsync(topic);
     }
 
@@ -62,10 +83,10 @@ static class InfluxBenchmark
         return source;
     }
 
-    static async Task<double> OursAsync(Servers servers, Report report, string topic, int count)
+    static async Task<Run> OursAsync(Servers servers, string bucket, string topic, int count)
     {
-        var bucket = await NewBucketAsync(servers);
-        var database = await servers.NewDatabaseAsync();
+        using var progress = await InfluxProgress.StartAsync(servers);
+        await using var database = await BenchDatabase.CreateAsync(servers);
         await using var host = HostProcess.Ours(
             servers,
             "Processors",
@@ -73,7 +94,7 @@ static class InfluxBenchmark
             {
                 ["Pipeline__Kafka__EventTopics__0__Name"] = topic,
                 ["Pipeline__Kafka__GroupPrefix"] = $"{topic}.{bucket}.",
-                ["Pipeline__Postgres__ConnectionString"] = database,
+                ["Pipeline__Postgres__ConnectionString"] = database.Uri,
                 ["Pipeline__Processors__Roles"] = "events-influx",
                 ["Pipeline__Influx__Url"] = servers.Influx.ToString(),
                 ["Pipeline__Influx__Token"] = servers.InfluxToken,
@@ -81,24 +102,16 @@ static class InfluxBenchmark
                 ["Pipeline__Influx__Bucket"] = bucket,
             }
         );
-        using var http = new HttpClient { BaseAddress = await host.ListeningAsync() };
-        var progress = new Progress();
-        long done;
-        do
-        {
-            await Task.Delay(50);
-            done = await WrittenAsync(http);
-            progress.Note(done);
-        } while (done < count && progress.Alive);
+        var rate = await progress.MeasureRateAsync(count, host);
+        var usage = UsageOf(host, count);
         var points = await PointsAsync(servers, bucket, "efficiency_events", "count");
-        report.Line(
-            $"  ours: {points} points of {count} events ({count - points} overwritten), CPU {host.Cpu.TotalSeconds / count * 1e6:N1} s per million, memory {host.ResidentMiB:N0} MiB"
-        );
-        await DropBucketAsync(servers, bucket);
-        await host.DisposeAsync();
-        await servers.DropDatabaseAsync(database);
-        return progress.Rate;
+        return points == count
+            ? new Run(rate, $"{usage}, no point lost")
+            : throw new InvalidOperationException($"{points} points were stored for {count} events.");
     }
+
+    static string UsageOf(HostProcess process, int count) =>
+        $"CPU {process.Cpu.TotalMicroseconds / count:N1} µs including startup, {process.ResidentMiB:N0} MiB";
 
     /// <summary>Points that a host says it has written.</summary>
     public static async Task<long> WrittenAsync(HttpClient host)
@@ -109,9 +122,9 @@ static class InfluxBenchmark
         return line is null ? 0 : (long)double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture);
     }
 
-    static async Task<double> TelegrafAsync(Servers servers, Report report, string topic, int count)
+    static async Task<Run> TelegrafAsync(Servers servers, string bucket, string topic, int count)
     {
-        var bucket = await NewBucketAsync(servers);
+        using var progress = await InfluxProgress.StartAsync(servers);
         await using var peer = HostProcess.Peer(
             servers,
             "telegraf-influxdb.conf",
@@ -126,48 +139,39 @@ static class InfluxBenchmark
                 ["INFLUX_BUCKET"] = bucket,
             }
         )!;
-        var progress = new Progress();
-        long lag;
-        // Telegraf says nothing of its progress; the offsets that its group committed do.
-        do
-        {
-            await Task.Delay(50);
-            lag = await GroupProgress.DoneAsync(servers, $"{topic}.{bucket}", topic);
-            progress.Note(lag);
-        } while (lag < count && progress.Alive);
+        var rate = await progress.MeasureRateAsync(count, peer);
+        var usage = UsageOf(peer, count);
         var points = await PointsAsync(servers, bucket, "activity", "duration");
-        report.Line(
-            $"  Telegraf: {points} points of {count} events ({(count - points) * 100.0 / count:N1} % overwritten)"
-        );
-        await DropBucketAsync(servers, bucket);
-        return progress.Rate;
+        return new Run(rate, $"{usage}, {(count - points) * 100.0 / count:N1} % of the points overwritten");
     }
 
     /// <summary>Ready-made lines of the same fields, 5,000 a request, two requests at a time.</summary>
-    static async Task<double> RawAsync(Servers servers, Trace trace, int count)
+    static async Task<Run> RawAsync(Servers servers, string bucket, List<byte[]> bodies, int count)
     {
-        var bucket = await NewBucketAsync(servers);
-        var bodies = Enumerable.Range(0, count / 5000).Select(part => Lines(trace, part * 5000)).ToList();
+        using var progress = await InfluxProgress.StartAsync(servers);
         using var http = Client(servers);
-        var clock = Stopwatch.StartNew();
-        await Parallel.ForEachAsync(bodies, new ParallelOptions { MaxDegreeOfParallelism = 2 }, async (body, stop) =>
-        {
-            using var answer = await http.PostAsync(
-                $"api/v2/write?org={servers.InfluxOrg}&bucket={bucket}&precision=ns",
-                new ByteArrayContent(body),
-                stop
-            );
-            answer.EnsureSuccessStatusCode();
-        });
-        var rate = bodies.Count * 5000 / clock.Elapsed.TotalSeconds;
-        await DropBucketAsync(servers, bucket);
-        return rate;
+        var posting = Parallel.ForEachAsync(
+            bodies,
+            new ParallelOptions { MaxDegreeOfParallelism = 2 },
+            async (body, stop) =>
+            {
+                using var answer = await http.PostAsync(
+                    $"api/v2/write?org={servers.InfluxOrg}&bucket={bucket}&precision=ns",
+                    new ByteArrayContent(body),
+                    stop
+                );
+                answer.EnsureSuccessStatusCode();
+            }
+        );
+        var rate = progress.MeasureRateAsync(count);
+        await posting;
+        return new Run(await rate, "two requests at a time");
     }
 
-    static byte[] Lines(Trace trace, int from)
+    static byte[] Lines(Trace trace, int[] indexes)
     {
         var text = new StringBuilder();
-        for (var i = from; i < from + 5000; i++)
+        foreach (var i in indexes)
         {
             var e = JsonNode.Parse(trace.Event(i, 7))!;
             var data = e["data"]!;
