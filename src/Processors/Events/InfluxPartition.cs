@@ -141,21 +141,21 @@ sealed class InfluxPartition(
         _untimed.Clear();
         _times!.Begin();
         for (var index = 0; index < records.Records.Count; index++)
-            Read(records.Records[index], index, batch);
+            Read(records.InPlace(index), index, batch);
         return batch.Count;
     }
 
     int ReadUntimed(RecordBatch records, PointBatch batch)
     {
         foreach (var index in _untimed)
-            Read(records.Records[index], index, batch);
+            Read(records.InPlace(index), index, batch);
         return _untimed.Count;
     }
 
     /// <summary>
     /// Faults that events-postgres meets as well are its dead letters; what only the point meets becomes one here.
     /// </summary>
-    void Read(ConsumeResult<byte[], byte[]> record, int index, PointBatch batch)
+    void Read(in QueuedRecord record, int index, PointBatch batch)
     {
         if (_killed.Contains(record.Offset))
         {
@@ -180,11 +180,11 @@ sealed class InfluxPartition(
         }
         catch (Exception e)
         {
-            reading.Threw(record.TopicPartitionOffset, e, _record!.Origin.Redriven is not null);
+            reading.Threw(record.Read().TopicPartitionOffset, e, _record!.Origin.Redriven is not null);
             if (read)
                 _deadLetters.Add(
                     PostgresBatchBuilder.DeadLetter(
-                        record,
+                        record.Read(),
                         new EventFault(FaultReason.ProcessorFailed),
                         _record!.Origin,
                         e.ToString(),
@@ -203,7 +203,7 @@ sealed class InfluxPartition(
             _switches,
             EventReading.AttributesOf(
                 _record!.Parsed,
-                _record.Value,
+                _record.Bytes,
                 _record.Origin.EventId,
                 _record.Origin.Tenant,
                 _record.Origin.Tool
@@ -221,7 +221,7 @@ sealed class InfluxPartition(
 
     void AddUnlessErased(int index, PointBatch batch)
     {
-        var value = _record!.Value;
+        var value = _record!.Bytes;
         Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
         JsonStrings.TryDecodeKey(_record.Parsed.UserId, _record.Parsed.Text(value), scratch, out var user);
         var (origin, userId) = (_record.Origin, System.Text.Encoding.UTF8.GetString(user));

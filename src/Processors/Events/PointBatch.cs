@@ -31,17 +31,17 @@ sealed class PointBatch
         _points.Clear();
     }
 
-    public void Add(int recordIndex, EventRecord read) => Add(recordIndex, read.Value, read.Parsed, read.Origin);
+    public void Add(int recordIndex, EventRecord read) => Add(recordIndex, read.Bytes, read.Parsed, read.Origin);
 
     /// <param name="value">The event's bytes, without the record's envelopes.</param>
-    public void Add(int recordIndex, byte[] value, in ParsedEvent parsed, in EventOrigin origin)
+    public void Add(int recordIndex, ReadOnlySpan<byte> value, in ParsedEvent parsed, in EventOrigin origin)
     {
         Write(value, parsed, origin, contractOnly: false);
         _lines.Raw(_line.Bytes.Span);
         _points.Add((_lines.Length, recordIndex, origin));
     }
 
-    void Write(byte[] value, in ParsedEvent parsed, in EventOrigin origin, bool contractOnly)
+    void Write(ReadOnlySpan<byte> value, in ParsedEvent parsed, in EventOrigin origin, bool contractOnly)
     {
         var tool = origin.Tool is { } text ? System.Text.Encoding.UTF8.GetBytes(text) : default;
         long? corrected = origin.OccurredAtUs - parsed.TimestampUs is var by and not 0 ? by : null;
