@@ -64,11 +64,7 @@ sealed class WorkloadReader(NpgsqlDataSource database, MemberReader members, Nam
         CancellationToken cancellationToken
     )
     {
-        await using var session = await database.OpenConnectionAsync(cancellationToken);
-        await using var transaction = await session.BeginTransactionAsync(cancellationToken);
-        // For thousands of members, PostgreSQL would spend longer compiling these statements than running them.
-        await session.Command("SET LOCAL jit = off").RunAsync(cancellationToken);
-        await using var batch = session.CreateBatch();
+        await using var batch = database.CreateBatch();
         batch.BatchCommands.Add(MetricsSql.Known(query));
         batch.BatchCommands.Add(MetricsSql.Slots(query));
         var wholeWindow = query with { Edges = [query.Edges[0], query.Edges[^1]] };

@@ -33,6 +33,8 @@ static class SessionSettings
         Replace("transaction_timeout", "<> '0'", "0"),
         // Offsets are committed to Kafka after rows, so the rows must survive a crash. "on" could wait for a standby.
         Replace("synchronous_commit", "= 'off'", "local"),
+        // PostgreSQL would spend longer compiling the statements of a large report than running them.
+        Disable("jit"),
     ];
 
     /// <summary>

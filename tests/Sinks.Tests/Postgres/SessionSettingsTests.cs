@@ -32,6 +32,7 @@ public sealed class SessionSettingsTests
             ("idle_session_timeout", "1min", "0"),
             ("lock_timeout", "1min", lockTimeout),
             ("synchronous_commit", "off", "local"),
+            ("jit", "on", "off"),
             ("default_transaction_isolation", "serializable", "read committed"),
         ];
         var settings = new PostgresOptions { ConnectionString = store.Database.Uri }.Build("test");
