@@ -23,7 +23,7 @@ sealed class LogLinearHistogram
     readonly Dictionary<int, long> _bins = [];
 
     /// <summary>The bins in ascending order. Reset to null when a value is added.</summary>
-    KeyValuePair<int, long>[]? _ordered;
+    int[]? _ordered;
 
     public long Count { get; private set; }
 
@@ -98,9 +98,15 @@ sealed class LogLinearHistogram
 
     double OrderStatistic(long index)
     {
+        if (_ordered is null)
+        {
+            int[] bins = [.. _bins.Keys];
+            Array.Sort(bins);
+            _ordered = bins;
+        }
         var seen = 0L;
-        foreach (var (bin, count) in _ordered ??= [.. _bins.OrderBy(b => b.Key)])
-            if ((seen += count) > index)
+        foreach (var bin in _ordered)
+            if ((seen += _bins[bin]) > index)
                 return ValueOf(bin);
         throw new ArgumentOutOfRangeException(nameof(index));
     }
