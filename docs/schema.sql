@@ -841,7 +841,8 @@ CREATE TABLE rev_1.activity_days (
     save_times bytea,
     fps bytea,
     work_slots bytea,
-    other_slots bytea
+    other_slots bytea,
+    tool_sums bytea
 );
 CREATE INDEX activity_days_user ON rev_1.activity_days (tenant, user_id, project_id, day);
 ALTER TABLE rev_1.activity_days REPLICA IDENTITY FULL;
@@ -1117,6 +1118,7 @@ CREATE TABLE rev_1.task_moves (
     PRIMARY KEY (task_id, project_id, tenant, n)
 );
 CREATE INDEX task_moves_accepted_again ON rev_1.task_moves (tenant, project_id, at) WHERE accepted_again;
+CREATE INDEX task_moves_closed ON rev_1.task_moves (tenant, project_id, at) INCLUDE (before, state) WHERE (state = ANY (ARRAY[4, 6])) OR (before = ANY (ARRAY[4, 6]));
 CREATE INDEX task_moves_project ON rev_1.task_moves (tenant, project_id, at) INCLUDE (before, state);
 
 -- Submissions with their verdicts, and skips.
@@ -1137,7 +1139,7 @@ CREATE TABLE rev_1.task_outcomes (
     PRIMARY KEY (task_id, project_id, tenant, n)
 );
 CREATE INDEX task_outcomes_judge ON rev_1.task_outcomes (tenant, judged_by, judged_at) WHERE judged_at IS NOT NULL;
-CREATE INDEX task_outcomes_judged ON rev_1.task_outcomes (tenant, project_id, judged_at) WHERE judged_at IS NOT NULL;
+CREATE INDEX task_outcomes_judged ON rev_1.task_outcomes (tenant, project_id, judged_at) INCLUDE (at) WHERE judged_at IS NOT NULL;
 CREATE INDEX task_outcomes_project ON rev_1.task_outcomes (tenant, project_id, at);
 CREATE INDEX task_outcomes_user ON rev_1.task_outcomes (tenant, user_id, at);
 
@@ -1160,6 +1162,7 @@ CREATE TABLE rev_1.task_states (
 );
 CREATE INDEX task_states_project ON rev_1.task_states (tenant, project_id, submitted_at);
 CREATE INDEX task_states_since ON rev_1.task_states (tenant, project_id, since, task_id);
+CREATE INDEX task_states_state ON rev_1.task_states (tenant, project_id, state);
 CREATE INDEX task_states_user ON rev_1.task_states (tenant, submitted_by, submitted_at);
 
 -- The contents of each `task_status` event.

@@ -45,6 +45,7 @@ static class ReplicaReads
         typeof(TimesheetEntries),
         typeof(TimesheetReader),
         typeof(VerdictCommentReader),
+        typeof(WorkDayReader),
         typeof(WorkloadReader),
         typeof(WorkPatternReader),
     ];

@@ -1,4 +1,5 @@
 using MathNet.Numerics.Statistics;
+using Pipeline.Reporting.Queries;
 
 namespace Pipeline.Reporting.Attention;
 

@@ -1,26 +1,7 @@
 using Pipeline.Reporting.Plans;
+using Pipeline.Reporting.Queries;
 
 namespace Pipeline.Reporting.Attention;
-
-/// <summary>What one user did in one project and tool on one day.</summary>
-/// <param name="Day">An index into <see cref="TeamHistory.DayStarts"/>.</param>
-/// <param name="Failures">Annotation and tool_efficiency events that didn't succeed.</param>
-sealed record WorkDay(
-    string ProjectId,
-    string UserId,
-    string Tool,
-    int Day,
-    DateTime FirstAt,
-    DateTime LastAt,
-    long Events,
-    long Errors,
-    long Failures,
-    long Completed,
-    long Items,
-    byte[]? LoadTimes,
-    byte[]? SaveTimes,
-    byte[]? FrameSwitchTimes
-);
 
 /// <param name="Unfinished">Tasks that are to do, in work or returned.</param>
 /// <param name="HandedIn">Tasks that are submitted, accepted or skipped.</param>

@@ -5,13 +5,10 @@ using Pipeline.Sinks.Names;
 namespace Pipeline.Reporting.Attention;
 
 /// <summary>Reads a <see cref="TeamHistory"/> with a constant number of statements.</summary>
-sealed class TeamHistoryReader(NpgsqlDataSource database, NameStore names)
+sealed class TeamHistoryReader(NpgsqlDataSource database, WorkDayReader workDays, NameStore names)
 {
     /// <summary>Three of each weekday.</summary>
     public const int Days = 21;
-
-    /// <summary>Compiling these statements would take longer than running them. It ends with the batch.</summary>
-    const string NoJitSql = "SELECT set_config('jit', 'off', true)";
 
     public async Task<TeamHistory> ReadAsync(
         MetricsQuery query,
@@ -29,66 +26,64 @@ sealed class TeamHistoryReader(NpgsqlDataSource database, NameStore names)
         Dictionary<string, string> NamesOf(NamedKind kind) =>
             named.Where(n => n.Kind == kind).ToDictionary(n => n.Id, n => n.Name!);
 
-        await using var batch = database.CreateBatch();
-        batch.BatchCommands.Add(new NpgsqlBatchCommand(NoJitSql));
-        foreach (var statement in (Func<QuerySql, DateTime, string>[])[WorkSql, ProjectsSql, IdleTasksSql, VerdictsSql])
-        {
-            var sql = new QuerySql(query);
-            batch.BatchCommands.Add(sql.InBatch(statement(sql, now)));
-        }
-        await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
-        await reader.NextResultAsync(cancellationToken);
+        var work = workDays.ReadAsync(query, withHistograms: true, cancellationToken);
+        var tasks = ReadTasksAsync(query, now, cancellationToken);
+        await Task.WhenAll(work, tasks);
+        var (projects, idleTasks, verdicts) = await tasks;
         return new TeamHistory(
             now,
             zone,
             dayStarts,
-            await reader.ToListAsync<WorkDay>(cancellationToken),
-            await reader.ToListAsync<ProjectTaskCounts>(cancellationToken),
-            await reader.ToListAsync<IdleTasks>(cancellationToken),
-            await reader.ToListAsync<VerdictWeek>(cancellationToken),
+            (await work).FindAll(row => row.Events > 0),
+            projects,
+            idleTasks,
+            verdicts,
             NamesOf(NamedKind.Project),
             NamesOf(NamedKind.User)
         );
     }
 
-    /// <summary>The daily rollups don't help here, because they have no tool and their days are in UTC.</summary>
-    static string WorkSql(QuerySql sql, DateTime now) =>
-        $"""
-            SELECT m.project_id, m.user_id, r.* FROM pipeline.members m CROSS JOIN LATERAL (
-                SELECT tool, {sql.BucketOf("bucket")} AS day, min(first_at) AS first_at, max(last_at) AS last_at,
-                    sum(events::int) AS events,
-                    coalesce(sum(events::int) FILTER (WHERE event_type = {(int)EventType.Error}), 0) AS errors,
-                    coalesce(sum((events - succeeded)::int) FILTER (
-                        WHERE event_type IN ({EventType.Annotation:D}, {EventType.ToolEfficiency:D})), 0) AS failures,
-                    coalesce(sum(completed), 0) AS completed, coalesce(sum(items), 0) AS items,
-                    string_agg(load_times, '') AS load_times, string_agg(save_times, '') AS save_times,
-                    string_agg(frame_switch_times, '') AS frame_switch_times
-                FROM pipeline.activity a
-                WHERE a.tenant = m.tenant AND a.user_id = m.user_id AND a.project_id = m.project_id
-                    AND bucket >= {sql.Bind(sql.Query.Edges[0])} AND bucket < {sql.Bind(now)}
-                GROUP BY 1, 2 HAVING sum(events::int) > 0) AS r
-            WHERE {sql.Members()}
-            """;
+    async Task<(List<ProjectTaskCounts>, List<IdleTasks>, List<VerdictWeek>)> ReadTasksAsync(
+        MetricsQuery query,
+        DateTime now,
+        CancellationToken cancellationToken
+    )
+    {
+        await using var batch = database.CreateBatch();
+        foreach (var statement in (Func<QuerySql, DateTime, string>[])[ProjectsSql, IdleTasksSql, VerdictsSql])
+        {
+            var sql = new QuerySql(query);
+            batch.BatchCommands.Add(sql.InBatch(statement(sql, now)));
+        }
+        await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
+        return (
+            await reader.ToListAsync<ProjectTaskCounts>(cancellationToken),
+            await reader.ToListAsync<IdleTasks>(cancellationToken),
+            await reader.ToListAsync<VerdictWeek>(cancellationToken)
+        );
+    }
 
     static string ProjectsSql(QuerySql sql, DateTime now)
     {
-        var ofProject = $"tenant = {sql.Bind(sql.Query.Tenant)} AND project_id = p.project_id";
+        var ofProject = OfProject(sql);
         var verdicts = $"pipeline.task_outcomes WHERE {ofProject} AND judged_at < {sql.Bind(now)}";
         var paceFrom = sql.Bind(now.AddDays(-TaskChecks.PaceDays));
+        var (unchanged, changed) = TasksAt(sql, now);
+        static string Count(params TaskPhase[] states) =>
+            $"(sum(tasks) FILTER (WHERE state IN ({string.Join(", ", states.Select(s => (int)s))})))::bigint";
         return $"""
-            SELECT p.*, r.*, (SELECT min(judged_at) FROM {verdicts}) AS first_review_at,
+            SELECT p.id AS project_id, c.*, r.*, (SELECT min(judged_at) FROM {verdicts}) AS first_review_at,
+                greatest((SELECT max(since) FROM ({unchanged}) AS t), (SELECT max(since) FROM ({changed}) AS t))
+                    AS last_change_at,
                 EXISTS (SELECT FROM pipeline.task_steps WHERE {ofProject} AND action = {TaskAction.Create:D} OFFSET 0)
                     AS reports_creation,
                 (SELECT total_tasks::bigint FROM control.plans WHERE {ofProject}) AS planned,
                 (SELECT done_when FROM control.plans WHERE {ofProject})
-            FROM (
-                SELECT project_id, max(since) AS last_change_at,
-                    count(*) FILTER (WHERE state IN ({TaskPhase.ToDo:D}, {TaskPhase.InWork:D}, {TaskPhase.Returned:D}))
-                        AS unfinished,
-                    count(*) FILTER (WHERE state IN ({TaskPhase.Submitted:D}, {TaskPhase.Accepted:D}, {TaskPhase.Skipped:D}))
-                        AS handed_in,
-                    count(*) FILTER (WHERE state = {TaskPhase.Submitted:D}) AS waiting
-                FROM {TasksAt(sql, now)} GROUP BY 1) AS p
+            FROM {ProjectsWithTasks(sql)} CROSS JOIN LATERAL (
+                SELECT {Count(TaskPhase.ToDo, TaskPhase.InWork, TaskPhase.Returned)} AS unfinished,
+                    {Count(TaskPhase.Submitted, TaskPhase.Accepted, TaskPhase.Skipped)} AS handed_in,
+                    {Count(TaskPhase.Submitted)} AS waiting
+                FROM ({TaskCountSql.At(ofProject, sql.Bind(now))}) AS t HAVING sum(tasks) > 0) AS c
             CROSS JOIN LATERAL (
                 SELECT count(*) AS reviewed,
                     count(*) FILTER (WHERE judged_at - at > interval '{TaskChecks.WaitDays} days') AS reviewed_late
@@ -100,6 +95,7 @@ sealed class TeamHistoryReader(NpgsqlDataSource database, NameStore names)
     static string IdleTasksSql(QuerySql sql, DateTime now)
     {
         var stuckBefore = sql.Bind(now.AddDays(-TaskChecks.StuckDays));
+        var (unchanged, changed) = TasksAt(sql, now);
         return $"""
             SELECT project_id, state = {TaskPhase.Submitted:D} AS is_submitted, count(*),
                 count(*) FILTER (WHERE state = {TaskPhase.Returned:D}) AS returned,
@@ -107,7 +103,9 @@ sealed class TeamHistoryReader(NpgsqlDataSource database, NameStore names)
                 min(since) AS oldest_at, (array_agg(task_id ORDER BY since, task_id))[1:3] AS oldest_ids,
                 array_remove(array_agg(DISTINCT
                     CASE state WHEN {TaskPhase.Returned:D} THEN submitted_by ELSE user_id END), NULL) AS annotators
-            FROM {TasksAt(sql, now)}
+            FROM {ProjectsWithTasks(sql)} CROSS JOIN LATERAL (
+                {unchanged} AND state IN ({TaskPhase.InWork:D}, {TaskPhase.Submitted:D}, {TaskPhase.Returned:D})
+                UNION ALL {changed} OFFSET 0) AS t
             WHERE state = {TaskPhase.Submitted:D} AND since < {sql.Bind(now.AddDays(-TaskChecks.WaitDays))}
                 OR state IN ({TaskPhase.InWork:D}, {TaskPhase.Returned:D}) AND since < {stuckBefore} AND NOT EXISTS (
                     SELECT FROM pipeline.task_marks k
@@ -117,34 +115,54 @@ sealed class TeamHistoryReader(NpgsqlDataSource database, NameStore names)
             """;
     }
 
-    /// <summary>Each task with the state that it had at a time, as <c>t</c>.</summary>
-    static string TasksAt(QuerySql sql, DateTime time)
+    /// <summary>The selected projects that have tasks, as <c>p</c>. It skips through an index.</summary>
+    static string ProjectsWithTasks(QuerySql sql)
     {
-        var (at, selected) = (
-            sql.Bind(time),
-            $"s.tenant = {sql.Bind(sql.Query.Tenant)}{sql.AndProject("s.project_id")}"
-        );
+        var first = $"""
+            SELECT min(project_id) FROM pipeline.all_task_states
+            WHERE tenant = {sql.Bind(sql.Query.Tenant)}{sql.AndProject()}
+            """;
         return $"""
-            (SELECT tenant, project_id, task_id, state, since, user_id, submitted_by FROM pipeline.task_states s
-            WHERE {selected} AND since < {at}
-            UNION ALL
-            SELECT tenant, project_id, task_id, m.state, m.at, m.user_id, submitted_by
+            (WITH RECURSIVE projects (id) AS (
+                {first} UNION ALL SELECT ({first} AND project_id > id) FROM projects WHERE id IS NOT NULL
+            ) SELECT id FROM projects WHERE id IS NOT NULL) AS p
+            """;
+    }
+
+    static string OfProject(QuerySql sql) => $"tenant = {sql.Bind(sql.Query.Tenant)} AND project_id = p.id";
+
+    /// <summary>The tasks of project <c>p</c> with their state at a time, by whether they have changed since.</summary>
+    static (string Unchanged, string Changed) TasksAt(QuerySql sql, DateTime time)
+    {
+        var (at, ofProject) = (sql.Bind(time), OfProject(sql));
+        var unchanged = $"""
+            SELECT tenant, project_id, task_id, state, since, user_id, submitted_by FROM pipeline.task_states
+            WHERE {ofProject} AND since < {at}
+            """;
+        var changed = $"""
+            SELECT tenant, project_id, task_id, m.state, m.at AS since, m.user_id, submitted_by
             FROM pipeline.all_task_states s CROSS JOIN LATERAL (
                 SELECT state, at, user_id FROM pipeline.task_moves
                 WHERE (task_id, project_id, tenant, generation) = (s.task_id, s.project_id, s.tenant, s.generation)
                     AND at < {at}
                 ORDER BY n DESC LIMIT 1) AS m
-            WHERE {selected} AND since >= {at}) AS t
+            WHERE {ofProject} AND s.since >= {at}
             """;
+        return (unchanged, changed);
     }
 
+    /// <summary>OFFSET 0 makes PostgreSQL match the user id once for each group instead of each row.</summary>
     static string VerdictsSql(QuerySql sql, DateTime now) =>
         $"""
-            SELECT project_id, user_id, least(date_part('day', {sql.Bind(now)} - at)::int / 7, 2) AS week,
-                count(*)::int AS judged, (count(*) FILTER (WHERE outcome <> {TaskOutcome.Returned:D}))::int AS accepted
-            FROM pipeline.task_outcomes
-            WHERE tenant = {sql.Bind(sql.Query.Tenant)}{sql.AndProject()} AND {PeopleSql.Only("user_id")}
-                AND at >= {sql.Bind(now.AddDays(-7 * AcceptanceChecks.Weeks))} AND judged_at < {sql.Bind(now)}
-            GROUP BY 1, 2, 3
+            SELECT * FROM (
+                SELECT project_id, user_id,
+                    (at <= {sql.Bind(now.AddDays(-7))})::int + (at <= {sql.Bind(now.AddDays(-14))})::int AS week,
+                    count(*)::int AS judged,
+                    (count(*) FILTER (WHERE outcome <> {TaskOutcome.Returned:D}))::int AS accepted
+                FROM pipeline.task_outcomes
+                WHERE at >= {sql.Bind(now.AddDays(-7 * AcceptanceChecks.Weeks))} AND judged_at < {sql.Bind(now)}
+                    AND tenant = {sql.Bind(sql.Query.Tenant)}{sql.AndProject()}
+                GROUP BY 1, 2, 3 OFFSET 0) AS weeks
+            WHERE {PeopleSql.Only("user_id")}
             """;
 }

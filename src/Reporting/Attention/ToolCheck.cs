@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using MathNet.Numerics.Distributions;
 using MathNet.Numerics.Statistics;
+using Pipeline.Reporting.Queries;
 
 namespace Pipeline.Reporting.Attention;
 
@@ -131,9 +132,11 @@ static class ToolCheck
         foreach (var start in RecentStarts(history, rows.ByDay(row => CountOf(timesOf(row)))))
         {
             var affected = rows.FindAll(row => row.Day >= start && timesOf(row) is not null);
-            if (affected.Count == 0)
+            var recent = Merge(affected, timesOf);
+            // Merging the earlier days is most of the work, and a fast action can't be a finding.
+            if (!Percentiles.Any(x => recent.Count >= x.CountMin && Milliseconds(recent, x.P) >= SlowdownMinMs))
                 continue;
-            var (recent, earlier) = (Merge(affected, timesOf), Merge(rows.Where(row => row.Day < start), timesOf));
+            var earlier = Merge(rows.Where(row => row.Day < start), timesOf);
             foreach (var (p, factor, _) in Percentiles.Where(x => Math.Min(recent.Count, earlier.Count) >= x.CountMin))
             {
                 var (ms, usualMs) = (Milliseconds(recent, p), Milliseconds(earlier, p));

@@ -1,5 +1,6 @@
 using MathNet.Numerics.Distributions;
 using MathNet.Numerics.Statistics;
+using Pipeline.Reporting.Queries;
 
 namespace Pipeline.Reporting.Attention;
 

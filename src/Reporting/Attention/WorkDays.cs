@@ -1,5 +1,6 @@
 using MathNet.Numerics.Statistics;
 using Pipeline.Contracts.Ids;
+using Pipeline.Reporting.Queries;
 
 namespace Pipeline.Reporting.Attention;
 

@@ -60,6 +60,7 @@ static class PeopleEndpoints
         services
             .AddOnQueryPool<DirectoryReader>()
             .AddOnQueryPool<TimesheetReader>()
+            .AddOnQueryPool<WorkDayReader>()
             .AddOnQueryPool<PayableTimeReader>()
             .AddSingleton<PayReader>()
             .AddOnQueryPool<WorkloadReader>()

@@ -8,6 +8,7 @@ namespace Pipeline.Reporting.People;
 /// <summary>Adds projects, reviewing and payable time to each person's metrics, and omits empty buckets.</summary>
 sealed class TimesheetEntries(
     PeopleMetricsReader people,
+    WorkDayReader workDays,
     TimesheetReader timesheets,
     PayableTimeReader payableTime,
     MemberReader members,
@@ -25,34 +26,27 @@ sealed class TimesheetEntries(
     {
         query = await members.ResolveSpellingAsync(query, cancellationToken);
         string[] StoredIds(PersonRow row) => query.UserId is null ? [row.UserId] : query.UserIds;
-        await foreach (var page in people.PagesAsync(query, cancellationToken))
+        var timeAndTasks = query with { HasSessions = false, HasAllSums = false };
+        await foreach (var page in people.PagesAsync(timeAndTasks, cancellationToken))
         {
-            var payable = await payableTime.ReadAsync(
-                query with
-                {
-                    Users = [.. page.Rows.SelectMany(StoredIds).Distinct()],
-                },
-                cancellationToken
-            );
+            var ofPage = query with { Users = [.. page.Rows.SelectMany(StoredIds).Distinct()] };
+            var payable = await payableTime.ReadAsync(ofPage, cancellationToken);
+            var days = await workDays.ReadAsync(ofPage, withHistograms: false, cancellationToken);
+            var work = days.ToLookup(day => (query.UserId ?? day.UserId, day.Day));
+            IEnumerable<WorkDay> WorkOf(PersonRow row) => work[(row.UserId, row.Bucket)];
+            bool HasEvents(PersonRow row) => WorkOf(row).Any(day => day.Events > 0);
             decimal PayableSeconds(PersonRow row) => payable.SecondsOf(row.UserId, row.Bucket, row.Values);
-            var rows = page
-                .Rows.Where(r => r.Values.Events > 0 || r.Values.ActiveTimeS > 0 || PayableSeconds(r) > 0)
-                .ToList();
+            var rows = page.Rows.Where(r => HasEvents(r) || r.Values.ActiveTimeS > 0 || PayableSeconds(r) > 0).ToList();
             var users = rows.SelectMany(StoredIds).Distinct().ToArray();
-            var projects = await timesheets.ReadProjectsAsync(query, users, cancellationToken);
             var reviewing = await timesheets.ReadReviewSecondsAsync(query, users, cancellationToken);
             var projectNames = await names.ReadAsync(
                 query.Tenant,
                 NamedKind.Project,
-                projects.SelectMany(ids => ids),
+                days.Select(day => day.ProjectId).Distinct(),
                 cancellationToken
             );
             yield return from row in rows
-            let ids = StoredIds(row)
-                .SelectMany(id => projects[(id, row.Bucket)])
-                .Distinct()
-                .Order(StringComparer.Ordinal)
-                .ToList()
+            let ids = WorkOf(row).Select(day => day.ProjectId).Distinct().Order(StringComparer.Ordinal).ToList()
             select new TimesheetRow(
                 DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(query.Edges[row.Bucket], zone)),
                 row.UserId,
@@ -63,7 +57,7 @@ sealed class TimesheetEntries(
                 row.Values.TasksAccepted,
                 row.Values.TasksFixed,
                 row.Values.TasksReturned,
-                row.Values.AnnotationsCompleted,
+                HasEvents(row) ? WorkOf(row).Sum(day => day.Completed) : 0,
                 row.Values.TasksReviewed,
                 row.Values.ReviewsAccepted,
                 row.Values.ReviewsFixed,

@@ -3,24 +3,6 @@ using Pipeline.Reporting.Queries;
 
 namespace Pipeline.Reporting.Plans;
 
-/// <summary>The net change of a project's tasks on one day.</summary>
-/// <param name="Day">The index of the day, or -1 for everything before the first.</param>
-/// <param name="Tasks">New tasks minus deleted ones.</param>
-/// <param name="Closed">The change in tasks that are accepted or skipped.</param>
-/// <param name="Submitted">The change in tasks that are submitted and have no verdict.</param>
-/// <param name="ClosedDeleted">Accepted or skipped tasks that were deleted.</param>
-/// <param name="SubmittedDeleted">Submitted tasks that were deleted.</param>
-sealed record DayChange(
-    string ProjectId,
-    int Day,
-    long Tasks,
-    long Closed,
-    long Submitted,
-    long ClosedDeleted,
-    long SubmittedDeleted,
-    bool HasVerdicts
-);
-
 /// <summary>A project's plan, and its tasks day by day. The last day is today.</summary>
 /// <param name="ReportsCreation">Whether the tool reports tasks before someone starts them.</param>
 /// <param name="Done">The tasks that were done at the end of each day.</param>
@@ -42,16 +24,23 @@ sealed record ProjectHistory(
 /// <summary>Reads the progress of any number of projects with three statements.</summary>
 sealed class ProgressReader(NpgsqlDataSource database)
 {
+    const string OfProject = "tenant = $1 AND project_id = p.id";
+
     static readonly string Submitted = $"{(int)TaskPhase.Submitted}",
         Closed = $"{(int)TaskPhase.Accepted}, {(int)TaskPhase.Skipped}",
-        Judged = $"{(int)TaskPhase.Accepted}, {(int)TaskPhase.Returned}",
-        Deleted = $"{(int)TaskPhase.Deleted}";
+        Judged = $"{(int)TaskPhase.Accepted}, {(int)TaskPhase.Returned}";
+
+    /// <summary>The condition of the index <c>task_moves_closed</c>.</summary>
+    static readonly string ChangesClosed = $"(state IN ({Closed}) OR before IN ({Closed}))";
 
     /// <summary>A project that is requested by id is returned even if it is unknown.</summary>
     static readonly string ProjectsSql = $"""
         SELECT p.id, n.name, l.total_tasks, l.due_date, l.done_when, EXISTS (
             SELECT FROM pipeline.task_steps
-            WHERE tenant = $1 AND project_id = p.id AND action = {(int)TaskAction.Create} OFFSET 0) AS reports_creation
+            WHERE {OfProject} AND action = {(int)TaskAction.Create} OFFSET 0) AS reports_creation,
+            (SELECT width_bucket(min(at), $3) - 1 FROM pipeline.task_moves WHERE {OfProject} AND at < $4) AS first_day,
+            (SELECT max(at) FROM pipeline.task_moves WHERE {OfProject} AND at < $4 AND state IN ({Judged}))
+                IS NOT NULL AS has_verdicts
         FROM (
             SELECT project_id AS id FROM pipeline.members WHERE tenant = $1 AND $2::text IS NULL
             UNION SELECT project_id FROM control.plans WHERE tenant = $1 AND $2 IS NULL
@@ -60,19 +49,16 @@ sealed class ProgressReader(NpgsqlDataSource database)
         LEFT JOIN control.names n ON n.tenant = $1 AND n.kind = 'project' AND n.id = p.id
         """;
 
-    /// <summary>The tasks in a state are the sum of all moves, as in throughput. This reads only an index.</summary>
-    static readonly string ChangesSql = $"""
-        SELECT p.id AS project_id, d.* FROM unnest($2::text[]) AS p (id), LATERAL (
-            SELECT day, {Sum($"(before = 0)::int - (state = {Deleted})::int")} AS tasks,
-                {Sum($"(state IN ({Closed}))::int - (before IN ({Closed}))::int")} AS closed,
-                {Sum($"(state = {Submitted})::int - (before = {Submitted})::int")} AS submitted,
-                {Sum($"(state = {Deleted} AND before IN ({Closed}))::int")} AS closed_deleted,
-                {Sum($"(state = {Deleted} AND before = {Submitted})::int")} AS submitted_deleted,
-                bool_or(state IN ({Judged})) AS has_verdicts
-            FROM (
-                SELECT width_bucket(at, $3) - 1 AS day, coalesce(before, 0) AS before, state, count(*) AS moves
-                FROM pipeline.task_moves WHERE tenant = $1 AND project_id = p.id AND at < $4 GROUP BY 1, 2, 3) AS m
-            GROUP BY day) AS d
+    /// <summary>
+    /// Selects <see cref="TaskCount"/>: the totals, and the moves that can change whether a task is done. They must
+    /// come from one snapshot, because earlier totals are derived from both.
+    /// </summary>
+    static readonly string CountsSql = $"""
+        SELECT p.id AS project_id, c.* FROM unnest($2::text[]) AS p (id), LATERAL (
+            SELECT NULL::int AS day, NULL::int AS before, state, tasks FROM ({TaskCountSql.At(OfProject, "$4")}) AS t
+            UNION ALL {MovesSql(ChangesClosed)}
+            UNION ALL {MovesSql($"p.id = ANY ($5) AND {Submitted} IN (state, before) AND {ChangesClosed} IS NOT TRUE")}
+        ) AS c
         """;
 
     /// <summary>Tasks that got imported labels. They may count as done, but they aren't the team's pace.</summary>
@@ -94,28 +80,36 @@ sealed class ProgressReader(NpgsqlDataSource database)
         CancellationToken cancellationToken
     )
     {
-        Task<List<T>> QueryAsync<T>(string sql, IEnumerable<string> ids) =>
-            database.Command(sql, tenant, ids.ToArray(), days, until).ToListAsync<T>(cancellationToken);
-
-        var projects = await database.Command(ProjectsSql, tenant, projectId).ToListAsync<Project>(cancellationToken);
-        var changes = (await QueryAsync<DayChange>(ChangesSql, projects.Select(p => p.Id))).ToLookup(c => c.ProjectId);
-        var withoutReviews = projects.Where(p => !p.NeedsReview(changes[p.Id])).Select(p => p.Id);
-        var prefilled = (await QueryAsync<Prefilled>(PrefilledSql, withoutReviews)).ToLookup(p => p.ProjectId);
-        return projects.ConvertAll(p => Combine(p, [.. changes[p.Id]], prefilled[p.Id], days.Length));
+        var projects = await database
+            .Command(ProjectsSql, tenant, projectId, days, until)
+            .ToListAsync<Project>(cancellationToken);
+        var withoutReviews = projects.Where(p => !p.NeedsReview).Select(p => p.Id).ToArray();
+        var counts = await database
+            .Command(CountsSql, tenant, projects.Select(p => p.Id).ToArray(), days, until, withoutReviews)
+            .StreamAsync<TaskCount>(cancellationToken)
+            .ToLookupAsync(row => row.ProjectId, cancellationToken: cancellationToken);
+        var prefilled = await database
+            .Command(PrefilledSql, tenant, withoutReviews, days, until)
+            .StreamAsync<Prefilled>(cancellationToken)
+            .ToLookupAsync(row => row.ProjectId, cancellationToken: cancellationToken);
+        return projects.ConvertAll(p => Combine(p, [.. counts[p.Id]], prefilled[p.Id], days.Length));
     }
 
-    static ProjectHistory Combine(Project project, DayChange[] changes, IEnumerable<Prefilled> prefilled, int days)
+    static ProjectHistory Combine(Project project, TaskCount[] counts, IEnumerable<Prefilled> prefilled, int days)
     {
-        var needsReview = project.NeedsReview(changes);
+        var totals = Array.FindAll(counts, row => row.Day is null);
         var (done, finished) = (new long[days], new long[days]);
-        foreach (var change in changes)
+        Array.Fill(done, totals.Where(row => project.IsDone(row.State)).Sum(row => row.Tasks));
+        foreach (var moved in counts)
         {
-            var net = change.Closed + (needsReview ? 0 : change.Submitted);
-            for (var day = Math.Max(0, change.Day); day < days; day++)
-                done[day] += net;
+            if (moved.Day is not { } day || project.IsDone(moved.Before) == project.IsDone(moved.State))
+                continue;
+            var net = project.IsDone(moved.State) ? moved.Tasks : -moved.Tasks;
+            for (var earlier = 0; earlier < day; earlier++)
+                done[earlier] -= net;
             // Deleting a finished task doesn't slow the team down.
-            if (change.Day >= 0)
-                finished[change.Day] = net + change.ClosedDeleted + (needsReview ? 0 : change.SubmittedDeleted);
+            if (moved.State != TaskPhase.Deleted)
+                finished[day] += net;
         }
         foreach (var (_, day, count) in prefilled)
             finished[day] -= count;
@@ -124,16 +118,20 @@ sealed class ProgressReader(NpgsqlDataSource database)
             project.Name,
             new Plan(project.TotalTasks, project.DueDate, project.DoneWhen),
             project.ReportsCreation,
-            needsReview,
-            changes.Sum(c => c.Tasks),
-            changes.Sum(c => c.Submitted),
+            project.NeedsReview,
+            totals.Sum(row => row.Tasks),
+            totals.Single(row => row.State == TaskPhase.Submitted).Tasks,
             done,
             finished,
-            changes.Min(c => (int?)c.Day)
+            project.FirstDay
         );
     }
 
-    static string Sum(string perMove) => $"sum(moves * ({perMove}))::bigint";
+    static string MovesSql(string condition) =>
+        $"""
+            SELECT width_bucket(at, $3) - 1, before, state, count(*) FROM pipeline.task_moves
+            WHERE {OfProject} AND at >= $3[1] AND at < $4 AND {condition} GROUP BY 1, 2, 3
+            """;
 
     sealed record Project(
         string Id,
@@ -141,12 +139,19 @@ sealed class ProgressReader(NpgsqlDataSource database)
         int? TotalTasks,
         DateOnly? DueDate,
         string? DoneWhen,
-        bool ReportsCreation
+        bool ReportsCreation,
+        int? FirstDay,
+        bool HasVerdicts
     )
     {
-        public bool NeedsReview(IEnumerable<DayChange> changes) =>
-            Plan.NeedsReview(DoneWhen, changes.Any(c => c.HasVerdicts));
+        public bool NeedsReview => Plan.NeedsReview(DoneWhen, HasVerdicts);
+
+        public bool IsDone(TaskPhase? state) =>
+            state is TaskPhase.Accepted or TaskPhase.Skipped || (state == TaskPhase.Submitted && !NeedsReview);
     }
+
+    /// <summary>The moves between two states on a day. Without a day, the tasks in a state at the end.</summary>
+    sealed record TaskCount(string ProjectId, int? Day, TaskPhase? Before, TaskPhase State, long Tasks);
 
     sealed record Prefilled(string ProjectId, int Day, long Count);
 }

@@ -62,6 +62,9 @@ sealed record MetricsQuery(string Tenant, string? UserId, string? ProjectId)
     /// <summary>False leaves session time at 0. Active time alone takes less than half as long to read.</summary>
     public bool HasSessions { get; init; } = true;
 
+    /// <summary>False reads only time and the counts of submissions and reviews. All other sums are then 0.</summary>
+    public bool HasAllSums { get; init; } = true;
+
     /// <summary>Whether the result has time, which is not recorded by tool or annotation type.</summary>
     public bool HasTime =>
         Tool is null && AnnotationType is null && Split is not (MetricsSplit.Tool or MetricsSplit.AnnotationType);

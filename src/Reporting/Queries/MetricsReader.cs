@@ -40,7 +40,7 @@ sealed class MetricsReader(NpgsqlDataSource database)
     {
         var tasks = await ReadTaskSnapshotAsync(cancellationToken);
         await using var batch = database.CreateBatch();
-        AddStatements(batch, query, tasks.HasTasks);
+        AddStatements(batch, query, withTasks: tasks.HasTasks || !query.HasAllSums);
         return await ExecuteAsync(batch, query, cancellationToken) with { Tasks = tasks.Completeness };
     }
 
@@ -50,7 +50,8 @@ sealed class MetricsReader(NpgsqlDataSource database)
         batch.BatchCommands.Add(MetricsSql.Known(query));
         if (query.HasTime)
             batch.BatchCommands.Add(MetricsSql.Slots(query));
-        batch.BatchCommands.Add(MetricsSql.Work(query));
+        if (query.HasAllSums)
+            batch.BatchCommands.Add(MetricsSql.Work(query));
         foreach (var statement in withTasks ? TaskMetricsSql.Statements(query) : [])
             batch.BatchCommands.Add(statement);
     }

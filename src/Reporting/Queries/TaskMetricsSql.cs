@@ -14,7 +14,7 @@ static class TaskMetricsSql
         foreach (var statement in Counts(query))
             yield return statement;
         // A task's times count at its first submission. A time of 0 means that none was measured.
-        if (query.HasTime)
+        if (query.HasTime && query.HasAllSums)
             yield return Select(
                 query,
                 """

@@ -75,7 +75,10 @@ public sealed class AttentionStore : IAsyncDisposable
         string? projectId = null,
         string zone = "UTC"
     ) =>
-        new AttentionFinder(new TeamHistoryReader(_store!.Pool, Names), new ErrorMessageReader(_store.Pool)).FindAsync(
+        new AttentionFinder(
+            new TeamHistoryReader(_store!.Pool, new(_store.Pool), Names),
+            new ErrorMessageReader(_store.Pool)
+        ).FindAsync(
             MetricsQuery.For(tenant, null, projectId),
             now,
             TimeZoneInfo.FindSystemTimeZoneById(zone),

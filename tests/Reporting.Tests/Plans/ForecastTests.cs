@@ -232,6 +232,13 @@ public sealed class ForecastTests
     static Task MoveAsync(string project, string at, int tasks, TaskPhase? from, TaskPhase to, string user = "ann") =>
         SqlAsync(
             """
+            WITH old_states AS (
+                DELETE FROM rev_1.task_states WHERE project_id = $1 AND task_id IN (
+                    SELECT task_id FROM rev_1.task_states WHERE project_id = $1 AND state = $3 LIMIT $6)
+            ), new_states AS (
+                INSERT INTO rev_1.task_states (tenant, project_id, task_id, since, state, annotated_s, reviewed_s)
+                SELECT 'default', $1, gen_random_uuid(), $2::text::timestamptz, $4, 0, 0 FROM generate_series(1, $6)
+            )
             INSERT INTO rev_1.task_moves (tenant, project_id, task_id, n, at, before, state, user_id)
             SELECT 'default', $1, gen_random_uuid(), 0, $2::text::timestamptz, nullif($3, 0), $4, $5
             FROM generate_series(1, $6)
