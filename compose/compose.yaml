@@ -165,6 +165,7 @@ services:
       DOCKER_INFLUXDB_INIT_BUCKET: efficiency_events
       DOCKER_INFLUXDB_INIT_ADMIN_TOKEN_FILE: /secrets/influx
       INFLUXD_REPORTING_DISABLED: "true"
+      INFLUXD_PPROF_DISABLED: "true"
       # Hashing the stored tokens can't be undone, and a downgrade to 2.7 would then delete them.
       INFLUXD_USE_HASHED_TOKENS: "false"
     ports: ["127.0.0.1:${INFLUX_PORT:-8086}:8086"]

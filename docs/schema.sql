@@ -867,6 +867,19 @@ CREATE TABLE rev_1.changed_task_days (
     PRIMARY KEY (tenant, user_id, project_id, day)
 );
 CREATE INDEX changed_task_days_noted ON rev_1.changed_task_days (noted_at);
+CREATE INDEX changed_task_days_project ON rev_1.changed_task_days (tenant, project_id, day, user_id);
+
+-- The annotation tasks that must be rebuilt.
+CREATE TABLE rev_1.changed_tasks (
+    id uuid NOT NULL,
+    first_offset bigint NOT NULL,
+    roles_changed_at timestamp with time zone,
+    log_id integer NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    project_id text COLLATE "C" NOT NULL,
+    task_id text COLLATE "C" NOT NULL,
+    PRIMARY KEY (tenant, project_id, task_id, id)
+);
 
 -- Which duration limit applied from which offset.
 CREATE TABLE rev_1.counting_rules (
@@ -972,6 +985,7 @@ CREATE TABLE rev_1.followed_logs (
     log_id integer NOT NULL,
     next_offset bigint NOT NULL,
     rules smallint NOT NULL,
+    read_offset bigint,
     PRIMARY KEY (log_id),
     CHECK (rules >= 3)
 );
@@ -1196,6 +1210,7 @@ CREATE TABLE rev_1.task_times (
     project_id text COLLATE "C" NOT NULL,
     task_id text COLLATE "C" NOT NULL,
     generation integer NOT NULL DEFAULT 0,
+    reviewed_buckets bytea,
     PRIMARY KEY (tenant, user_id, project_id, day, task_id, generation)
 );
 CREATE INDEX task_times_task ON rev_1.task_times (task_id, project_id, tenant);
@@ -1274,6 +1289,15 @@ AS $function$
     SELECT CASE WHEN bin < 128 THEN bin ELSE (((bin % 64 + 64)::bigint << (bin / 64 - 1)) + ((1::bigint << (bin / 64 - 1)) - 1) / 2.0) END::double precision
 $function$;
 
+CREATE OR REPLACE FUNCTION rev_1.clear_read_offset()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    NEW.read_offset := NULL;
+    RETURN NEW;
+END $function$;
+
 CREATE OR REPLACE FUNCTION rev_1.compact_bins(entries bytea)
  RETURNS bytea
  LANGUAGE sql
@@ -1330,3 +1354,5 @@ CREATE OR REPLACE FUNCTION rev_1.add_bins(a bytea, b bytea)
  LANGUAGE sql
  IMMUTABLE PARALLEL SAFE
 RETURN CASE WHEN (a IS NULL) THEN b WHEN (b IS NULL) THEN a WHEN (length(a) < 24576) THEN (a || b) ELSE rev_1.compact_bins((a || b)) END;
+
+CREATE TRIGGER followed_logs_rewound BEFORE UPDATE OF next_offset ON rev_1.followed_logs FOR EACH ROW WHEN (new.next_offset <= old.next_offset) EXECUTE FUNCTION rev_1.clear_read_offset();

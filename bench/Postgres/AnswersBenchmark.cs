@@ -8,8 +8,8 @@ namespace Pipeline.Benchmarks.Postgres;
 /// </summary>
 static class AnswersBenchmark
 {
-    const int WarmUpRounds = 3,
-        Rounds = 7;
+    const int WarmUpRounds = 5,
+        Rounds = 11;
 
     const string RolledUpSql = """
         SELECT count(*) FROM pipeline.days_state

@@ -100,9 +100,6 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
     /// <summary>The event's bytes: the record's value without its envelopes.</summary>
     public ArraySegment<byte> Bytes { get; private set; }
 
-    /// <summary><see cref="Bytes"/> as an array, which is a copy if the record was read in place.</summary>
-    public byte[] Value => Bytes.AsArray() ?? [];
-
     /// <summary>The dead letter's message, if there is more to say than the fault's own sentence.</summary>
     public string? FaultMessage { get; private set; }
 

@@ -4,15 +4,10 @@ using Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 
 namespace Pipeline.Reporting.People;
 
-/// <summary>Reads what a timesheet shows besides the metrics, by person and bucket of a query.</summary>
+/// <summary>Reads a timesheet's reviewing time, by person and bucket of a query.</summary>
 sealed class TimesheetReader(NpgsqlDataSource database)
 {
     const string OfPeople = "tenant = $1 AND user_id = ANY ($2) AND ($3::text IS NULL OR project_id = $3)";
-
-    const string ProjectsSql = $"""
-        SELECT DISTINCT user_id, width_bucket(bucket, $6) - 1, project_id FROM pipeline.activity
-        WHERE {OfPeople} AND bucket >= $4 AND bucket < $5 ORDER BY project_id
-        """;
 
     const string ReviewDaysSql = $"""
         SELECT tenant, user_id, project_id, day, sum(reviewed_s) AS seconds,
@@ -20,19 +15,6 @@ sealed class TimesheetReader(NpgsqlDataSource database)
         FROM pipeline.task_times
         WHERE {OfPeople} AND day > $4 - interval '24 hours' AND day < $5 AND reviewed_s > 0 GROUP BY 1, 2, 3, 4
         """;
-
-    /// <returns>The ids of the projects in which each person has events, in byte order.</returns>
-    public async Task<ILookup<(string UserId, int Bucket), string>> ReadProjectsAsync(
-        MetricsQuery query,
-        string[] users,
-        CancellationToken cancellationToken
-    )
-    {
-        var command = Command(ProjectsSql, query, users);
-        command.Parameters.AddWithValue(query.Edges.ToArray());
-        var rows = await command.ToListAsync<(string UserId, int Bucket, string ProjectId)>(cancellationToken);
-        return rows.ToLookup(r => (r.UserId, r.Bucket), r => r.ProjectId);
-    }
 
     /// <summary>
     /// Reviewing time is stored by UTC day. A day that a bucket edge splits, as in other time zones, is read by
@@ -46,7 +28,9 @@ sealed class TimesheetReader(NpgsqlDataSource database)
     {
         var edges = query.Edges.ToArray();
         var splitDays = edges.Where(edge => edge != edge.Date).Select(edge => edge.Date).ToHashSet();
-        var days = await Command(ReviewDaysSql, query, users).ToListAsync<ReviewDay>(cancellationToken);
+        var days = await database
+            .Command(ReviewDaysSql, query.Tenant, users, query.ProjectId, edges[0], edges[^1])
+            .ToListAsync<ReviewDay>(cancellationToken);
         var seconds = new Dictionary<(string, int), long>();
         var withoutBuckets = new List<PersonDay>();
         foreach (var day in days)
@@ -83,9 +67,6 @@ sealed class TimesheetReader(NpgsqlDataSource database)
             seconds[key] = seconds.GetValueOrDefault(key) + amount;
         }
     }
-
-    NpgsqlCommand Command(string sql, MetricsQuery query, string[] users) =>
-        database.Command(sql, query.Tenant, users, query.ProjectId, query.Edges[0], query.Edges[^1]);
 
     sealed record ReviewDay(string Tenant, string UserId, string ProjectId, DateTime Day, long Seconds, byte[]? Buckets)
     {

@@ -1,5 +1,5 @@
 using Pipeline.Processors.Events;
-using Pipeline.Support;
+using Pipeline.Support.Samples;
 
 namespace Pipeline.Processors.Tests.Events;
 

@@ -9,20 +9,22 @@ static class RollupRows
     const string Days =
         "unnest($1::text[], $2::text[], $3::text[], $4::timestamptz[]) AS k (tenant, user_id, project_id, day)";
 
+    const string InDay = "a.bucket >= k.day AND a.bucket < k.day + interval '24 hours'";
+
     const string Delete = $"""
         DELETE FROM activity_days d USING {Days}
         WHERE (d.tenant, d.user_id, d.project_id, d.day) = (k.tenant, k.user_id, k.project_id, k.day)
         """;
 
     static readonly string Insert = $"""
-        INSERT INTO activity_days (tenant, user_id, project_id, day, {RollupColumns.Names}, work_slots, other_slots)
-        SELECT * FROM {Days} CROSS JOIN LATERAL (
+        INSERT INTO activity_days (tenant, user_id, project_id, day, {RollupColumns.Names}, work_slots, other_slots, tool_sums)
+        SELECT *, {ToolSums.Sql("activity", "k", InDay)} FROM {Days} CROSS JOIN LATERAL (
             SELECT {RollupColumns.Sums}, {SlotEntries("work")}, {SlotEntries("other")} FROM (
                 SELECT bucket, {RollupColumns.Sums}, bit_or(slots) FILTER (WHERE event_type <= 4) AS work,
                     bit_or(slots) FILTER (WHERE event_type > 4) AS other
                 FROM (SELECT bucket, event_type, slots, {RollupColumns.OfActivity} FROM activity a
                     WHERE a.tenant = k.tenant AND a.user_id = k.user_id AND a.project_id = k.project_id
-                        AND a.bucket >= k.day AND a.bucket < k.day + interval '24 hours' OFFSET 0) AS rows
+                        AND {InDay} OFFSET 0) AS rows
                 GROUP BY bucket) AS q
             HAVING count(*) > 0) AS sums
         """;
