@@ -118,6 +118,11 @@ sealed partial class Migrations(
                 .FirstOrDefaultAsync<string>(cancellationToken)
             ?? throw new UnfinishedRestoreException();
         await RunAsync(connection, $"CREATE SCHEMA IF NOT EXISTS {live}", cancellationToken);
+        // Queries lock a view before its table. If the views were locked last, a query that waits for an altered table
+        // would cause a deadlock, and the migration would have to build its indexes again.
+        var versions = await ReadAppliedAsync(connection, live, cancellationToken);
+        if (Files("Revision").Any(file => !versions.ContainsKey(file.Version)))
+            await RevisionViews.DropAsync(connection, live, cancellationToken);
         await ApplyFilesAsync(connection, live, "Revision", isLive: true, applied, cancellationToken);
         if (await RevisionViews.RemakeAsync(connection, live, isChanged: applied.Count > 0, cancellationToken))
         {

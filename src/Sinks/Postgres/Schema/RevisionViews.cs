@@ -22,17 +22,23 @@ static partial class RevisionViews
         var known = await Migrations.ReadAppliedAsync(connection, "pipeline", cancellationToken);
         if (!isChanged && known.TryGetValue(0, out var sha256) && sha256 == Migrations.Sha256(sql))
             return false;
+        await DropAsync(connection, live, cancellationToken);
+        await Migrations.RunAsync(connection, sql, cancellationToken);
+        await RecordAsync(connection, sql, cancellationToken);
+        return true;
+    }
+
+    /// <summary>Queries of the views wait from here until the transaction ends.</summary>
+    public static async Task DropAsync(NpgsqlConnection connection, string live, CancellationToken cancellationToken)
+    {
         // Drop only our own views, without CASCADE. This keeps the schema's privileges, and a user's view that depends
         // on ours causes an error instead of being dropped.
-        var names = ViewName().Matches(sql).Select(m => m.Groups[1].Value).Reverse();
+        var names = ViewName().Matches(Text(live)).Select(m => m.Groups[1].Value).Reverse();
         await Migrations.RunAsync(
             connection,
             $"CREATE SCHEMA IF NOT EXISTS pipeline; SET LOCAL search_path = pipeline, pg_catalog; DROP VIEW IF EXISTS {string.Join(", ", names)}",
             cancellationToken
         );
-        await Migrations.RunAsync(connection, sql, cancellationToken);
-        await RecordAsync(connection, sql, cancellationToken);
-        return true;
     }
 
     /// <summary>

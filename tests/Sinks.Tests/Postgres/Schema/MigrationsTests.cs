@@ -173,6 +173,28 @@ public sealed class MigrationsTests
     }
 
     [Fact]
+    public async Task A_migration_locks_the_views_before_the_tables_as_queries_do()
+    {
+        await using var store = await Store.MigratedAsync();
+        await store.ExecuteAsync(
+            "DROP INDEX rev_1.members_user; DELETE FROM control.migrations WHERE schema = 'rev_1' AND version = 38"
+        );
+        await using var writer = await store.Sessions.OpenConnectionAsync(Stop);
+        await using var writing = await writer.BeginTransactionAsync(Stop);
+        await using (var block = new Npgsql.NpgsqlCommand("LOCK rev_1.members IN ROW EXCLUSIVE MODE", writer))
+            await block.ExecuteNonQueryAsync(Stop);
+        var applying = new Migrations(store.Pool, lockTimeout: TimeSpan.FromMinutes(5)).ApplyAsync(Stop);
+        const string ViewLocks = """
+            pg_locks WHERE relation = 'pipeline.activity'::regclass AND mode = 'AccessExclusiveLock'
+                AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+            """;
+
+        await Until.DoneAsync("the view is locked", () => store.CountAsync(ViewLocks), locks => locks == 1);
+        await writing.CommitAsync(Stop);
+        Assert.Contains("rev_1/0038_members_by_user.sql", await applying);
+    }
+
+    [Fact]
     public async Task Other_revisions_are_migrated_too()
     {
         await using var store = await Store.MigratedAsync();
