@@ -55,7 +55,8 @@ sealed class WorkDayReader(NpgsqlDataSource database)
             }
             work.Add(sums, withHistograms);
         }
-        return [.. days.Values];
+        // A fixed order keeps ties in reports from depending on which days are rolled up.
+        return [.. days.Values.OrderBy(d => d.Tool, StringComparer.Ordinal).ThenBy(d => d.Day)];
     }
 
     /// <summary>
@@ -82,7 +83,7 @@ sealed class WorkDayReader(NpgsqlDataSource database)
                 WHERE {ofMember} AND day <> ALL (ARRAY({changedDays}))
                 UNION ALL SELECT {computedDay} FROM ({changedDays}) AS d
                 UNION ALL SELECT {Computed($"greatest({from}, {rolledUpBefore})", to)}) AS parts) AS tool_sums
-            FROM pipeline.members m WHERE {sql.Members()}{sql.AndUser("m.user_id")}
+            FROM pipeline.members m WHERE {sql.Members()}{sql.AndUser("m.user_id")} ORDER BY 1, 2
             """;
     }
 }

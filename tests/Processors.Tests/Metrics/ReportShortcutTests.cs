@@ -20,6 +20,26 @@ public sealed class ReportShortcutTests
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(AgreementTests.Seed, 3)];
 
+    [Fact]
+    public async Task Erasing_a_later_range_keeps_the_work_whose_events_have_expired()
+    {
+        var august = new DateTime(2026, 8, 1, 0, 0, 0, DateTimeKind.Utc);
+        await using var store = await MetricsStore.CreateAsync();
+        await store.WriteAsync(TeamQuarter.Of(1, days: 2), _ => 0, () => 400);
+        var query = new MetricsQuery(Topics.DefaultTenant, "5", null) { Edges = [august.AddMonths(-1), august] };
+        async Task<long> EventsAsync() =>
+            (await new WorkDayReader(store.Pool).ReadAsync(query, false, TestContext.Current.CancellationToken)).Sum(
+                d => d.Events
+            );
+        var events = await EventsAsync();
+
+        await store.DropWeeksAsync(august);
+        await store.EraseAsync("5", august.AddDays(10), august.AddDays(11));
+
+        Assert.True(events > 0);
+        Assert.Equal(events, await EventsAsync());
+    }
+
     [Theory]
     [MemberData(nameof(Seeds))]
     public async Task Work_by_tool_and_local_day_is_the_same_in_every_state_of_the_rollup(int seed)

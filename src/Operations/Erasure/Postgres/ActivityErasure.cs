@@ -35,11 +35,14 @@ sealed class ActivityErasure(
         return rows;
     }
 
-    /// <summary>Removes the user from the projects in which none of their events remain.</summary>
+    /// <summary>Removes the user from the projects in which none of their events remain, as rows or in aggregates.</summary>
     public Task<int> DeleteMembersAsync(CancellationToken cancellationToken) =>
         session
             .Command(
-                "DELETE FROM members WHERE tenant = $1 AND user_id = $2 AND project_id <> ALL ($3)",
+                """
+                DELETE FROM members m WHERE tenant = $1 AND user_id = $2 AND project_id <> ALL ($3) AND NOT EXISTS (
+                    SELECT FROM activity a WHERE (a.tenant, a.user_id, a.project_id) = ($1, $2, m.project_id) AND events > 0)
+                """,
                 request.Tenant,
                 request.UserId,
                 scan.KeptProjects.ToArray()
