@@ -14,7 +14,7 @@ sealed class InfluxProgress(HttpClient http, long writtenBefore) : IDisposable
         return new InfluxProgress(http, await ReadWrittenAsync(http));
     }
 
-    /// <returns>Points per second, from the last poll that found none until the first that found all.</returns>
+    /// <returns>Points per second, from the first poll that found any until the first that found all.</returns>
     public async Task<double> MeasureRateAsync(int count, HostProcess? writer = null)
     {
         var (clock, progress) = (Stopwatch.StartNew(), new Progress());
@@ -29,7 +29,8 @@ sealed class InfluxProgress(HttpClient http, long writtenBefore) : IDisposable
             var remainingMs = written == 0 ? 0 : clock.ElapsedMilliseconds * (count - written) / written;
             await Task.Delay((int)Math.Clamp(remainingMs / 3, 50, 500));
         }
-        return count / clock.Elapsed.TotalSeconds;
+        progress.Note(count);
+        return progress.Rate;
     }
 
     static async Task<long> ReadWrittenAsync(HttpClient http) =>

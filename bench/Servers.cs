@@ -21,7 +21,7 @@ sealed class Servers
     public bool InfluxV2 { get; } = Environment.GetEnvironmentVariable("PIPELINE_TEST_INFLUX_API") != "v1";
     public string Repository { get; init; } = Required("PIPELINE_REPO");
 
-    /// <summary>Another clone, built, whose events-postgres is measured in turns with ours; null for none.</summary>
+    /// <summary>Another clone, built, which is measured in turns with ours; null for none.</summary>
     public string? Before { get; init; }
 
     public string? Toolbox { get; } =

@@ -116,7 +116,8 @@ sealed class RecordPoller : IRecordSource, IDisposable
                 return;
             _consumer.Resume([worker.Partition]);
             // If all of a broker's partitions were paused, librdkafka's thread for that broker sleeps for up to a
-            // second. Resuming doesn't wake it, but seeking does.
+            // second. Resuming doesn't wake it, but seeking does. A seek clears the leader epoch, so it is
+            // OverlapCheck and the verifier that detect a truncated partition, and not the client.
             Seek(worker, worker.Fetch.Position);
         });
 
