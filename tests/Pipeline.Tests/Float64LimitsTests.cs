@@ -109,14 +109,17 @@ public sealed class Float64LimitsTests
             for (var i = 0; i < 4; i++)
                 Assert.Equal(200, (await PostAsync(ingest.Url, "algorithm=max", new byte[8000])).Status);
         }
-        await NothingHeldAsync(engines[0]);
+        await Task.WhenAll(engines.Select(NothingHeldAsync));
 
         using var cut = await RawHttp.BeginAsync(
             ingest.Url,
             $"{Analyze}?algorithm=max",
-            $"{Float64}Content-Length: 1000000",
-            new byte[500_000]
+            $"{Float64}Content-Length: 1000000\r\nExpect: 100-continue",
+            default
         );
+        // Ingest asks for the body once an engine has accepted it. Until then, it would try the other engine.
+        Assert.StartsWith("HTTP/1.1 100", await cut.ReadAsync("\r\n\r\n"), StringComparison.Ordinal);
+        await cut.SendAsync(new byte[500_000]);
         var taken = await Until.TrueAsync(
             "one of them reads it",
             TimeSpan.FromSeconds(30),
