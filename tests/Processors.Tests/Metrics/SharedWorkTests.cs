@@ -1,13 +1,14 @@
 using System.Text;
-using Microsoft.Extensions.Logging.Abstractions;
 using Pipeline.Contracts;
 using Pipeline.Hosting;
 using Pipeline.Oracle;
 using Pipeline.Reporting.People;
 using Pipeline.Reporting.Queries;
+using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Queues;
+using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Metrics;
@@ -23,6 +24,7 @@ public sealed class SharedWorkTests
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     readonly Random _random = new(AgreementTests.Seed);
+    readonly CollectingLog<TaskFollowerWorker> _log = new();
 
     [Fact]
     public async Task Followers_and_rollups_that_race_and_crash_agree_with_the_oracle()
@@ -176,24 +178,61 @@ public sealed class SharedWorkTests
     {
         var trace = Projects(days: 2, "z");
         await using var store = await StoreAsync(trace);
-        await store.Database.RowsAsync(
-            "INSERT INTO rev_1.changed_task_days SELECT '2026-01-01Z', now(), 'default', n, n % 9 FROM generate_series(1, 4000) n",
-            _ => 0
-        );
-        using var worker = new TaskFollowerWorker(
-            TimeSpan.Zero,
-            store.Work,
-            (_, _, _) => Task.FromResult<IReadOnlyList<string>>([]),
-            new LiveWork(TimeProvider.System),
-            new Failpoints(),
-            // This clock stands still, so the worker gets no further than its first pause.
-            new ManualClock(DateTimeOffset.UnixEpoch),
-            NullLogger<TaskFollowerWorker>.Instance
-        );
-        await worker.StartAsync(Stop);
-        await Until.DoneAsync("no day is queued", () => CountAsync(store, "changed_task_days"), days => days == 0);
+        await QueueDaysAsync(store, "rev_1", 4000);
+        // This clock stands still, so the worker gets no further than its first pause.
+        using var worker = await StartWorkerAsync(store.Work, new ManualClock(DateTimeOffset.UnixEpoch));
+        await Until.DoneAsync("no day is queued", () => QueuedDaysAsync(store, "rev_1"), days => days == 0);
         await worker.StopAsync(Stop);
         await AssertFinalAsync(store, trace);
+    }
+
+    [Fact]
+    public async Task The_worker_catches_up_without_a_connection_for_a_second_follower()
+    {
+        var trace = Projects(days: 2, "z");
+        await using var store = await StoreAsync(trace);
+        await QueueDaysAsync(store, "rev_1", 8000);
+        await AddRevisionAsync(store, "rev_2");
+        var settings = new PostgresOptions { ConnectionString = store.Database.Uri }.Build("one-connection");
+        (settings.MaxPoolSize, settings.Timeout, settings.NoResetOnClose) = (1, 5, false);
+        await using var single = TestDatabase.CreateDataSource(settings);
+        var clock = new ManualClock(DateTimeOffset.UnixEpoch);
+        using var worker = await StartWorkerAsync(new WorkSessions(single, SchemaReady.Now), clock, "rev_2");
+        await Until.TrueAsync("the failure is logged", TimeSpan.FromSeconds(60), () =>
+            _log.Lines.Any(line => line.Contains("failed"))
+        );
+        Assert.True(await QueuedDaysAsync(store, "rev_1") > 0);
+
+        // Only a run that succeeds reaches the replay.
+        await QueueDaysAsync(store, "rev_2", 1);
+        await DrainAsync(store, "rev_2", clock);
+        await DrainAsync(store, "rev_1", clock);
+        await worker.StopAsync(Stop);
+        await AssertFinalAsync(store, trace);
+    }
+
+    [Fact]
+    public async Task The_worker_skips_a_locked_replay_and_finishes_it_later()
+    {
+        var trace = Projects(days: 2, "z");
+        await using var store = await StoreAsync(trace);
+        string[] replays = ["rev_2", "rev_3"];
+        foreach (var replay in replays)
+        {
+            await AddRevisionAsync(store, replay);
+            await QueueDaysAsync(store, replay, 1);
+        }
+        await using var locked = await store.Database.LockAsync("rev_2.offsets");
+        var clock = new ManualClock(DateTimeOffset.UnixEpoch);
+        using var worker = await StartWorkerAsync(store.Work, clock, replays);
+        await DrainAsync(store, "rev_3", clock);
+
+        await AssertFinalAsync(store, trace);
+        Assert.Equal(1, await QueuedDaysAsync(store, "rev_2"));
+        Assert.Contains(_log.Lines, line => line.Contains("rev_2"));
+        await locked.DisposeAsync();
+        await DrainAsync(store, "rev_2", clock);
+        await worker.StopAsync(Stop);
     }
 
     [Fact]
@@ -257,6 +296,51 @@ public sealed class SharedWorkTests
         await store.WriteAsync(trace, _ => _random.Next(partitions), () => 400, follows: false);
         return store;
     }
+
+    async Task<TaskFollowerWorker> StartWorkerAsync(WorkSessions sessions, ManualClock clock, params string[] replays)
+    {
+        var worker = new TaskFollowerWorker(
+            TimeSpan.Zero,
+            sessions,
+            (_, _, _) => Task.FromResult<IReadOnlyList<string>>(replays),
+            new LiveWork(TimeProvider.System),
+            new Failpoints(),
+            clock,
+            _log
+        );
+        await worker.StartAsync(Stop);
+        return worker;
+    }
+
+    static async Task AddRevisionAsync(MetricsStore store, string revision)
+    {
+        await using var session = await store.Work.OpenAsync(Stop);
+        await Migrations.AddRevisionAsync(session, revision, Stop);
+    }
+
+    static async Task QueueDaysAsync(MetricsStore store, string revision, int count) =>
+        await store.Database.RowsAsync(
+            $"""
+            INSERT INTO {revision}.changed_task_days
+            SELECT '2026-01-01Z', now(), 'default', n, n % 9 FROM generate_series(1, {count}) n
+            """,
+            _ => 0
+        );
+
+    static Task<long> QueuedDaysAsync(MetricsStore store, string revision) =>
+        store.Database.ValueAsync<long>($"SELECT count(*) FROM {revision}.changed_task_days");
+
+    /// <summary>Skips the worker's pauses until it has processed every queued day.</summary>
+    static async Task DrainAsync(MetricsStore store, string revision, ManualClock clock) =>
+        await Until.DoneAsync(
+            "no day is queued",
+            () =>
+            {
+                clock.Advance(TimeSpan.FromSeconds(10));
+                return QueuedDaysAsync(store, revision);
+            },
+            days => days == 0
+        );
 
     static Task<long> CountAsync(MetricsStore store, string rows) =>
         store.Database.ValueAsync<long>($"SELECT count(*) FROM rev_1.{rows}");

@@ -60,11 +60,7 @@ sealed partial class TaskFollowerWorker(
                 LogState(Logger, isCaughtUp ? "up to date" : "catching up on older events");
             (_isCaughtUp, _isReplayBehind) = (isCaughtUp, false);
             foreach (var replay in await replays(_session, long.MaxValue, cancellationToken))
-                _isReplayBehind |= !(await _follower.PassAsync(timesInterval, cancellationToken, replay)).IsCaughtUp;
-        }
-        catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.LockNotAvailable)
-        {
-            // Only a replay's pass has a lock timeout. The next run continues it.
+                _isReplayBehind |= await FollowReplayAsync(_follower, replay, cancellationToken);
         }
         catch
         {
@@ -72,6 +68,20 @@ sealed partial class TaskFollowerWorker(
             _isCaughtUp = true;
             await FinishAsync();
             throw;
+        }
+    }
+
+    /// <returns>True if the next pass should start at once.</returns>
+    async Task<bool> FollowReplayAsync(TaskFollower follower, string replay, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return !(await follower.PassAsync(timesInterval, cancellationToken, replay)).IsCaughtUp;
+        }
+        catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.LockNotAvailable)
+        {
+            LogReplayLocked(Logger, replay);
+            return false;
         }
     }
 
@@ -96,6 +106,9 @@ sealed partial class TaskFollowerWorker(
 
     [LoggerMessage(77, LogLevel.Information, "Annotation tasks are {State}")]
     static partial void LogState(ILogger log, string state);
+
+    [LoggerMessage(491, LogLevel.Debug, "{Revision} is locked. Its annotation tasks will be updated later.")]
+    static partial void LogReplayLocked(ILogger log, string revision);
 }
 
 static class TaskFollowerServices
