@@ -24,7 +24,8 @@ sealed class RecordChunk(string topic, Partition partition)
 
     public void Release()
     {
-        Pool.Return(Bytes);
+        // Code that kept a segment by mistake then reads zeros, so its tests fail even if the array is not reused.
+        Pool.Return(Bytes, clearArray: true);
         _bytes = null;
     }
 

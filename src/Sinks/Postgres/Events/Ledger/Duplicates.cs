@@ -72,14 +72,14 @@ sealed class Duplicates
             if (!_known.TryGetValue(row.Key, out var known))
                 (row.IsErased ? dropped : fresh).Add(row);
             else
-                (SaysTheSame(row, known.Digest, known.Value) ? repeated : conflicting).Add(row);
+                (SaysTheSame(row, known.Digest, known.Value.AsSegment()) ? repeated : conflicting).Add(row);
         }
         foreach (var row in _repeats)
         {
             var first = _firsts[row.Key];
             var isSame = _known.TryGetValue(row.Key, out var known)
-                ? SaysTheSame(row, known.Digest, known.Value)
-                : SaysTheSame(row, first.Digest, first.IsErased || first.IsRedacted ? null : first.Value.AsArray());
+                ? SaysTheSame(row, known.Digest, known.Value.AsSegment())
+                : SaysTheSame(row, first.Digest, first.IsErased || first.IsRedacted ? default : first.Value);
             (isSame ? repeated : conflicting).Add(row);
         }
         // A replay knows the ids of erased events from the start. That doesn't make their records duplicates.
@@ -93,12 +93,12 @@ sealed class Duplicates
     /// row is gone, if a tombstone covers the event (a dead letter would keep erased data), or if the event was
     /// imported (the other tool's id alone identifies it).
     /// </summary>
-    static bool SaysTheSame(EventRow row, ReadOnlySpan<byte> digest, byte[]? value) =>
+    static bool SaysTheSame(EventRow row, ReadOnlySpan<byte> digest, ArraySegment<byte> value) =>
         row.IsErased
         || Same(digest, row.Digest)
-        || value is null
+        || value.Array is null
         || EventIdentity.IsOfSource(row.EventId)
-        || JsonContent.Same(value, [.. row.Value]);
+        || JsonContent.Same([.. value], [.. row.Value]);
 
     static bool Same(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b) => a.SequenceEqual(b);
 }
