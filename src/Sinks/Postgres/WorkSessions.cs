@@ -32,16 +32,21 @@ sealed class WorkSessions(NpgsqlDataSource sessions, SchemaReady schema)
     public Task<NpgsqlConnection?> TryJoinAsync(string work, string settings, CancellationToken cancellationToken) =>
         TryLockAsync("pg_try_advisory_lock_shared", work, settings, cancellationToken);
 
-    async Task<NpgsqlConnection?> TryLockAsync(string function, string work, string settings, CancellationToken stop)
+    async Task<NpgsqlConnection?> TryLockAsync(
+        string function,
+        string work,
+        string settings,
+        CancellationToken cancellationToken
+    )
     {
-        var session = await OpenAsync(stop);
+        var session = await OpenAsync(cancellationToken);
         try
         {
             await using var command = new NpgsqlCommand(
                 $"{settings}SELECT {function}(hashtextextended('pipeline.{work}', 0))",
                 session
             );
-            if ((bool)(await command.ExecuteScalarAsync(stop))!)
+            if ((bool)(await command.ExecuteScalarAsync(cancellationToken))!)
                 return session;
         }
         catch

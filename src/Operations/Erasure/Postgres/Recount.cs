@@ -5,6 +5,7 @@ using Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
 using Pipeline.Sinks.Postgres.Events.Subjects;
+using Pipeline.Sinks.Postgres.Queues;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Erasure.Postgres;
@@ -26,10 +27,7 @@ sealed record Removal(
 sealed class Recount(NpgsqlConnection session)
 {
     /// <summary>Writers wait for this lock, so the queries that run under it must use indexes.</summary>
-    public const string LockOffsets = """
-        SET LOCAL jit = off; SET LOCAL enable_seqscan = off; SET LOCAL enable_hashjoin = off;
-        SET LOCAL enable_mergejoin = off; LOCK TABLE offsets IN EXCLUSIVE MODE
-        """;
+    public const string LockOffsets = $"{BackgroundTransaction.UseIndexes}; LOCK TABLE offsets IN EXCLUSIVE MODE";
 
     const int TasksPerStatement = 2000;
 

@@ -1,3 +1,4 @@
+using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
 using Pipeline.Sinks.Redaction;
@@ -39,7 +40,7 @@ static class RollupErasure
                 .RunAsync(cancellationToken);
             deleted.Clear();
         }
-        var days = deleted.ConvertAll(d => (tenant, userId, d.ProjectId, d.Day));
+        var days = deleted.ConvertAll(d => new PersonDay(new(tenant, userId, d.ProjectId), d.Day));
         foreach (
             var mark in (NpgsqlBatchCommand?[])[ChangedDays.Record(days), ChangedDays.Record(buckets, notedBefore)]
         )

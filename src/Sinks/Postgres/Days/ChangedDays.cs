@@ -34,23 +34,14 @@ static class ChangedDays
         return Record([
             .. buckets
                 .Keys.Where(k => k.BucketUs < beforeUs)
-                .Select(k =>
-                    (k.Tenant, k.UserId, k.ProjectId, EventStatements.Time(ActivityBuckets.FloorTo(k.BucketUs, DayUs)))
-                )
+                .Select(k => new PersonDay(
+                    new(k.Tenant, k.UserId, k.ProjectId),
+                    EventStatements.Time(ActivityBuckets.FloorTo(k.BucketUs, DayUs))
+                ))
                 .Distinct(),
         ]);
     }
 
-    public static NpgsqlBatchCommand? Record(
-        IReadOnlyCollection<(string Tenant, string UserId, string ProjectId, DateTime Day)> days
-    ) =>
-        days.Count == 0
-            ? null
-            : SqlCommands.InBatch(
-                Insert,
-                days.Select(d => d.Tenant).ToArray(),
-                days.Select(d => d.UserId).ToArray(),
-                days.Select(d => d.ProjectId).ToArray(),
-                days.Select(d => d.Day).ToArray()
-            );
+    public static NpgsqlBatchCommand? Record(IReadOnlyCollection<PersonDay> days) =>
+        days.Count == 0 ? null : SqlCommands.InBatch(Insert, PersonDay.ToArrays(days));
 }

@@ -9,14 +9,16 @@ static class BackgroundTransaction
     public const string SessionSettings = "SET idle_in_transaction_session_timeout = '5s'; ";
 
     /// <summary>
-    /// The lock blocks erasures and undos, which lock this table exclusively, but not batches. The settings force index
-    /// scans whatever the table statistics say. A plan that still needs a full scan then looks so expensive that
-    /// PostgreSQL would spend longer on JIT compilation than on running it.
+    /// Forces index scans whatever the table statistics say. A plan that still needs a full scan then looks so
+    /// expensive that PostgreSQL would spend longer on JIT compilation than on running it.
     /// </summary>
-    const string Begin = """
+    public const string UseIndexes = """
         SET LOCAL jit = off; SET LOCAL enable_seqscan = off; SET LOCAL enable_hashjoin = off;
-        SET LOCAL enable_mergejoin = off; LOCK TABLE offsets IN ROW EXCLUSIVE MODE
+        SET LOCAL enable_mergejoin = off
         """;
+
+    /// <summary>The lock blocks erasures and undos, which lock this table exclusively, but not batches.</summary>
+    const string Begin = $"{UseIndexes}; LOCK TABLE offsets IN ROW EXCLUSIVE MODE";
 
     /// <summary>
     /// An SQL condition that claims a piece of work in the current revision until the transaction ends. It is false if
