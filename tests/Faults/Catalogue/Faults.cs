@@ -22,6 +22,7 @@ static class Faults
             new RebalanceStorm(),
             new SlowerThanThePollInterval(),
             new BrokerKilled(),
+            new BrokerKilledWhilePaused(),
             new LeaderLost("leader killed, three brokers", inOrder: false),
             new LeaderLost("leader stopped in order, three brokers", inOrder: true),
             new LeaderLost("leader killed of a topic that was made with one of three brokers down", inOrder: false)

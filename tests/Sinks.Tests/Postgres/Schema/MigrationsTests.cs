@@ -207,6 +207,28 @@ public sealed class MigrationsTests
     }
 
     [Fact]
+    public async Task People_whose_rolled_up_work_still_counts_become_members_again()
+    {
+        await using var store = await Store.MigratedAsync();
+        await store.RevisionBeforeAsync("rev_2", "0059");
+        var otherSums = string.Join(", ", Enumerable.Repeat(0, 21));
+        await store.ExecuteAsync(
+            $"""
+            INSERT INTO rev_2.activity_days SELECT '2024-01-01Z', NULL, events, {otherSums}, 'default', id, 'p'
+            FROM (VALUES ('member', 1), ('lost', 1), ('no events', 0), ('undone', 1)) AS v (id, events);
+            INSERT INTO rev_2.members (tenant, project_id, user_id) VALUES ('default', 'p', 'member');
+            INSERT INTO rev_2.changed_days VALUES ('2024-01-01Z', 'default', 'undone', 'p')
+            """
+        );
+        await new Migrations(store.Pool).ApplyAsync(Stop);
+
+        Assert.Equal(
+            ["lost", "member"],
+            await store.Database.RowsAsync("SELECT user_id FROM rev_2.members ORDER BY 1", row => row.GetString(0))
+        );
+    }
+
+    [Fact]
     public async Task Objects_and_tasks_from_before_subject_keys_are_found_by_key()
     {
         await using var store = await Store.MigratedAsync();
