@@ -22,6 +22,7 @@ using Pipeline.Operations.Audit;
 using Pipeline.Operations.Keys;
 using Pipeline.Reporting;
 using Pipeline.Reporting.Calendar;
+using Pipeline.Reporting.Labels;
 using Pipeline.Reporting.Pay;
 using Pipeline.Reporting.Plans;
 using Pipeline.Reporting.Team;
@@ -88,6 +89,7 @@ static class IngestEndpoints
         audited.MapTeam();
         audited.MapPay();
         audited.MapCalendar();
+        audited.MapLabelSettings();
         audited.MapUploads(ActivatorUtilities.CreateInstance<ReadAuditFilter>(services));
         // Without keys, anyone could create a key that becomes valid when keys are turned on.
         if (services.GetRequiredService<AuthOptions>().IsOn)

@@ -4,6 +4,7 @@ using Npgsql;
 using Pipeline.Analysis;
 using Pipeline.Analysis.Grpc;
 using Pipeline.Analysis.Http;
+using Pipeline.Analysis.Labels.Projects;
 using Pipeline.Analysis.Schedules;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
@@ -147,7 +148,7 @@ static class ProcessorsHost
             builder.TakeLargeBodies();
         }
         if (roles.Contains(Roles.Analysis))
-            services.AddAnalysisJobs(withRabbitMq);
+            services.AddLabelAnalysis().AddAnalysisJobs(withRabbitMq);
         if (roles.Contains(Roles.ResultsPostgres))
             services.AddResultsPostgres();
         if (roles.Contains(Roles.Schedules))

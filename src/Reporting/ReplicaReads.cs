@@ -3,6 +3,7 @@ using Pipeline.Reporting.AnnotationTasks;
 using Pipeline.Reporting.Attention;
 using Pipeline.Reporting.Completeness;
 using Pipeline.Reporting.Insights;
+using Pipeline.Reporting.Labels;
 using Pipeline.Reporting.Pay;
 using Pipeline.Reporting.People;
 using Pipeline.Reporting.Plans;
@@ -22,6 +23,7 @@ static class ReplicaReads
     /// <summary>They only read, and use no locks or temporary tables. Other services always use the primary.</summary>
     static readonly Type[] Readers =
     [
+        typeof(AgreementReader),
         typeof(AnnotationTaskReader),
         typeof(AttentionFinder),
         typeof(CompletenessCheck),

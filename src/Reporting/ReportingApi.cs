@@ -2,6 +2,7 @@ using Pipeline.Reporting.AnnotationTasks;
 using Pipeline.Reporting.Attention;
 using Pipeline.Reporting.Completeness;
 using Pipeline.Reporting.Insights;
+using Pipeline.Reporting.Labels;
 using Pipeline.Reporting.Names;
 using Pipeline.Reporting.Pay;
 using Pipeline.Reporting.People;
@@ -26,6 +27,7 @@ static class ReportingApi
         services.AddTeam();
         services.AddStatistics().AddQuality().AddInsights().AddPeople().AddNames().AddAnnotationTasks();
         services.AddAttention().AddCompleteness().AddPay();
+        services.AddOnQueryPool<AgreementReader>();
     }
 
     public static void MapReporting(this IEndpointRouteBuilder api)
@@ -42,6 +44,7 @@ static class ReportingApi
         api.MapPeople();
         api.MapPlans();
         api.MapAnnotationTasks();
+        api.MapAgreement();
         api.MapNames();
     }
 }

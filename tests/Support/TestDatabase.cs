@@ -37,6 +37,8 @@ public sealed class TestDatabase : IAsyncDisposable
             .ConfigureTypeLoading(types => types.EnableTypeLoading(false))
             .Build();
 
+    public ValueTask<NpgsqlConnection> OpenAsync() => _source.OpenConnectionAsync();
+
     public async Task<List<T>> RowsAsync<T>(string sql, Func<NpgsqlDataReader, T> read, params object[] values)
     {
         await using var command = _source.CreateCommand(sql);

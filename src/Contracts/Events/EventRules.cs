@@ -73,6 +73,8 @@ sealed record FieldRule(DataField Field, FieldKind Kind, bool Required, WordList
             May(DataField.Fingerprint, FieldKind.Key),
         ],
         [],
+        // LabelReader checks the other fields.
+        [Must(DataField.TaskId, FieldKind.Key)],
     ];
 
     public static IReadOnlyList<FieldRule> Of(EventType type) => ByType[(int)type];

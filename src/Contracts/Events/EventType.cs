@@ -1,6 +1,6 @@
 namespace Pipeline.Contracts.Events;
 
-/// <summary>The seven kinds of efficiency event. The numbers are stored in PostgreSQL and never change.</summary>
+/// <summary>The kinds of efficiency event. The numbers are stored in PostgreSQL and never change.</summary>
 public enum EventType : byte
 {
     None = 0,
@@ -11,6 +11,7 @@ public enum EventType : byte
     Performance = 5,
     Error = 6,
     BackendComputation = 7,
+    Label = 8,
 }
 
 public static class EventTypes
@@ -25,6 +26,7 @@ public static class EventTypes
             11 when name.SequenceEqual("performance"u8) => EventType.Performance,
             5 when name.SequenceEqual("error"u8) => EventType.Error,
             19 when name.SequenceEqual("backend_computation"u8) => EventType.BackendComputation,
+            5 when name.SequenceEqual("label"u8) => EventType.Label,
             _ => EventType.None,
         };
 
@@ -38,6 +40,7 @@ public static class EventTypes
             EventType.Performance => "performance",
             EventType.Error => "error",
             EventType.BackendComputation => "backend_computation",
+            EventType.Label => "label",
             _ => throw new ArgumentOutOfRangeException(nameof(type), type, "not an event type"),
         };
 }

@@ -1,4 +1,5 @@
 using MathNet.Numerics.Distributions;
+using Pipeline.Reporting.Statistics;
 
 namespace Pipeline.Reporting.Attention;
 
@@ -103,13 +104,11 @@ static class AcceptanceChecks
 
     readonly record struct Rate(int Accepted, int Judged)
     {
-        const double Z = 1.959964;
-
         public double Value => (double)Accepted / Judged;
 
-        public double Low => WilsonBound(-Z);
+        public double Low => Wilson.Bound(Accepted, Judged, -Wilson.Z95);
 
-        public double High => WilsonBound(Z);
+        public double High => Wilson.Bound(Accepted, Judged, Wilson.Z95);
 
         public static Rate Of(IEnumerable<VerdictWeek> rows) => new(rows.Sum(r => r.Accepted), rows.Sum(r => r.Judged));
 
@@ -118,11 +117,5 @@ static class AcceptanceChecks
             Hypergeometric.CDF(Judged + other.Judged, Accepted + other.Accepted, Judged, Accepted);
 
         public override string ToString() => $"{100 * Value:F0}%";
-
-        double WilsonBound(double z)
-        {
-            var margin = z * Math.Sqrt((Accepted * (1 - Value)) + (z * z / 4));
-            return Math.Clamp((Accepted + (z * z / 2) + margin) / (Judged + (z * z)), 0, 1);
-        }
     }
 }

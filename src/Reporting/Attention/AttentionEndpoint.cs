@@ -1,4 +1,5 @@
 using Pipeline.Reporting.Completeness;
+using Pipeline.Reporting.Labels;
 using Pipeline.Reporting.Queries;
 using Pipeline.Reporting.Statistics;
 using Pipeline.Reporting.Team;
@@ -37,6 +38,7 @@ static class AttentionEndpoint
         HttpContext http,
         TimeProvider clock,
         AttentionFinder finder,
+        AgreementReader agreement,
         MemberReader members,
         MetricsReader metrics,
         CompletenessCheck completeness
@@ -54,7 +56,8 @@ static class AttentionEndpoint
         var reasons = await completeness.RunAsync(scope, http.RequestAborted);
         var query = http.PersonQuery(userId: null, projectId) with { Archive = http.Archive() };
         query = await members.ResolveSpellingAsync(query, http.RequestAborted);
-        var list = await finder.FindAsync(query, moment, zone, reasons, http.RequestAborted);
+        var labels = await agreement.ListVisibleAsync(http, projectId);
+        var list = await finder.FindAsync(query, moment, zone, reasons, labels, http.RequestAborted);
         var tasks = await metrics.ReadTaskCompletenessAsync(http.RequestAborted);
         return TypedResults.Json(
             list with

@@ -1,4 +1,5 @@
 using Pipeline.Reporting.Completeness;
+using Pipeline.Reporting.Labels;
 using Pipeline.Reporting.Queries;
 
 namespace Pipeline.Reporting.Attention;
@@ -13,6 +14,7 @@ sealed class AttentionFinder(TeamHistoryReader histories, ErrorMessageReader err
         DateTime now,
         TimeZoneInfo zone,
         IReadOnlyList<IncompleteReason> reasons,
+        List<ProjectAgreement> labels,
         CancellationToken cancellationToken
     )
     {
@@ -25,7 +27,7 @@ sealed class AttentionFinder(TeamHistoryReader histories, ErrorMessageReader err
             [
                 [.. ToolCheck.Find(history)],
             ]
-            : RunChecks(history);
+            : RunChecks(history, LabelCheck.Find(labels, now, query.Archive));
         // Each check gets a place before any gets a second one, so that many backlogs can't hide a person's problem.
         var selected = checks
             .SelectMany((found, urgency) => found.Select((item, rank) => (Item: item, Urgency: urgency, Rank: rank)))
@@ -40,8 +42,8 @@ sealed class AttentionFinder(TeamHistoryReader histories, ErrorMessageReader err
             items.Add(
                 item with
                 {
-                    ProjectName = history.ProjectNames.GetValueOrDefault(item.ProjectId ?? ""),
-                    UserName = history.UserNames.GetValueOrDefault(item.UserId ?? ""),
+                    ProjectName = item.ProjectName ?? history.ProjectNames.GetValueOrDefault(item.ProjectId ?? ""),
+                    UserName = item.UserName ?? history.UserNames.GetValueOrDefault(item.UserId ?? ""),
                     ErrorMessage =
                         item.Kind == ToolCheck.Failing
                             ? await errors.ReadAsync(ofItem, item.Tool, cancellationToken)
@@ -62,7 +64,7 @@ sealed class AttentionFinder(TeamHistoryReader histories, ErrorMessageReader err
     }
 
     /// <summary>The items of each check, most urgent first: lost events, then lost time, then the rest.</summary>
-    static List<AttentionItem>[] RunChecks(TeamHistory history)
+    static List<AttentionItem>[] RunChecks(TeamHistory history, List<AttentionItem> ofLabels)
     {
         var work = history.UnfinishedWork();
         var silent = new HashSet<WorkDay>(ReferenceEqualityComparer.Instance);
@@ -72,6 +74,7 @@ sealed class AttentionFinder(TeamHistoryReader histories, ErrorMessageReader err
             [.. ToolCheck.Find(history)],
             [.. TaskChecks.ReviewBacklogs(history)],
             AcceptanceChecks.Find(history),
+            ofLabels,
             [.. TaskChecks.StuckTasks(history)],
             // The empty days of a silent source are no second finding.
             [.. UnusualDayCheck.Find(history, work.FindAll(row => !silent.Contains(row)))],

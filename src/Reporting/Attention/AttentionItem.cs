@@ -5,8 +5,8 @@ namespace Pipeline.Reporting.Attention;
 /// <summary>One thing that a team lead should look at.</summary>
 sealed record AttentionItem(
     [property: Description(
-        "silent_source, failing_tool, slow_tool, review_backlog, acceptance_drop, low_acceptance, stuck_tasks or "
-            + "unusual_day."
+        "silent_source, failing_tool, slow_tool, review_backlog, acceptance_drop, low_acceptance, low_accuracy, "
+            + "low_agreement, stuck_tasks or unusual_day."
     )]
         string Kind,
     [property: Description("The finding in one sentence.")] string Text,
@@ -25,6 +25,9 @@ sealed record AttentionItem(
     public string? UserName { get; init; }
 
     public string? Tool { get; init; }
+
+    [Description("For low_accuracy and low_agreement: the question that the labels answer.")]
+    public string? Question { get; init; }
 
     [Description("The start of the time that the evidence covers.")]
     public DateTime Since { get; init; }

@@ -57,7 +57,7 @@ sealed class TableFormat
             [
                 .. properties.Select(p => new TableColumn(
                     JsonNamingPolicy.SnakeCaseLower.ConvertName(p.Name),
-                    p.PropertyType == typeof(double) ? 4 : 0
+                    p.PropertyType == typeof(double) || p.PropertyType == typeof(double?) ? 4 : 0
                 )),
             ],
             pages.Select(page =>

@@ -87,6 +87,7 @@ public sealed class AttentionStore : IAsyncDisposable
             now,
             TimeZoneInfo.FindSystemTimeZoneById(zone),
             reasons: [],
+            labels: [],
             Stop
         );
 

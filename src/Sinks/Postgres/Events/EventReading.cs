@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Ids;
+using Pipeline.Contracts.Labels;
 using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.TrafficRules;
@@ -108,6 +109,7 @@ static class EventReading
             TaskId = parsed.Type == EventType.TaskStatus ? Text(parsed[DataField.TaskId], text, NewString) : null,
             AnnotationTaskId = TaskPart.TaskIdOf(parsed, text, textOf),
             SubmissionId = parsed.Type == EventType.TaskStatus ? TaskActions.SubmissionIdOf(parsed, text) : null,
+            Label = parsed.Type == EventType.Label ? LabelReader.Read(parsed.DataObject.Raw(text)) : null,
             Fps =
                 parsed.Type == EventType.Performance && parsed[DataField.Fps] is { Kind: JsonTokenType.Number } fps
                     ? JsonNumbers.ToDouble(fps.Raw(text))

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Pipeline.Contracts;
 using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Ids;
+using Pipeline.Contracts.Labels;
 using Pipeline.Metrics;
 using Pipeline.Sinks.TrafficRules;
 
@@ -76,6 +77,9 @@ sealed class EventRow
 
     /// <summary><c>data.submissionId</c> of a task_status event.</summary>
     public string? SubmissionId { get; init; }
+
+    /// <summary>The data of a label event.</summary>
+    public Label? Label { get; init; }
 
     /// <summary>Of a performance event; NaN where there is none.</summary>
     public double Fps { get; init; } = double.NaN;

@@ -1,5 +1,6 @@
 using Npgsql;
 using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.Labels;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
@@ -236,6 +237,11 @@ sealed class PostgresEventStore(
         /// <summary>States of objects and tasks first, because what they count for is part of the activity.</summary>
         public async Task AddActivityAsync(Fence fence, List<EventRow> rows, CancellationToken stop)
         {
+            if (rows.Exists(row => row.Label is not null))
+            {
+                _notes.Add(LabelStatement.Insert(fence.LogId, rows.FindAll(row => row.Label is not null)));
+                rows = rows.FindAll(row => row.Label is null);
+            }
             if (rows.Count == 0)
                 return;
             var buckets = new ActivityBuckets();

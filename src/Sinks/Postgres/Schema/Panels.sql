@@ -472,6 +472,19 @@ CREATE VIEW panel_projects WITH (security_barrier) AS
 SELECT m.tenant, m.project_id, coalesce(nullif(n.name, ''), m.project_id) AS name FROM (SELECT DISTINCT tenant, project_id FROM {revision}.members WHERE {own}) AS m
 LEFT JOIN control.names n ON n.tenant = m.tenant AND n.kind = 'project' AND n.id = m.project_id;
 
+-- The mean annotating time per task of each person in a result of label quality. A very short task can have no time slot
+-- of its own, so submitted tasks count too.
+CREATE VIEW panel_label_times WITH (security_barrier) AS
+SELECT r.tenant, r.project_id, u.user_id, t.seconds::float8 / greatest(t.tasks, o.tasks, 1) AS time_per_task_s
+FROM (SELECT tenant, project_id, project_ids, user_ids FROM control.label_results WHERE {own}) AS r
+CROSS JOIN unnest(r.user_ids) AS u (user_id)
+CROSS JOIN LATERAL (SELECT u.user_id || ARRAY(SELECT b.user_id FROM control.people a JOIN control.people b USING (tenant, person_id)
+    WHERE a.tenant = r.tenant AND a.user_id = u.user_id) AS ids OFFSET 0) AS p
+CROSS JOIN LATERAL (SELECT sum(annotated_s) AS seconds, count(DISTINCT project_id || chr(10) || task_id) AS tasks FROM {revision}.task_times
+    WHERE tenant = r.tenant AND user_id = ANY (p.ids) AND project_id = ANY (r.project_ids) AND annotated_s > 0) AS t
+CROSS JOIN LATERAL (SELECT count(DISTINCT project_id || chr(10) || task_id) AS tasks FROM {revision}.task_outcomes
+    WHERE tenant = r.tenant AND user_id = ANY (p.ids) AND project_id = ANY (r.project_ids)) AS o;
+
 -- The expected finish of each project, as the API and the console show it. ForecastWorker stores it.
 CREATE VIEW panel_finish_forecasts WITH (security_barrier) AS
 SELECT f.*, coalesce(nullif(n.name, ''), f.project_id) AS name FROM (SELECT * FROM control.finish_forecasts WHERE {own}

@@ -28,6 +28,8 @@ CREATE VIEW task_moves   AS SELECT * FROM {revision}.task_moves;
 CREATE VIEW task_outcomes AS SELECT * FROM {revision}.task_outcomes;
 CREATE VIEW task_marks   AS SELECT * FROM {revision}.task_marks;
 CREATE VIEW task_times   AS SELECT * FROM {revision}.task_times;
+CREATE VIEW labels       AS SELECT * FROM {revision}.labels;
+CREATE VIEW label_members AS SELECT * FROM {revision}.label_members;
 CREATE VIEW quality      AS SELECT * FROM {revision}.quality;
 CREATE VIEW readings     AS SELECT * FROM {revision}.readings;
 CREATE VIEW unknown_words WITH (security_barrier) AS SELECT * FROM {revision}.unknown_words WHERE {own};

@@ -43,7 +43,12 @@ static class EventTable
                 halfway();
             }
             WriteAttributes(buffer, logId, rows[i]);
-            WriteContent(buffer, rows[i], packed.AsSpan(0, mayPack ? EventPacker.Pack(rows[i], packed) : 0), rules);
+            WriteContent(
+                buffer,
+                rows[i],
+                packed.AsSpan(0, mayPack && rows[i].Label is null ? EventPacker.Pack(rows[i], packed) : 0),
+                rules
+            );
             await buffer.EndRowAsync(cancellationToken);
         }
         await buffer.CompleteAsync(cancellationToken);

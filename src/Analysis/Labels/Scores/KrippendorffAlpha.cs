@@ -1,0 +1,44 @@
+using MathNet.Numerics.Distributions;
+using MathNet.Numerics.Statistics;
+
+namespace Pipeline.Analysis.Labels.Scores;
+
+/// <summary>Krippendorff's nominal alpha, with a 95% interval from the jackknife over tasks.</summary>
+/// <param name="Reason">Why there is no value: <c>no_overlap</c> or <c>one_class</c>.</param>
+sealed record KrippendorffAlpha(double? Value, double? Low = null, double? High = null, string? Reason = null)
+{
+    public static KrippendorffAlpha Of(PairScores choices)
+    {
+        var (votes, tasks) = (choices.Votes, choices.ComparedTasks.ToArray());
+        if (tasks.Length == 0)
+            return new(null, Reason: "no_overlap");
+        var classCounts = new double[votes.AnswerCount];
+        foreach (var task in tasks)
+        foreach (var answer in votes.Answers.AsSpan(votes.Of(task)))
+            classCounts[answer]++;
+        double Disagreement(int task) => votes.CountOf(task) * (1 - choices.AgreementOf(task)!.Value);
+        var (count, squares, disagreement) = (classCounts.Sum(), classCounts.Sum(n => n * n), tasks.Sum(Disagreement));
+        if (Alpha(count, squares, disagreement) is not { } alpha)
+            return new(null, Reason: "one_class");
+
+        var leftOut = new RunningStatistics();
+        foreach (var task in tasks)
+        {
+            // Removing m of a class's n votes lowers n² by m (2n - m), which is 2n - m for each vote.
+            var remaining = squares;
+            for (var vote = votes.Starts[task]; vote < votes.Starts[task + 1]; vote++)
+                remaining -= (2 * classCounts[votes.Answers[vote]]) - (choices.SumOf(vote) + 1);
+            if (Alpha(count - votes.CountOf(task), remaining, disagreement - Disagreement(task)) is not { } without)
+                return new(alpha);
+            leftOut.Push(without);
+        }
+        var freedom = tasks.Length - 1;
+        var margin =
+            StudentT.InvCDF(0, 1, Math.Min(freedom, 1000), 0.975) * Math.Sqrt(freedom * leftOut.PopulationVariance);
+        return new(alpha, Math.Max(-1, alpha - margin), Math.Min(1, alpha + margin));
+    }
+
+    /// <param name="squares">The sum of each class's squared number of votes.</param>
+    static double? Alpha(double count, double squares, double disagreement) =>
+        count * count > squares ? 1 - ((count - 1) * disagreement / ((count * count) - squares)) : null;
+}

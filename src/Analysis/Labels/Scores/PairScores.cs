@@ -1,0 +1,89 @@
+namespace Pipeline.Analysis.Labels.Scores;
+
+/// <summary>The vote that agrees best with the others on its task. For choices, that is the majority.</summary>
+/// <param name="Share">Its mean score against all votes, itself included. For choices, its share of the votes.</param>
+/// <param name="TiedAnswers">The number of different answers that are equally good. The lowest number wins.</param>
+readonly record struct Consensus(int Answer, double Share, int TiedAnswers);
+
+/// <summary>Each vote's total score against the other votes on its task. Agreement and consensus follow from it.</summary>
+sealed class PairScores(Votes votes, double[] sums)
+{
+    /// <summary>Sums of IoUs depend on the order in which they are added.</summary>
+    const double TieTolerance = 1e-9;
+
+    public Votes Votes => votes;
+
+    /// <summary>The tasks with at least two votes.</summary>
+    public IEnumerable<int> ComparedTasks => Enumerable.Range(0, votes.TaskCount).Where(t => votes.CountOf(t) > 1);
+
+    public static PairScores OfChoices(Votes votes)
+    {
+        var (sums, counts) = (new double[votes.Answers.Length], new int[votes.AnswerCount]);
+        for (var task = 0; task < votes.TaskCount; task++)
+        {
+            var answers = votes.Answers.AsSpan(votes.Of(task));
+            foreach (var answer in answers)
+                counts[answer]++;
+            for (var i = 0; i < answers.Length; i++)
+                sums[votes.Starts[task] + i] = counts[answers[i]] - 1;
+            foreach (var answer in answers)
+                counts[answer] = 0;
+        }
+        return new(votes, sums);
+    }
+
+    public static PairScores OfRegions(
+        Votes votes,
+        IReadOnlyList<RegionSet> answers,
+        CancellationToken cancellationToken
+    )
+    {
+        var sums = new double[votes.Answers.Length];
+        for (var task = 0; task < votes.TaskCount; task++)
+        for (var i = votes.Starts[task]; i < votes.Starts[task + 1]; i++)
+        for (var j = votes.Starts[task]; j < i; j++)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var score = answers[votes.Answers[i]].Score(answers[votes.Answers[j]]);
+            sums[i] += score;
+            sums[j] += score;
+        }
+        return new(votes, sums);
+    }
+
+    public double SumOf(int vote) => sums[vote];
+
+    /// <summary>The sum over all ordered pairs of a task's votes.</summary>
+    public double TotalOf(int task)
+    {
+        var total = 0.0;
+        foreach (var sum in sums.AsSpan(votes.Of(task)))
+            total += sum;
+        return total;
+    }
+
+    /// <returns>Null if the task has only one vote.</returns>
+    public double? AgreementOf(int task) => votes.CountOf(task) is > 1 and var n ? TotalOf(task) / n / (n - 1) : null;
+
+    /// <returns>Null if no task was compared.</returns>
+    public double? Agreement() => ComparedTasks.Average(AgreementOf);
+
+    public Consensus ConsensusOf(int task)
+    {
+        var best = BestAnswersOf(task, out var sum);
+        return new(best[0], (sum + 1) / votes.CountOf(task), best.Count);
+    }
+
+    /// <returns>The answers with the highest sum, in ascending order.</returns>
+    public List<int> BestAnswersOf(int task, out double highestSum)
+    {
+        highestSum = 0;
+        foreach (var sum in sums.AsSpan(votes.Of(task)))
+            highestSum = Math.Max(highestSum, sum);
+        var best = new List<int>(1);
+        for (var vote = votes.Starts[task]; vote < votes.Starts[task + 1]; vote++)
+            if (sums[vote] > highestSum - TieTolerance && best.BinarySearch(votes.Answers[vote]) is < 0 and var index)
+                best.Insert(~index, votes.Answers[vote]);
+        return best;
+    }
+}

@@ -1,0 +1,56 @@
+using System.Buffers;
+using Pipeline.Contracts.Labels;
+
+namespace Pipeline.Analysis.Labels.Scores;
+
+/// <summary>The spans or boxes of one answer, each with a positive size.</summary>
+/// <param name="NotCompared">The number of further regions, which can't be compared.</param>
+sealed record RegionSet(LabelRegion[] Regions, int NotCompared)
+{
+    public static RegionSet Empty { get; } = new([], 0);
+
+    /// <summary>False if the answer isn't empty, but none of its regions can be compared.</summary>
+    public bool IsComparable => Regions.Length > 0 || NotCompared == 0;
+
+    public static RegionSet Of(IReadOnlyList<LabelRegion> regions, int notCompared = 0)
+    {
+        if (regions is LabelRegion[] given && Array.TrueForAll(given, r => r.Width > 0 && HasArea(r)))
+            return new(given, notCompared);
+        LabelRegion[] kept = [.. regions.Select(Flip).Where(HasArea)];
+        return new(kept, notCompared + regions.Count - kept.Length);
+    }
+
+    /// <summary>The intersection over the union, whatever the classes.</summary>
+    public static double Iou(in LabelRegion a, in LabelRegion b)
+    {
+        var (width, height) = (Overlap(a.X, a.Width, b.X, b.Width), Overlap(a.Y, a.Height, b.Y, b.Height));
+        var shared = width * height;
+        return width > 0 && height > 0 ? shared / ((a.Width * a.Height) + (b.Width * b.Height) - shared) : 0;
+    }
+
+    public double Score(RegionSet other)
+    {
+        var (few, many) = Regions.Length <= other.Regions.Length ? (this, other) : (other, this);
+        var (rows, columns) = (few.Regions.Length, many.Regions.Length);
+        if (rows == 0)
+            return columns == 0 ? 1 : 0;
+        var weights = ArrayPool<double>.Shared.Rent(rows * columns);
+        var i = 0;
+        foreach (ref readonly var a in few.Regions.AsSpan())
+        foreach (ref readonly var b in many.Regions.AsSpan())
+            weights[i++] = Iou(a, b) is > 0 and var iou && a.Class == b.Class ? iou : 0;
+        var total = Assignment.MaxTotal(weights, rows, columns);
+        ArrayPool<double>.Shared.Return(weights);
+        // A surplus region may belong to one that can't be compared.
+        return total / Math.Max(rows, columns - few.NotCompared);
+    }
+
+    /// <summary>In this form, equal regions overlap by exactly their size, without a rounding error.</summary>
+    static double Overlap(double a, double aSize, double b, double bSize) =>
+        a < b ? Math.Min(bSize, aSize - (b - a)) : Math.Min(aSize, bSize - (a - b));
+
+    static bool HasArea(LabelRegion r) => r.Width * r.Height > 0;
+
+    static LabelRegion Flip(LabelRegion r) =>
+        new(r.X + Math.Min(r.Width, 0), r.Y + Math.Min(r.Height, 0), Math.Abs(r.Width), Math.Abs(r.Height), r.Class);
+}

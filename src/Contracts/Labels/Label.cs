@@ -1,0 +1,80 @@
+namespace Pipeline.Contracts.Labels;
+
+/// <summary>What a label is used for. The numbers are stored and never change.</summary>
+public enum LabelRole : byte
+{
+    Annotation = 0,
+
+    /// <summary>The correct answers, against which accuracy is measured.</summary>
+    Gold = 1,
+
+    /// <summary>Gold only once a lead has confirmed it, because the tool may have set the mark by default.</summary>
+    ImportedGold = 2,
+
+    Model = 3,
+
+    /// <summary>Removes the earlier labels of the submission, or without a submission id those of the user.</summary>
+    Withdrawal = 4,
+}
+
+/// <summary>The <c>data</c> of a label event: one submission for one annotation task.</summary>
+public sealed record Label(string TaskId, IReadOnlyList<LabelAnswer> Answers)
+{
+    /// <summary>The task of a withdrawal whose sender knows only the submission's id.</summary>
+    public const string AnyTask = "*";
+
+    public LabelRole Role { get; init; }
+
+    /// <summary>Labels with the same id are versions of one submission.</summary>
+    public string? SubmissionId { get; init; }
+
+    /// <summary>A hash of the task's data, which matches the tasks of linked projects.</summary>
+    public string? TaskHash { get; init; }
+
+    /// <summary>Whether the label covers only the questions that it names.</summary>
+    public bool IsPartial { get; init; }
+}
+
+public enum AnswerKind : byte
+{
+    /// <summary>The answer has nothing that can be compared.</summary>
+    Other,
+    Choices,
+    Spans,
+    Boxes,
+}
+
+/// <summary>The answer to one question.</summary>
+public sealed record LabelAnswer(string Question, AnswerKind Kind)
+{
+    public IReadOnlyList<string> Choices { get; init; } = [];
+
+    /// <summary>The spans or boxes.</summary>
+    public IReadOnlyList<LabelRegion> Regions { get; init; } = [];
+
+    /// <summary>The number of further parts that were left out, such as rotated boxes.</summary>
+    public int NotCompared { get; init; }
+}
+
+/// <summary>A box in any unit, or a text span, which is a box of height 1.</summary>
+/// <param name="Class">Empty if the region has no class.</param>
+public readonly record struct LabelRegion(double X, double Y, double Width, double Height, string Class)
+{
+    /// <param name="end">The offset after the span's last character.</param>
+    public static LabelRegion Span(double start, double end, string className) =>
+        new(start, 0, end - start, 1, className);
+}
+
+/// <summary>The limits of one label. Ids and questions have those of other ids.</summary>
+public static class LabelLimits
+{
+    public const int AnswersMax = 100;
+
+    /// <summary>The choices, spans or boxes of one answer.</summary>
+    public const int ItemsMax = 1000;
+
+    public const int ClassCharactersMax = 256;
+
+    /// <summary>The absolute value of an offset, coordinate or size.</summary>
+    public const double CoordinateMax = 1e12;
+}

@@ -1,0 +1,152 @@
+using System.Text.Json;
+using Pipeline.Contracts.Events;
+using Pipeline.Contracts.Ids;
+
+namespace Pipeline.Contracts.Labels;
+
+/// <summary>Reads and validates labels. Errors are a <see cref="FormatException"/> with a message for users.</summary>
+public static class LabelReader
+{
+    internal static readonly string[] Roles = ["annotation", "gold", "imported_gold", "model", "withdrawal"];
+
+    /// <param name="data">The object <c>data</c> of a label event.</param>
+    /// <returns>Null if the label is valid, otherwise what is wrong with it.</returns>
+    public static string? Check(ReadOnlySpan<byte> data)
+    {
+        try
+        {
+            Read(data);
+            return null;
+        }
+        catch (FormatException e)
+        {
+            return e.Message;
+        }
+    }
+
+    /// <param name="data">The object <c>data</c> of a label event.</param>
+    public static Label Read(ReadOnlySpan<byte> data)
+    {
+        var reader = new Utf8JsonReader(data);
+        using var document = JsonDocument.ParseValue(ref reader);
+        JsonElement Field(string name) => document.RootElement.TryGetProperty(name, out var value) ? value : default;
+        string? Optional(string name) => IsAbsent(Field(name)) ? null : ReadId(Field(name), $"data.{name}");
+
+        var role = Array.IndexOf(Roles, Optional("role") ?? Roles[0]);
+        if (role < 0)
+            throw Invalid("data.role", $"one of {string.Join(", ", Roles)}", Field("role"));
+        var partial = Field("partial");
+        if (!IsAbsent(partial) && partial.ValueKind is not (JsonValueKind.True or JsonValueKind.False))
+            throw Invalid("data.partial", "true or false", partial);
+        return new Label(ReadId(Field("taskId"), "data.taskId"), ReadAnswers(Field("answers")))
+        {
+            Role = (LabelRole)role,
+            SubmissionId = Optional("submissionId"),
+            TaskHash = Optional("taskHash"),
+            IsPartial = partial.ValueKind == JsonValueKind.True,
+        };
+    }
+
+    public static LabelAnswer[] ReadAnswers(JsonElement list)
+    {
+        var answers = ReadList(list, "data.answers", LabelLimits.AnswersMax, ReadAnswer);
+        if (answers.Length > 1 && answers.DistinctBy(a => a.Question).Count() < answers.Length)
+            throw new FormatException("data.answers names a question twice. Send one answer for each question.");
+        return answers;
+    }
+
+    /// <summary>Reads a list of <c>[start, end, class]</c> or <c>[x, y, width, height, class]</c>.</summary>
+    /// <param name="path">Names the list in an error.</param>
+    public static LabelRegion[] ReadRegions(JsonElement list, AnswerKind kind, string path) =>
+        ReadList(list, path, LabelLimits.ItemsMax, (item, itemPath) => ReadRegion(item, kind, itemPath));
+
+    static LabelAnswer ReadAnswer(JsonElement json, string path)
+    {
+        const string Expected = "an object with question, one of choices, spans and boxes, and optionally notCompared";
+        if (json.ValueKind != JsonValueKind.Object || !json.TryGetProperty("question", out var question))
+            throw Invalid(path, Expected, json);
+        var answer = new LabelAnswer(ReadId(question, $"{path}.question"), AnswerKind.Other);
+        foreach (var field in json.EnumerateObject().Where(f => !f.NameEquals("question") && !IsAbsent(f.Value)))
+        {
+            var (value, fieldPath) = (field.Value, $"{path}.{field.Name}");
+            LabelAnswer With(AnswerKind kind) =>
+                answer with
+                {
+                    Kind = kind,
+                    Regions = ReadRegions(value, kind, fieldPath),
+                };
+            answer = (field.Name, answer.Kind) switch
+            {
+                ("choices", AnswerKind.Other) => answer with
+                {
+                    Kind = AnswerKind.Choices,
+                    Choices = ReadList(value, fieldPath, LabelLimits.ItemsMax, ReadClass),
+                },
+                ("spans", AnswerKind.Other) => With(AnswerKind.Spans),
+                ("boxes", AnswerKind.Other) => With(AnswerKind.Boxes),
+                ("notCompared", _) => answer with { NotCompared = ReadCount(value, fieldPath) },
+                _ => throw Invalid(path, Expected, json),
+            };
+        }
+        return answer;
+    }
+
+    static LabelRegion ReadRegion(JsonElement json, AnswerKind kind, string path)
+    {
+        var (numbers, expected) =
+            kind == AnswerKind.Spans ? (2, "[start, end, class]") : (4, "[x, y, width, height, class]");
+        if (json.ValueKind != JsonValueKind.Array || json.GetArrayLength() - numbers is not (0 or 1))
+            throw Invalid(path, expected, json);
+        double Number(int i) =>
+            json[i].ValueKind == JsonValueKind.Number && Math.Abs(json[i].GetDouble()) <= LabelLimits.CoordinateMax
+                ? json[i].GetDouble()
+                : throw Invalid(path, $"{expected}, with numbers from -1e12 to 1e12", json);
+        var name = json.GetArrayLength() > numbers ? ReadClass(json[numbers], $"{path}[{numbers}]") : "";
+        return kind == AnswerKind.Spans
+            ? LabelRegion.Span(Number(0), Number(1), name)
+            : new LabelRegion(Number(0), Number(1), Number(2), Number(3), name);
+    }
+
+    static T[] ReadList<T>(JsonElement json, string path, int max, Func<JsonElement, string, T> readItem) =>
+        json.ValueKind != JsonValueKind.Array ? throw Invalid(path, "a list", json)
+        : json.GetArrayLength() > max
+            ? throw new FormatException($"{path} has {json.GetArrayLength()} items, but the limit is {max}.")
+        : [.. json.EnumerateArray().Select((item, i) => readItem(item, $"{path}[{i}]"))];
+
+    static int ReadCount(JsonElement json, string path) =>
+        json.ValueKind == JsonValueKind.Number && json.TryGetInt32(out var count) && count is >= 0 and <= 1_000_000
+            ? count
+            : throw Invalid(path, "a whole number from 0 to 1000000", json);
+
+    static string ReadId(JsonElement json, string path) => ReadText(json, path, 1, EventLimits.KeyCharactersMax);
+
+    static string ReadClass(JsonElement json, string path) =>
+        IdText.Normal(ReadText(json, path, 0, LabelLimits.ClassCharactersMax));
+
+    static string ReadText(JsonElement json, string path, int min, int max)
+    {
+        var text = json.ValueKind switch
+        {
+            JsonValueKind.String => json.GetString(),
+            JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => json.GetRawText(),
+            _ => null,
+        };
+        return
+            text?.Length >= min
+            && (text.Length <= max || text.EnumerateRunes().Count() <= max)
+            && !text.Any(char.IsControl)
+            ? text
+            : throw Invalid(
+                path,
+                $"a number, or a string of {min} to {max} characters without control characters",
+                json
+            );
+    }
+
+    static bool IsAbsent(JsonElement json) => json.ValueKind is JsonValueKind.Undefined or JsonValueKind.Null;
+
+    static FormatException Invalid(string path, string expected, JsonElement sent) =>
+        new(
+            $"{path} must be {expected}; {(IsAbsent(sent) ? "nothing" : NearNames.Shown(sent.GetRawText()))} was sent."
+        );
+}

@@ -1,0 +1,17 @@
+namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+
+static partial class DeclaredTables
+{
+    static TableDeclaration LabelSettings =>
+        new("control.label_settings", TableKind.Decision, "Linked projects, and whether imported gold is confirmed");
+
+    static TableDeclaration LabelResults =>
+        new("control.label_results", TableKind.Derived, "Each project's latest agreement and consensus")
+        {
+            Users = [UserColumn.InArray("user_ids")],
+            PersonalData = ["result", "consensus"],
+            Erasure = ErasureRule.Delete with { Range = ErasureRule.AnyTime },
+            IsBackedUp = false,
+            InUseFilter = null,
+        };
+}
