@@ -18,6 +18,17 @@ static class ApiSections
         new("Team", "Rename, merge and archive people, and archive projects.", ["team"]),
         new("Reports", "Statistics and trends of one user, and tool performance.", ["events"]),
         new("Sending events", "Send events, or import them from other tools.", ["events/batch", "sources"]),
+        new(
+            "Label quality",
+            "Agreement, accuracy on gold and consensus labels.",
+            [
+                "label-sources",
+                "projects/{project_id}/label-settings",
+                "stats/agreement",
+                "stats/projects/{project_id}/agreement",
+                "stats/projects/{project_id}/consensus",
+            ]
+        ),
         new("Corrections", "List, undo and correct imports.", ["imports"]),
         new("Pay", "Rates, monthly statements and closing a month.", ["pay"]),
         new("Connectors", "Pull work from Label Studio and CVAT.", ["connectors"]),

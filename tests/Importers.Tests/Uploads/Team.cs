@@ -49,6 +49,9 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
         Shifts = "user,project,start,end,objects\n",
         November = "from=2025-11-01&to=2025-11-30";
 
+    /// <summary>Replaces the key of the role.</summary>
+    public string? Key { get; init; }
+
     public static async Task<Team> CreateAsync()
     {
         var (stores, url) = await TeamHosts.Shared.Value;
@@ -59,7 +62,7 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
     public async Task<Answer> SendAsync(string method, string path, object? body = null)
     {
         using var request = new HttpRequestMessage(new(method), new Uri(Url, $"api/v1/{path}"));
-        request.Headers.Add("X-API-Key", TeamHosts.Keys[Role].Text);
+        request.Headers.Add("X-API-Key", Key ?? TeamHosts.Keys[Role].Text);
         request.Headers.Add("X-Tenant", Tenant);
         if (body is not null)
             request.Content = new StringContent(

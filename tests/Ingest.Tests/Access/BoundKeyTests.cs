@@ -18,11 +18,14 @@ public sealed class BoundKeyTests
         "events/analysis/comparison/{user_id}",
         "projects/{project_id}/forecast",
         "projects/{project_id}/plan",
+        "stats/agreement",
         "stats/attention",
         "stats/people",
         "stats/people/summary",
         "stats/projects",
         "stats/projects/{project_id}",
+        "stats/projects/{project_id}/agreement",
+        "stats/projects/{project_id}/consensus",
         "stats/projects/{project_id}/leaderboard",
         "stats/projects/{project_id}/throughput",
         "stats/projects/{project_id}/users",
@@ -145,7 +148,7 @@ public sealed class BoundKeyTests
             query.Add($"project_id={project}");
         if (route is "stats/attention" or "stats/projects" or "projects/{project_id}/forecast")
             query.Add("to=2024-01-02");
-        else if (route.Split('/')[0] is "events" or "stats")
+        else if (route.Split('/')[0] is "events" or "stats" && Lacks("agreement") && Lacks("consensus"))
             query.Add(Window);
         var path = route
             .Replace("{user_id}", user, StringComparison.Ordinal)

@@ -45,6 +45,8 @@ public sealed partial class EndpointAccessTests
             _ when path.StartsWith("/api/v1/imports", StringComparison.Ordinal) => Scope.Team,
             "/api/v1/access/annotators" => Scope.Team | Scope.Pay,
             _ when path.StartsWith("/api/v1/access", StringComparison.Ordinal) => Scope.Team,
+            _ when path.StartsWith("/api/v1/label-sources", StringComparison.Ordinal) => Scope.Team,
+            _ when path.EndsWith("/label-settings", StringComparison.Ordinal) => Scope.Team,
             "/api/v1/team/teams" => Scope.Figures,
             _ when path.StartsWith("/api/v1/team", StringComparison.Ordinal) => Scope.Team,
             "/api/v1/pay/months/{month}/reopen" => Scope.Pay | Scope.Keys,

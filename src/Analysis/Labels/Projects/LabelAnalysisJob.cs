@@ -7,6 +7,14 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Labels.Projects;
 
+sealed record AnalyzedLabels(
+    LabelGroup Group,
+    long TombstoneVersion,
+    ProjectAgreement Result,
+    string[] UserIds,
+    byte[] Consensus
+);
+
 /// <summary>Analyzes one project, or linked ones, and stores the result.</summary>
 static class LabelAnalysisJob
 {
@@ -34,51 +42,63 @@ static class LabelAnalysisJob
         CancellationToken cancellationToken
     )
     {
+        if (await AnalyzeAsync(session, tenant, projectId, cancellationToken) is { } analyzed)
+            await StoreAsync(session, analyzed, cancellationToken);
+    }
+
+    /// <returns>Null if there are no labels, or an erasure is in progress.</returns>
+    public static async Task<AnalyzedLabels?> AnalyzeAsync(
+        NpgsqlConnection session,
+        string tenant,
+        string projectId,
+        CancellationToken cancellationToken
+    )
+    {
+        await using var snapshot = await session.BeginTransactionAsync(
+            IsolationLevel.RepeatableRead,
+            cancellationToken
+        );
+        var version = await session.Command(VersionSql).FirstOrDefaultAsync<long?>(cancellationToken);
+        var group = await LabelGroup.ReadAsync(session, tenant, projectId, cancellationToken);
+        if (version is null || group.Fingerprint is null)
+            return null;
+        // With a stored error, the project isn't tried again until it changes.
+        AnalyzedLabels Failed(string error) => new(group, version.Value, new() { Error = error }, [], []);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(Timeout);
-        await using var snapshot = await session.BeginTransactionAsync(IsolationLevel.RepeatableRead, deadline.Token);
-        if (await session.Command(VersionSql).FirstOrDefaultAsync<long?>(deadline.Token) is not { } version)
-            return;
-        var group = await LabelGroup.ReadAsync(session, tenant, projectId, deadline.Token);
-        if (group.Fingerprint is null)
-            return;
-        Task StoreAsync(ProjectAgreement result, string[] users, byte[] consensus) =>
-            session
-                .Command(
-                    StoreSql,
-                    tenant,
-                    group.ProjectIds,
-                    users,
-                    group.Fingerprint,
-                    JsonSerializer.Serialize(result, ApiJson.Options),
-                    consensus,
-                    version
-                )
-                .RunAsync(cancellationToken);
         try
         {
             var labels = await ProjectLabelReader.ReadAsync(session, group, deadline.Token);
-            await snapshot.CommitAsync(deadline.Token);
+            await snapshot.CommitAsync(cancellationToken);
             var (result, consensus) = await Task.Factory.StartNew(
                 () => ProjectAnalysis.Run(labels, deadline.Token),
                 deadline.Token,
                 TaskCreationOptions.LongRunning,
                 TaskScheduler.Default
             );
-            await StoreAsync(result, [.. labels.Authors.Select(author => author.UserId)], consensus);
+            return new(group, version.Value, result, [.. labels.Authors.Select(author => author.UserId)], consensus);
         }
-        catch (Exception e)
-            when (e is TooManyLabelsException or OperationCanceledException
-                && !cancellationToken.IsCancellationRequested
-            )
+        catch (TooManyLabelsException e)
         {
-            // With a stored error, the project isn't tried again until it changes.
-            await snapshot.DisposeAsync();
-            var error =
-                e is TooManyLabelsException
-                    ? e.Message
-                    : $"The analysis took more than {Timeout.TotalMinutes} minutes. Split the project.";
-            await StoreAsync(new ProjectAgreement { Error = error }, [], []);
+            return Failed(e.Message);
         }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return Failed($"The analysis took more than {Timeout.TotalMinutes} minutes. Split the project.");
+        }
+    }
+
+    /// <summary>Does nothing if an erasure or an undo has begun since the labels were read.</summary>
+    public static Task StoreAsync(
+        NpgsqlConnection session,
+        AnalyzedLabels analyzed,
+        CancellationToken cancellationToken
+    )
+    {
+        var (group, version, result, userIds, consensus) = analyzed;
+        var json = JsonSerializer.Serialize(result, ApiJson.Options);
+        return session
+            .Command(StoreSql, group.Tenant, group.ProjectIds, userIds, group.Fingerprint!, json, consensus, version)
+            .RunAsync(cancellationToken);
     }
 }

@@ -46,6 +46,8 @@ sealed class ProjectLabels(PersonMap people, bool isImportedGoldConfirmed)
     /// <summary>Answers, choices and regions. Together with <see cref="LabelsMax"/>, this limits the memory.</summary>
     const int ItemsMax = 5_000_000;
 
+    const int LabelsPerTaskMax = 50_000;
+
     const int SharedCharactersMax = 4_000_000;
 
     readonly OrderedDictionary<string, LabelAuthor> _authors = [];
@@ -68,6 +70,10 @@ sealed class ProjectLabels(PersonMap people, bool isImportedGoldConfirmed)
     /// <exception cref="TooManyLabelsException">The project is too large.</exception>
     public void AddTask(string projectId, string taskId, List<StoredLabel> labels)
     {
+        if (labels.Count > LabelsPerTaskMax)
+            throw new TooManyLabelsException(
+                $"The task '{taskId}' has more than {LabelsPerTaskMax:N0} labels. Check that each task has its own id."
+            );
         _kept.Clear();
         foreach (var label in labels)
             Apply(label);
