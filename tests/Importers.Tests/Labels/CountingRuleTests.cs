@@ -67,6 +67,10 @@ public class CountingRuleTests
             "ada 0 -, ben 0 1",
             await PeopleAfterAsync(team, Version("dog", "a", LabelRole.Gold).By("lead", 3))
         );
+        Assert.Equal(
+            "ada 0 -, ben 0 0",
+            await PeopleAfterAsync(team, Version("fox", "a", LabelRole.Gold).By("lead", 4))
+        );
     }
 
     [Fact]

@@ -66,6 +66,29 @@ public class SimulatedLabelTests
     }
 
     [Fact]
+    public void A_person_whose_right_labels_became_gold_is_not_named_for_the_rest()
+    {
+        var project = new ProjectLabels(PersonMap.Empty, isImportedGoldConfirmed: false);
+        for (var task = 0; task < 300; task++)
+        {
+            // Everyone is wrong equally often, and the first right label is marked as gold.
+            var (wrong, marked) = (task % 3, task % 3 == 0 ? 1 : 0);
+            StoredLabel Label(int person) =>
+                new(
+                    $"{person}",
+                    DateTime.UnixEpoch,
+                    person == marked ? LabelRole.Gold : LabelRole.Annotation,
+                    false,
+                    0,
+                    Answers[person == wrong ? 1 : 0]
+                );
+            project.AddTask("p", $"{task}", [Label(0), Label(1), Label(2)]);
+        }
+
+        Assert.Empty(Named(ProjectAnalysis.Run(project, CancellationToken.None).Result.Questions.Single()));
+    }
+
+    [Fact]
     public void Nobody_is_named_for_few_tasks_or_in_a_team_of_two()
     {
         Assert.Empty(Named(Analyze(19, goldTasks: 19, _ => [(0, 1), (1, 0), (2, 0)])));

@@ -62,7 +62,7 @@ static class LabelAnalysisJob
         var group = await LabelGroup.ReadAsync(session, tenant, projectId, cancellationToken);
         if (version is null || group.Fingerprint is null)
             return null;
-        // With a stored error, the project isn't tried again until it changes.
+        // With a stored error, the project is tried again only when it changes, or after an hour.
         AnalyzedLabels Failed(string error) => new(group, version.Value, new() { Error = error }, [], []);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(Timeout);

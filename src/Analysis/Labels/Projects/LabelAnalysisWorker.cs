@@ -19,7 +19,8 @@ sealed class LabelAnalysisWorker(
     public const string Sessions = "label-analysis";
 
     /// <summary>Seconds of extra pause per second of work, which limits the load while labels keep arriving.</summary>
-    const int PauseFactor = 5;
+    const int PauseFactor = 5,
+        PauseSecondsMax = 120;
 
     /// <summary>A suspended process loses the lock after this time.</summary>
     const string SessionSettings =
@@ -33,7 +34,9 @@ sealed class LabelAnalysisWorker(
         WITH groups AS ({LabelGroup.AllSql}), obsolete AS (
             DELETE FROM control.label_results WHERE (tenant, project_ids) NOT IN (SELECT tenant, project_ids FROM groups))
         SELECT tenant, project_ids[1] FROM groups g LEFT JOIN control.label_results r USING (tenant, project_ids)
-        WHERE r.fingerprint IS DISTINCT FROM g.fingerprint ORDER BY random()
+        WHERE r.fingerprint IS DISTINCT FROM g.fingerprint
+            OR r.consensus = '' AND r.result ->> 'error' IS NOT NULL AND r.computed_at < now() - interval '1 hour'
+        ORDER BY random()
         """;
 
     protected override TimeSpan Interval => TimeSpan.FromSeconds(5);
@@ -41,7 +44,8 @@ sealed class LabelAnalysisWorker(
     protected override string FailureMessage =>
         "Analyzing labels failed. The Quality page shows the previous results until it succeeds.";
 
-    protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) => Interval + (PauseFactor * elapsed);
+    protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) =>
+        Interval + TimeSpan.FromSeconds(Math.Min(PauseFactor * elapsed.TotalSeconds, PauseSecondsMax));
 
     protected override Task PrepareAsync(CancellationToken cancellationToken) => schema.WaitAsync(cancellationToken);
 

@@ -93,6 +93,8 @@ sealed class PeopleScores(Question question, PairScores pairs)
     void AddAccuracy(int task, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
+        for (var vote = _votes.Starts[task]; vote < _votes.Starts[task + 1]; vote++)
+            _people[_votes.Workers[vote]].HasOwnGold |= !question.HasIndependentGold[vote];
         var scores = Enumerable
             .Range(_votes.Starts[task], _votes.CountOf(task))
             .Where(vote => question.HasIndependentGold[vote])
@@ -117,13 +119,19 @@ sealed class PeopleScores(Question question, PairScores pairs)
 
         public ScoreSum Accuracy { get; set; }
 
+        /// <summary>Their best labels may have become gold, and the rest would understate their accuracy.</summary>
+        public bool HasOwnGold { get; set; }
+
         public Comparison WithPeers { get; } = new();
 
         public Comparison OnGold { get; } = new();
 
         /// <summary>Someone who disagrees with the others may be the one who is right.</summary>
+        bool IsClearedByGold => OnGold.KeepsUp || Accuracy is { Tasks: >= ScoreSum.TasksMin, Mean: > 1 - GapMin };
+
         public HelpEvidence? NeedsHelp(double z) =>
-            OnGold.Evidence("accuracy", z) ?? (OnGold.KeepsUp ? null : WithPeers.Evidence("agreement", z));
+            (HasOwnGold ? null : OnGold.Evidence("accuracy", z))
+            ?? (IsClearedByGold ? null : WithPeers.Evidence("agreement", z));
     }
 
     /// <summary>A person's scores on the tasks that have a baseline.</summary>

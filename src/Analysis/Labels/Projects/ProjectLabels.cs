@@ -93,7 +93,11 @@ sealed class ProjectLabels(PersonMap people, bool isImportedGoldConfirmed)
             index--;
         if (index >= 0 && _kept[index] is { Role: not LabelRole.Model } earlier)
         {
-            _kept[index] = earlier with { Role = LabelRole.Annotation };
+            // Replaced gold isn't kept as an ordinary label, because that would make its author a voter.
+            if (RoleOf(earlier) == LabelRole.Gold)
+                _kept.RemoveAt(index);
+            else
+                _kept[index] = earlier with { Role = LabelRole.Annotation };
             if (earlier.Answers == label.Answers && !SourceIds.IsNobody(earlier.UserId))
                 label = label with { UserId = earlier.UserId, At = earlier.At };
         }
@@ -107,14 +111,15 @@ sealed class ProjectLabels(PersonMap people, bool isImportedGoldConfirmed)
                 : label.Submission == withdrawal.Submission
         );
 
+    LabelRole RoleOf(StoredLabel label) =>
+        label.Role != LabelRole.ImportedGold ? label.Role
+        : isImportedGoldConfirmed ? LabelRole.Gold
+        : LabelRole.Annotation;
+
     CountedLabel Count(StoredLabel label)
     {
-        var role = label.Role;
-        if (role == LabelRole.ImportedGold)
-        {
-            ImportedGold++;
-            role = isImportedGoldConfirmed ? LabelRole.Gold : LabelRole.Annotation;
-        }
+        var role = RoleOf(label);
+        ImportedGold += label.Role == LabelRole.ImportedGold ? 1 : 0;
         var person = people.PersonOf(label.UserId);
         if (!_authors.TryGetValue(person, out var author, out var index))
             _authors.TryAdd(person, author = new(label.UserId), out index);

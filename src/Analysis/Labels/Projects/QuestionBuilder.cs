@@ -28,7 +28,7 @@ sealed class QuestionBuilder(ProjectLabels project, string name, AnswerKind kind
     {
         var questions = project
             .Tasks.SelectMany(task => task.Labels)
-            .SelectMany(label => label.Answers)
+            .SelectMany(label => label.Role == LabelRole.Model ? [] : label.Answers)
             .CountBy(answer => (Name: answer.Question, answer.Kind))
             .GroupBy(
                 count => count.Key.Name,

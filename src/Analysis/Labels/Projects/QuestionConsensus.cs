@@ -89,6 +89,12 @@ sealed class QuestionConsensus
     Estimate EstimateOf(int task, DawidSkene? model)
     {
         var (consensus, agreement) = (_pairs.ConsensusOf(task), _pairs.AgreementOf(task));
+        // Two lists of regions always tie. The longer one is more useful to a reviewer.
+        if (_question.Kind != AnswerKind.Choices && consensus.TiedAnswers > 1)
+            consensus = consensus with
+            {
+                Answer = _pairs.BestAnswersOf(task, out _).MaxBy(a => _question.RegionSets[a].Regions.Length),
+            };
         if (model is null)
             return new(task, consensus, agreement, Question.NoAnswer, null);
         var (weighted, probability, ofMajority) = model.Predict(task, consensus.Answer);
