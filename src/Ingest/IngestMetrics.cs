@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Pipeline.Contracts.Events;
+using Pipeline.Contracts.Labels;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Ingest.Events;
@@ -156,7 +157,8 @@ sealed class IngestMetrics
             if (slot.Verdict == Verdict.Rejected)
             {
                 _rejected.Add(1, new KeyValuePair<string, object?>("reason", slot.Fault.Code));
-                _counts.Add(tenant, IngestCount.Rejected, slot.Fault.Code, 1);
+                var reason = LabelEvents.IsLabel(batch.Bytes(i)) ? IngestCount.InvalidLabel : slot.Fault.Code;
+                _counts.Add(tenant, IngestCount.Rejected, reason, 1);
             }
             else if (slot.Verdict == Verdict.Accepted)
                 accepted++;

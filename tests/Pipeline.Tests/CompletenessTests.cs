@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Npgsql;
 using Pipeline.Contracts;
+using Pipeline.Contracts.Events;
 using Pipeline.Operations.Instances;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Support;
@@ -196,6 +197,27 @@ public sealed class CompletenessTests : IAsyncLifetime
         await RunAsync("""UPDATE rev_1.events SET tenant = 'default' WHERE "offset" = 6214""");
         await ExpectAttentionAsync("tasks_behind", kind: null);
         await ExpectAttentionAsync("tasks_behind", kind: null, "?project_id=streets");
+        await RunAsync("""UPDATE rev_1.events SET event_type = 8 WHERE "offset" = 6214""");
+        await ExpectAttentionAsync("tasks_behind", "stuck_tasks");
+    }
+
+    [Fact]
+    public async Task Dead_and_waiting_labels_are_not_missing_work()
+    {
+        static TopicRecord Label(string taskHash)
+        {
+            var label = EventSchema.Example(EventType.Label);
+            (label["timestamp"], label["data"]!["taskHash"]) = (DateTime.UtcNow.AddDays(-9), taskHash);
+            return new(null, JsonSerializer.SerializeToUtf8Bytes(label));
+        }
+        await SendAsync("start", daysAgo: 10);
+        await _pipeline.Topic.PublishAsync([Label(""), Label(new string('a', EventLimits.EventBytesMax))]);
+        await _pipeline.StoredToTheEndAsync();
+        await ExpectAsync("", Reports);
+        await StopProcessorAsync();
+
+        await _pipeline.Topic.PublishAsync([Label("valid")]);
+        await ExpectAttentionAsync("events_waiting", "stuck_tasks");
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using System.Text;
+using Pipeline.Contracts.Events;
 using Pipeline.Pipeline.Tests.Oracle;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
@@ -119,6 +121,26 @@ public sealed class InfluxTests
         );
         // In PostgreSQL they are events like any other.
         await new Expected(events, 61).AssertStoredAsync(pipeline);
+    }
+
+    [Fact]
+    public async Task Labels_have_no_points()
+    {
+        await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
+        var label = EventSchema.Example(EventType.Label);
+        label["timestamp"] = "2024-05-01T00:00:00Z";
+        await pipeline.Topic.PublishAsync([
+            new(null, Encoding.UTF8.GetBytes(label.ToJsonString())),
+            Record(Computation(1, "{}")),
+        ]);
+        await pipeline.StartProcessorsAsync();
+        await pipeline.StoredToTheEndAsync();
+
+        Assert.Equal(
+            1,
+            await Until.DoneAsync("the batch is written", pipeline.Influx!.PointsAsync, points => points > 0)
+        );
+        Assert.Equal(1, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.labels"));
     }
 
     static Task<List<(long, string)>> DeadLettersAsync(PipelineUnderTest pipeline) =>

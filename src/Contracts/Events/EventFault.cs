@@ -34,6 +34,7 @@ public enum FaultReason : byte
     NotFinite,
     SwitchedOff,
     UnsupportedFormat,
+    InvalidLabel,
 }
 
 /// <summary>
@@ -77,6 +78,7 @@ public readonly record struct EventFault(FaultReason Reason, string? Field = nul
             FaultReason.NotFinite => "not_finite",
             FaultReason.SwitchedOff => "switched_off",
             FaultReason.UnsupportedFormat => "unsupported_format",
+            FaultReason.InvalidLabel => "invalid_label",
             _ => "none",
         };
 
@@ -124,6 +126,7 @@ public readonly record struct EventFault(FaultReason Reason, string? Field = nul
             FaultReason.UnsupportedFormat =>
                 "The record is in a format that Pipeline can't read. Send one JSON object.",
             FaultReason.AnalysisRefused => "The analysis cannot be run as requested.",
+            FaultReason.InvalidLabel => "The label is malformed or exceeds a limit.",
             _ => "",
         };
 }

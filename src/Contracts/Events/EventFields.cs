@@ -1,3 +1,5 @@
+using Pipeline.Contracts.Labels;
+
 namespace Pipeline.Contracts.Events;
 
 /// <summary>A field as the contract's page and schema tell it.</summary>
@@ -80,7 +82,8 @@ public static class EventFields
             {
                 var (meaning, example) = TextOf(type, rule.Field);
                 return new EventField(rule.Field.Name(), rule.Kind, rule.Required, meaning, example, rule.Words);
-            });
+            })
+            .Concat(type == EventType.Label ? LabelSchema.Fields : []);
 
     static (string Meaning, string Example) TextOf(EventType type, DataField field) =>
         (type, field) switch

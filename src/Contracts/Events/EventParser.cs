@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Unicode;
+using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Contracts.Events;
 
@@ -316,7 +317,13 @@ public static class EventParser
             || (fault = CheckObject(parsed.Metadata, "metadata", required: false)).Exists
         )
             return fault;
-        return FieldRule.Check(parsed.Type, parsed.Data, body, anyWord);
+        fault = FieldRule.Check(parsed.Type, parsed.Data, body, anyWord);
+        return
+            parsed.Type == EventType.Label
+            && !fault.Exists
+            && LabelReader.Check(parsed.DataObject.Raw(body)) is not null
+            ? new EventFault(FaultReason.InvalidLabel, "data")
+            : fault;
     }
 
     static EventFault CheckKey(Token token, ReadOnlySpan<byte> body, string field, bool required) =>

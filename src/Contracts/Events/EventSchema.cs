@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Contracts.Events;
 
@@ -96,6 +97,8 @@ public static class EventSchema
             (schema["minLength"], schema["maxLength"]) = (1, EventLimits.KeyCharactersMax);
         if (field.Kind == FieldKind.Positive)
             schema["minimum"] = 0;
+        if (field == LabelSchema.Answers)
+            (schema["items"], schema["maxItems"]) = (LabelSchema.Answer(), LabelLimits.AnswersMax);
         if (field.Structure is null)
             schema["examples"] = new JsonArray(JsonNode.Parse(field.Example));
         return schema;

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Contracts.Events;
 
@@ -30,6 +31,8 @@ public static class FaultDetail
         using (json)
         {
             var sent = Find(json.RootElement, field);
+            if (fault.Reason == FaultReason.InvalidLabel)
+                return LabelReader.Check(Encoding.UTF8.GetBytes($"{sent}")) ?? fault.Detail;
             if (fault.Reason == FaultReason.TimestampOutOfRange)
                 return $"timestamp must be between the year 2000 and 24 hours after the event is received; {Shown(sent)} was sent. "
                     + "If the client's clock may be wrong, send its current time in the X-Sent-At header.";

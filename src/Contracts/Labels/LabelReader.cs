@@ -22,6 +22,10 @@ public static class LabelReader
         {
             return e.Message;
         }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            return "data must be a JSON object whose strings are valid Unicode.";
+        }
     }
 
     /// <param name="data">The object <c>data</c> of a label event.</param>
@@ -38,13 +42,18 @@ public static class LabelReader
         var partial = Field("partial");
         if (!IsAbsent(partial) && partial.ValueKind is not (JsonValueKind.True or JsonValueKind.False))
             throw Invalid("data.partial", "true or false", partial);
-        return new Label(ReadId(Field("taskId"), "data.taskId"), ReadAnswers(Field("answers")))
+        var label = new Label(ReadId(Field("taskId"), "data.taskId"), ReadAnswers(Field("answers")))
         {
             Role = (LabelRole)role,
             SubmissionId = Optional("submissionId"),
             TaskHash = Optional("taskHash"),
             IsPartial = partial.ValueKind == JsonValueKind.True,
         };
+        return label is { TaskId: not Label.AnyTask } or { Role: LabelRole.Withdrawal, SubmissionId: not null }
+            ? label
+            : throw new FormatException(
+                $"data.taskId can be {Label.AnyTask} only in a withdrawal with a submissionId."
+            );
     }
 
     public static LabelAnswer[] ReadAnswers(JsonElement list)
@@ -97,14 +106,18 @@ public static class LabelReader
             kind == AnswerKind.Spans ? (2, "[start, end, class]") : (4, "[x, y, width, height, class]");
         if (json.ValueKind != JsonValueKind.Array || json.GetArrayLength() - numbers is not (0 or 1))
             throw Invalid(path, expected, json);
-        double Number(int i) =>
-            json[i].ValueKind == JsonValueKind.Number && Math.Abs(json[i].GetDouble()) <= LabelLimits.CoordinateMax
-                ? json[i].GetDouble()
+        double Number(int i) => InRange(json[i].ValueKind == JsonValueKind.Number ? json[i].GetDouble() : double.NaN);
+        double InRange(double number) =>
+            Math.Abs(number) <= LabelLimits.CoordinateMax
+                ? number
                 : throw Invalid(path, $"{expected}, with numbers from -1e12 to 1e12", json);
         var name = json.GetArrayLength() > numbers ? ReadClass(json[numbers], $"{path}[{numbers}]") : "";
-        return kind == AnswerKind.Spans
-            ? LabelRegion.Span(Number(0), Number(1), name)
-            : new LabelRegion(Number(0), Number(1), Number(2), Number(3), name);
+        if (kind != AnswerKind.Spans)
+            return new LabelRegion(Number(0), Number(1), Number(2), Number(3), name);
+        var span = LabelRegion.Span(Number(0), Number(1), name);
+        // This rounded sum is stored as the end, and must be readable too.
+        InRange(span.X + span.Width);
+        return span;
     }
 
     static T[] ReadList<T>(JsonElement json, string path, int max, Func<JsonElement, string, T> readItem) =>
@@ -121,12 +134,14 @@ public static class LabelReader
     static string ReadId(JsonElement json, string path) => ReadText(json, path, 1, EventLimits.KeyCharactersMax);
 
     static string ReadClass(JsonElement json, string path) =>
-        IdText.Normal(ReadText(json, path, 0, LabelLimits.ClassCharactersMax));
+        ReadText(json, path, 0, LabelLimits.ClassCharactersMax, normalizes: true);
 
-    static string ReadText(JsonElement json, string path, int min, int max)
+    static string ReadText(JsonElement json, string path, int min, int max, bool normalizes = false)
     {
         var text = json.ValueKind switch
         {
+            // Normalizing can make a text longer, so it comes before the check.
+            JsonValueKind.String when normalizes => IdText.Normal(json.GetString()!),
             JsonValueKind.String => json.GetString(),
             JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => json.GetRawText(),
             _ => null,

@@ -39,6 +39,10 @@ sealed class JsonPath
         return path.EndsWith(field) && (path.Length == field.Length || path[^(field.Length + 1)] == '.');
     }
 
+    /// <summary>Whether the path is this field of the root object, or inside it.</summary>
+    public bool StartsWith(ReadOnlySpan<byte> field) =>
+        _names.AsSpan(0, _length).StartsWith(field) && (_length == field.Length || _names[field.Length] == '.');
+
     void Append(ReadOnlySpan<byte> text)
     {
         if (_length + text.Length > _names.Length)

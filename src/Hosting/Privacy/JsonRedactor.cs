@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Pipeline.Contracts.Events;
+using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Hosting.Privacy;
 
@@ -15,9 +16,15 @@ namespace Pipeline.Hosting.Privacy;
 /// <param name="rules">Null for none.</param>
 sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields people, RedactionRules? rules = null)
 {
+    static readonly byte[][] LabelFields =
+    [
+        .. EventFields.Of(EventType.Label).Select(f => Encoding.UTF8.GetBytes($"data.{f.Name}")),
+    ];
+
     readonly JsonPath _path = new();
     readonly ArrayBufferWriter<byte> _written = new();
-    bool _needsComma;
+    bool _needsComma,
+        _isLabel;
 
     public RedactionCounts Removed;
 
@@ -32,6 +39,7 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields peo
     {
         _written.ResetWrittenCount();
         _needsComma = false;
+        _isLabel = rules is { Any: true } && LabelEvents.IsLabel(json);
         var reader = new Utf8JsonReader(json, EventParser.ReaderOptions);
         while (reader.Read())
             if (reader.TokenType != JsonTokenType.PropertyName)
@@ -46,7 +54,7 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields peo
         _path.Enter(ref reader);
         var name = reader.ValueSpan;
         var isName = pseudonyms.IsOn && IsOneOf(people.Names);
-        if (isName || rules?.Fields.Matches(_path) == true)
+        if (isName || (rules?.Fields.Matches(_path) == true && !IsInLabel()))
         {
             reader.Read();
             reader.Skip();
@@ -86,7 +94,8 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields peo
                 Separate();
                 WriteText(PseudonymOf(TextOf(ref reader)));
                 break;
-            case JsonTokenType.String when rules is { Texts.Any: true } && !PatternRedactor.IsExempt(_path):
+            case JsonTokenType.String
+                when rules is { Texts.Any: true } && !PatternRedactor.IsExempt(_path) && !IsInLabel():
                 Separate();
                 WriteRedacted(ref reader, rules.Texts);
                 break;
@@ -121,6 +130,9 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields peo
         reader.TokenType == JsonTokenType.Number || !JsonStrings.HasOnlyScalarEscapes(reader.ValueSpan)
             ? Encoding.UTF8.GetString(reader.ValueSpan)
             : reader.GetString()!;
+
+    /// <summary>A label has only ids, classes and positions. A rule would merge classes or turn gold into a vote.</summary>
+    bool IsInLabel() => _isLabel && Array.Exists(LabelFields, field => _path.StartsWith(field));
 
     bool IsOneOf(byte[][] fields)
     {

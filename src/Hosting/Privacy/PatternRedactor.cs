@@ -28,7 +28,7 @@ sealed class PatternRedactor(IEnumerable<string> patterns)
         "data.assignee"u8.ToArray(),
         // Numbers may be sent as strings.
         .. from type in Enum.GetValues<EventType>()
-        where type != EventType.None
+        where type is not (EventType.None or EventType.Label)
         from field in EventFields.Of(type)
         where field.Kind is FieldKind.Number or FieldKind.Positive or FieldKind.Boolean
         select Encoding.UTF8.GetBytes($"data.{field.Name}"),

@@ -48,9 +48,11 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
         bool Search(Func<HeldOffsets, HeldOffsets> partOf)
         {
             var ranges = topic.UnstoredRanges.ToDictionary(p => p.Key, p => partOf(p.Value));
+            // Old labels aren't work, but the rest of their import may lie between the samples.
+            var ignoresLabels = topic.UnstoredRanges.All(p => Head(p.Value).End == Tail(p.Value).Start);
             return EventRangeReader
                 .Read<byte[]>(kafka, ranges, Timeout, clock, cancellationToken)
-                .Any(message => MayBeOldWork(message, tenant, oldBefore));
+                .Any(message => MayBeOldWork(message, tenant, oldBefore, ignoresLabels));
         }
     }
 
@@ -64,7 +66,12 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
             Start = Math.Max(Head(all).End, all.End - OldWork.SampleSize),
         };
 
-    static bool MayBeOldWork(Message<byte[], byte[]> message, string? tenant, DateTimeOffset oldBefore)
+    static bool MayBeOldWork(
+        Message<byte[], byte[]> message,
+        string? tenant,
+        DateTimeOffset oldBefore,
+        bool ignoresLabels
+    )
     {
         // Only the processors know the tenant of a record without a header.
         if (EventRangeReader.TenantOf(message) is { } sender && sender != tenant)
@@ -72,6 +79,9 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
         // The record may be what stops the processors, so it gets only the parser that Ingest runs on every request.
         ParsedEvent parsed = default;
         return !RecordParser.TryParsePlain(message.Value, ref parsed)
-            || parsed.TimestampUs / 1000 < oldBefore.ToUnixTimeMilliseconds();
+            || (
+                parsed.TimestampUs / 1000 < oldBefore.ToUnixTimeMilliseconds()
+                && !(ignoresLabels && parsed.Type == EventType.Label)
+            );
     }
 }

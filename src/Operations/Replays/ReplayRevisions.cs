@@ -41,6 +41,13 @@ sealed class ReplayRevisions(NpgsqlConnection session)
         ON CONFLICT (event_id, tenant) DO UPDATE SET digest = ''
         """;
 
+    /// <summary>An undo may have freed the ids of labels while <see cref="EarlierDays.CopyIds"/> copied them.</summary>
+    const string DeleteUndoneIds = """
+        DELETE FROM {0}.event_ledger c USING control.undone_events u
+        WHERE (c.event_id, c.tenant) = (u.event_id, u.tenant) AND NOT EXISTS (
+            SELECT FROM {1}.event_ledger l WHERE (l.event_id, l.tenant, l.logged_at) = (c.event_id, c.tenant, c.logged_at))
+        """;
+
     const string AddPartitions = """
         INSERT INTO control.replay_logs (revision, topic_id, partition) SELECT $1, topic_id, partition
         FROM pipeline.offsets WHERE closed_at IS NULL AND topic = ANY ($2)
@@ -115,6 +122,7 @@ sealed class ReplayRevisions(NpgsqlConnection session)
     )
     {
         var live = await RevisionSql.LiveAsync(session, cancellationToken);
+        await Migrations.RunAsync(session, DeleteUndoneIds.In(replay.Revision, live), cancellationToken);
         await Migrations.RunAsync(session, CopyErasedIds.In(replay.Revision, live), cancellationToken);
         if (!replay.IsPartial)
             await AnonymousSteps.CopyAsync(session, replay.Revision, live, cancellationToken);

@@ -169,6 +169,8 @@ sealed class InfluxPartition(
             read = true;
             if (fault.Exists)
                 points.Skipped(fault);
+            else if (_record.Parsed.Type == EventType.Label)
+                return;
             else if (IsBlockedByRule())
                 points.Skipped(new EventFault(FaultReason.SwitchedOff));
             else if (!_times!.TryResolve(_record))

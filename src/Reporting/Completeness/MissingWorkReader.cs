@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Ids;
+using Pipeline.Contracts.Labels;
 using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Envelopes;
@@ -64,6 +65,7 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
         var text = $"""
             SELECT coalesce(sum(n), 0)::bigint FROM control.ingest_counts
             WHERE {sql.InWindow("bucket")} AND kind IN ('{IngestCount.Rejected}', '{IngestCount.ClientDropped}')
+                AND reason <> '{IngestCount.InvalidLabel}'
             """;
         return sql.Command(database, text).SingleAsync<long>(cancellationToken);
     }
@@ -102,6 +104,7 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
             var command = database.CreateCommand();
             var where = new Conditions(command.Parameters);
             filter.AddTo(where);
+            where.Compare("reason <>", new EventFault(FaultReason.InvalidLabel).Code);
             command.CommandText = $"SELECT {columns} FROM pipeline.dead_letters{where}{end}";
             return command;
         }
@@ -144,7 +147,7 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
             .Parse(deadLetter.Value, deadLetter.Headers.Select(h => h.ToPair()), ref parsed)
             .Event;
         var text = parsed.Text(content);
-        if (parsed.Type > EventType.UserInteraction)
+        if (parsed.Type > EventType.UserInteraction || LabelEvents.IsLabel(content))
             return false;
         if (
             query.ProjectId is not null

@@ -1,5 +1,6 @@
 using Pipeline.Contracts.Ids;
 using Pipeline.Hosting.Privacy;
+using Pipeline.Sinks.Labels;
 
 namespace Pipeline.Reporting.Team;
 
@@ -16,7 +17,7 @@ sealed class StoredIds(NpgsqlDataSource database, Pseudonyms pseudonyms)
     public Task<bool> HasWorkAsync(string tenant, string storedId, CancellationToken cancellationToken) =>
         database
             .Command(
-                "SELECT EXISTS (SELECT FROM pipeline.members WHERE tenant = $1 AND user_id = $2)",
+                $"SELECT EXISTS (SELECT FROM {LabelMembers.AllUsers} AS u WHERE tenant = $1 AND user_id = $2)",
                 tenant,
                 storedId
             )

@@ -41,9 +41,14 @@ static class RecordParser
         if (!fault.Exists)
             return new ParsedRecord(content);
         var format = UnsupportedFormat.Of(envelope);
+        var detail =
+            fault.Reason == FaultReason.InvalidLabel ? WithoutValue(FaultDetail.Of(fault, content)) : format?.Message;
         var message = envelope.Location is { } location
-            ? $"{format?.Message ?? fault.Detail} The content was read from {location}."
-            : format?.Message;
+            ? $"{detail ?? fault.Detail} The content was read from {location}."
+            : detail;
         return new ParsedRecord(content, format?.Fault ?? fault, message);
     }
+
+    /// <summary>A dead letter's message is never encrypted, so it must not quote the label.</summary>
+    static string WithoutValue(string error) => error.Split("; ", 2) is [var rule, _] ? $"{rule}." : error;
 }

@@ -12,6 +12,9 @@ readonly record struct IngestCount(string Tenant, DateTime Bucket, string Kind, 
         Refused = "refused",
         ClientDropped = "client_dropped",
         ReadOtherwise = "read_otherwise";
+
+    /// <summary>The reason of every rejected label, whatever its fault, which tells it apart from lost work.</summary>
+    public const string InvalidLabel = "invalid_label";
 }
 
 /// <summary>The number of events that a client reports having dropped before this batch.</summary>

@@ -12,8 +12,8 @@ static class LabelStatement
     const string Sql = """
         WITH added AS (
             INSERT INTO labels (occurred_at, received_at, "offset", event_id, role, is_partial, tenant, project_id,
-                task_id, user_id, submission_id, task_hash, answers)
-            SELECT * FROM unnest($2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14::json[])
+                task_id, user_id, submission_id, task_hash, answers, tool, has_header)
+            SELECT * FROM unnest($2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14::json[], $15, $16)
             ON CONFLICT DO NOTHING RETURNING tenant, project_id, user_id)
         INSERT INTO label_members AS m (added, log_id, tenant, project_id, user_id)
         SELECT count(*), $1, tenant, project_id, user_id FROM added GROUP BY tenant, project_id, user_id
@@ -38,7 +38,9 @@ static class LabelStatement
             Column(r => r.UserId),
             Column(r => r.Label!.SubmissionId),
             Column(r => r.Label!.TaskHash),
-            Column(r => LabelWriter.ToJson(r.Label!.Answers).ToJsonString())
+            Column(r => LabelWriter.ToJson(r.Label!.Answers).ToJsonString()),
+            Column(r => r.Tool),
+            Column(r => r.HasHeader)
         );
     }
 }

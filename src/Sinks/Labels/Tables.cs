@@ -7,19 +7,18 @@ static partial class DeclaredTables
         {
             Users = ["user_id"],
             PersonalData = ["answers"],
-            Erasure = ErasureRule.Delete with
+            Erasure = ErasureRule.By("LabelErasure", "Deleted") with
             {
                 Range = "received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5",
-                CountedAs = "labels",
             },
             Replay = ReplayRule.Merge(),
         };
 
     static TableDeclaration LabelMembers =>
-        new("revision.label_members", TableKind.Derived, "How many labels each user has added to a project")
+        new("revision.label_members", TableKind.Derived, "How many labels each user has in a project")
         {
             Users = ["user_id"],
-            Erasure = ErasureRule.Delete,
-            Replay = ReplayRule.Merge(),
+            Erasure = ErasureRule.By("LabelErasure", "Recomputed"),
+            Replay = ReplayRule.By("EarlierRows", "Recounted"),
         };
 }

@@ -1,4 +1,5 @@
 using Npgsql;
+using Pipeline.Sinks.Labels;
 using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Sinks.Names;
@@ -28,11 +29,11 @@ sealed class NameStore(NpgsqlDataSource database)
         ON CONFLICT (tenant, kind, id) DO UPDATE SET name = excluded.name, from_source = false
         """;
 
-    const string ImportSql = """
+    const string ImportSql = $"""
         INSERT INTO control.names (tenant, kind, id, name, from_source)
         SELECT $1, *, true FROM unnest($2::text[], $3::text[], $4::text[]) AS n (kind, id, name)
         WHERE kind = 'project' OR id = ANY ($5)
-            OR EXISTS (SELECT FROM pipeline.members m WHERE m.tenant = $1 AND m.user_id = n.id)
+            OR EXISTS (SELECT FROM {LabelMembers.AllUsers} m WHERE m.tenant = $1 AND m.user_id = n.id)
         ORDER BY 2, 3
         ON CONFLICT (tenant, kind, id) DO UPDATE SET name = excluded.name
         WHERE names.from_source AND names.name <> excluded.name

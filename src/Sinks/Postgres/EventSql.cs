@@ -9,6 +9,9 @@ static class EventSql
     /// </summary>
     public const string SkewMax = "interval '25 hours'";
 
+    /// <summary>A condition: the row of <c>events</c> is not a <see cref="Contracts.Events.EventType.Label"/>.</summary>
+    public const string IsNotLabel = "event_type <> 8";
+
     /// <summary>A condition: <c>e.event_id</c> comes from <see cref="Contracts.Events.EventIdentity.OfSource"/>.</summary>
     public const string IsImported = """
         (e.event_id >= '73726300-0000-0000-0000-000000000000' AND e.event_id < '73726400-0000-0000-0000-000000000000'

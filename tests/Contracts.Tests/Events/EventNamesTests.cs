@@ -16,8 +16,9 @@ public sealed class EventNamesTests
                 "performance",
                 "error",
                 "backend_computation",
+                "label",
             ],
-            Enumerable.Range(1, 7).Select(n => ((EventType)n).Name())
+            Enumerable.Range(1, 8).Select(n => ((EventType)n).Name())
         );
 
     [Fact]

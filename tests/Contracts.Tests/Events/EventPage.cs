@@ -33,6 +33,8 @@ static class EventPage
         foreach (var type in Enum.GetValues<EventType>().Where(t => t != EventType.None))
         {
             text.Append($"\n## {type.Name()}\n\n");
+            if (type == EventType.Label)
+                text.Append("[Labels](#labels) explains answers, withdrawals and limits.\n\n");
             if (EventFields.Of(type).Any())
                 Table(text, EventFields.Of(type));
             else

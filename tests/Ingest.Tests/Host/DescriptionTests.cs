@@ -246,7 +246,7 @@ public sealed class DescriptionTests
             "performance",
             description.GetProperty("properties").GetProperty("event_type").GetProperty("enum")[4].GetString()
         );
-        Assert.Equal(7, description.GetProperty("oneOf").GetArrayLength());
+        Assert.Equal(8, description.GetProperty("oneOf").GetArrayLength());
         Assert.True(
             JsonElement.DeepEquals(
                 description.GetProperty("required"),

@@ -55,6 +55,27 @@ public sealed class RemovalTests
         Assert.Equal(Event, Encoding.UTF8.GetString(json.Write(Encoding.UTF8.GetBytes(Event))));
     }
 
+    [Theory]
+    [InlineData("label", true)]
+    [InlineData("LABEL", true)]
+    [InlineData("performance", false)]
+    public void Only_a_label_keeps_the_fields_of_labels(string type, bool keepsThem)
+    {
+        const string Label = """ "role":"gold","taskHash":"a1234","answers":[{"question":"q","choices":["1001"]}]""";
+        string Event(string data) => $$"""{"data":{{{data.Trim()}}},"event_type":"{{type}}"}""";
+        Assert.Null(FieldRedactor.Validate("answers"));
+        var rules = new RedactionRules(
+            new FieldRedactor(["role", "answers", "choices"]),
+            new PatternRedactor([Digits])
+        );
+        var json = new JsonRedactor(new Pseudonyms(new PrivacyOptions()), "default", PersonFields.InEvents, rules);
+
+        var written = json.Write(Encoding.UTF8.GetBytes(Event(Label + ""","roles":{"role":1,"a":"555"}""")));
+
+        var kept = keepsThem ? Label : "\"taskHash\":\"a[removed]\"";
+        Assert.Equal(Event(kept + ""","roles":{"a":"[removed]"}"""), Encoding.UTF8.GetString(written));
+    }
+
     [Fact]
     public void Patterns_that_overlap_take_out_one_part_and_a_short_text_stays_short()
     {

@@ -144,6 +144,41 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task Labels_without_events_are_restored_unless_their_author_was_erased()
+    {
+        await using var store = await Store.MigratedAsync();
+        await using var other = await Store.EmptyAsync();
+        await store.ExecuteAsync(
+            """
+            INSERT INTO rev_1.offsets (consumer, topic_id, partition, topic, first_offset, next_offset)
+            VALUES ('events-postgres', 'id', 0, 'topic', 0, 0);
+            INSERT INTO rev_1.labels
+            SELECT now(), now(), 0, gen_random_uuid(), 0, false, 't', 'p', '1', id, NULL, NULL, '[]'
+            FROM unnest('{ann,bob}'::text[]) AS id;
+            INSERT INTO rev_1.label_members SELECT 1, 1, tenant, project_id, user_id FROM rev_1.labels
+            """
+        );
+        await BackUpAsync(store);
+        await store.ExecuteAsync(
+            "INSERT INTO control.erasures (erasure_id, tenant, user_hash, requested_at, finished_at) VALUES (gen_random_uuid(), 't', $1, now(), now())",
+            Tombstones.Hash(
+                await store.Database.ValueAsync<byte[]>("SELECT key FROM control.tombstone_state"),
+                "t",
+                "ann"
+            )
+        );
+        await ErasureList.WriteAsync(store.Pool, _folder, Stop);
+
+        await RestoreAsync(other);
+
+        foreach (var table in (string[])["labels", "label_members"])
+            Assert.Equal(
+                "bob",
+                await other.Database.ValueAsync<string>($"SELECT string_agg(user_id, ' ') FROM pipeline.{table}")
+            );
+    }
+
+    [Fact]
     public async Task The_keys_of_erased_users_without_events_stay_revoked_after_a_restore()
     {
         await using var store = await Store.MigratedAsync();

@@ -155,7 +155,9 @@ static class CodeNames
         const string Scheduled = InfluxErasure.Analyses;
         return
         [
-            .. Enum.GetValues<EventType>().Where(t => t > 0).SelectMany(EventPointNames),
+            .. Enum.GetValues<EventType>()
+                .Where(t => t is not (EventType.None or EventType.Label))
+                .SelectMany(EventPointNames),
             .. from tuple in All<TupleExpressionSyntax>()
             where IsInType(tuple, "ScheduledPoint") && tuple.Arguments[0].Expression is LiteralExpressionSyntax
             select $"{Scheduled} tag {Strings(tuple.Arguments[0].Expression).Single()}",

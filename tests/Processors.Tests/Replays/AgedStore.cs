@@ -120,14 +120,19 @@ sealed class AgedStore : IAsyncDisposable
     /// <summary>Stores all records in a revision, or a share of each partition.</summary>
     /// <param name="replay">Null for the live revision.</param>
     /// <param name="lost">The share of each partition that Kafka no longer has, which a replay reads from rows.</param>
-    public async Task StoreAsync(string? replay = null, double share = 1, double lost = 0)
+    public async Task StoreAsync(
+        string? replay = null,
+        double share = 1,
+        double lost = 0,
+        Action<ArmedPoint>? failpoint = null
+    )
     {
         for (var partition = 0; partition < Partitions; partition++)
         {
             var place = new ConsumerPartition(Roles.EventsPostgres, Topic.Name, TopicId, partition);
             var rules = new OwnershipRules("one", true, Topics.DefaultTenant) { Replay = replay };
             await using var writer = new EventWriter(
-                new PostgresEventStore(_store.Sessions, new PartitionOwnership(rules))
+                new PostgresEventStore(_store.Sessions, new PartitionOwnership(rules), failpoint)
             );
             await writer.AcquireAsync(place, new PartitionExtent(0, long.MaxValue), Stop);
             var log = _logs[partition];

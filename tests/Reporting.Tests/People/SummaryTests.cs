@@ -141,6 +141,7 @@ public sealed class SummaryTests
             """
             INSERT INTO control.ingest_counts (tenant, bucket, kind, reason, n) VALUES
                 ('default', '2019-07-02Z', 'rejected', 'missing_field', 2), ('default', '2019-07-31Z', 'client_dropped', '', 3),
+                ('default', '2019-07-02Z', 'rejected', 'invalid_label', 40),
                 ('default', '2019-08-01Z', 'rejected', 'missing_field', 10), ('other', '2019-07-02Z', 'client_dropped', '', 20)
             """,
             _ => 0

@@ -148,7 +148,9 @@ sealed class RevisionEraser(
         await RollupErasure.DeleteAsync(session, request, begin, buckets, cancellationToken);
         // 8. Erase from the tables of annotation tasks.
         await _tasks.EraseAsync(request, begin, scan, rules, cancellationToken);
-        // 9. Erase from the tables that declare a statement for it.
+        // 9. Erase from the labels, and from the tables that declare a statement for it.
+        if (await LabelErasure.RunAsync(session, revision, request, cancellationToken) is > 0 and var labels)
+            counts["labels"] = labels;
         await new DeclaredErasure(session, revision, tables).EraseAsync(request, counts, cancellationToken);
         if (IsCounted)
             await ErasureCounts.AddAsync(session, request.Id, counts, cancellationToken);

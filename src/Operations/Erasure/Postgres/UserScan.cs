@@ -135,6 +135,8 @@ sealed class UserScan(ErasureRequest request)
                 _subjects.Add(subject);
             return;
         }
+        if (stored.Row.IsLabel)
+            return;
         KeptProjects.Add(stored.Row.ProjectId);
         if (stored.Row.OccurredAtUs >= _from && stored.Row.OccurredAtUs < _to)
             Kept.Add(stored);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Pipeline.Sinks.Labels;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 
@@ -125,6 +126,8 @@ sealed class EarlierRows(NpgsqlConnection session, string revision, string live,
         await RunAsync(EarlierTasks, cancellationToken);
         foreach (var table in DeclaredTables.All)
             await CopyAsync(table, cancellationToken);
+        foreach (var sql in LabelMembers.RecountSql(revision))
+            await RunAsync(sql, cancellationToken);
         await RunAsync(Follow, cancellationToken);
         await RunAsync(Positions, cancellationToken);
         var columns = await ColumnsAsync("dead_letters", [], cancellationToken);

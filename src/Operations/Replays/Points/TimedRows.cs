@@ -129,7 +129,8 @@ sealed class TimedRows(NpgsqlConnection session, string revision)
                 $"""
                 SELECT o.topic, o.topic_id, o.partition, e."offset", e.logged_at, e.received_at, e.event_id, e.header,
                     e.value, e.occurred_at, e.tenant, e.tool
-                FROM {revision}.unpacked_events e JOIN {revision}.offsets o USING (log_id) WHERE {filter}
+                FROM {revision}.unpacked_events e JOIN {revision}.offsets o USING (log_id)
+                WHERE {EventSql.IsNotLabel} AND {filter}
                 """,
                 values
             )

@@ -86,8 +86,9 @@ sealed class SliceUndo(NpgsqlConnection session, PendingUndo undo, UndoSlice sli
             if (anyRegrown && revision != live)
                 await session.Command(ReplayStore.RaiseEpochs(revision)).RunAsync(cancellationToken);
         }
+        var labels = await LabelUndo.RunAsync(session, scans.Select(s => s.Revision), slice, cancellationToken);
         // 5. Add the tombstones. The new version makes the next batch of each partition look them up.
-        await RecordAsync(scans[0].Scan.Removed.ConvertAll(e => e.Row), cancellationToken);
+        await RecordAsync(scans[0].Scan.Removed.ConvertAll(e => e.Row), labels, cancellationToken);
         failpoint?.Invoke(UndoPoint.BeforeUndoCommit);
         await transaction.CommitAsync(cancellationToken);
         failpoint?.Invoke(UndoPoint.AfterUndoCommit);
@@ -125,17 +126,14 @@ sealed class SliceUndo(NpgsqlConnection session, PendingUndo undo, UndoSlice sli
         return regrown.Count > 0;
     }
 
-    async Task RecordAsync(List<EventRow> removed, CancellationToken cancellationToken)
+    async Task RecordAsync(List<EventRow> removed, HashSet<Guid> labels, CancellationToken cancellationToken)
     {
         Task RunAsync(string sql, params object[] values) => session.Command(sql, values).RunAsync(cancellationToken);
         var latest = EventStatements.Time(removed.Select(r => r.ReceivedAtUs).DefaultIfEmpty().Max());
-        await RunAsync(AddTombstones, undo.UndoId, undo.Tenant, slice.Ids, slice.ReceivedFrom, latest, removed.Count);
+        Guid[] ids = [.. removed.Select(r => r.EventId).Union(labels)];
+        await RunAsync(AddTombstones, undo.UndoId, undo.Tenant, slice.Ids, slice.ReceivedFrom, latest, ids.Length);
         await RunAsync(Tombstones.RaiseVersion);
-        await RunAsync(
-            $"DELETE FROM control.redacted_events {OfIds}",
-            undo.Tenant,
-            removed.Select(r => r.EventId).ToArray()
-        );
+        await RunAsync($"DELETE FROM control.redacted_events {OfIds}", undo.Tenant, ids);
         await ImportStateUndo.RunAsync(session, undo, slice, removed, cancellationToken);
     }
 }

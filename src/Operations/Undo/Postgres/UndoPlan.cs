@@ -45,34 +45,41 @@ sealed class UndoPlan(NpgsqlConnection session, PendingUndo undo)
         "INSERT INTO undo_candidates (event_id) SELECT DISTINCT unnest(event_ids) FROM control.undos WHERE undo_id = $1";
 
     const string AddUnlisted = $"""
-        INSERT INTO undo_candidates (event_id) SELECT e.event_id FROM control.undos u
-            JOIN pipeline.events e ON e.tenant = u.tenant AND e.tool = u.source AND e.received_at <= u.requested_at
+        INSERT INTO undo_candidates (event_id) SELECT DISTINCT e.event_id FROM control.undos u
+            JOIN (SELECT event_id, tenant, user_id, tool, received_at, occurred_at FROM pipeline.events
+                WHERE logged_at >= $2 - {EventSql.SkewMax}
+                UNION ALL SELECT event_id, tenant, user_id, tool, received_at, occurred_at FROM pipeline.labels) e
+            ON e.tenant = u.tenant AND e.tool = u.source AND e.received_at <= u.requested_at
                 AND e.occurred_at >= u.occurred_from AND e.occurred_at < u.occurred_to
         WHERE u.undo_id = $1 AND (u.user_ids IS NULL OR e.user_id = ANY (u.user_ids)) AND {UndoRequests.IsUnlisted}
-            AND e.logged_at >= $2 - {EventSql.SkewMax}
         """;
 
     /// <summary>
     /// A row has no header, and so the broker's time of receipt, if its topic's headers aren't trusted. The order keeps
-    /// the events of a person and day in one slice.
+    /// the events of a person and day in one slice. A label needs no row in <c>events</c>, and affects no day.
     /// </summary>
     const string Decide = $"""
         INSERT INTO undo_plan
         SELECT row_number() OVER (ORDER BY e.user_id, e.project_id, e.occurred_at), c.event_id,
             coalesce(CASE WHEN l.event_id IS NULL THEN c.undone_copies[1] END, 'epoch'), e.user_id, e.project_id,
-            date_trunc('day', e.occurred_at, 'UTC'),
+            e.day,
             CASE WHEN c.is_shared THEN CASE WHEN e.event_id IS NOT NULL THEN 'kept' END
                 WHEN l.event_id IS NULL THEN 'removed'
                 WHEN {RedactedEvents.IsErased} THEN NULL
                 WHEN e.event_id IS NULL THEN
                     CASE WHEN l.logged_at < c.undone_copies[1] - interval '1 hour' THEN 'kept' ELSE 'expired' END
                 WHEN c.undone_copies IS NULL OR e.received_at = ANY (c.undone_copies)
-                    OR e.header IS NULL AND e.received_at >= c.undone_copies[1] THEN 'removed'
+                    OR NOT e.has_header AND e.received_at >= c.undone_copies[1] THEN 'removed'
                 ELSE 'kept' END
         FROM undo_candidates c
             LEFT JOIN LATERAL (SELECT * FROM event_ledger WHERE event_id = c.event_id AND tenant = $1 OFFSET 0) l ON true
-            LEFT JOIN LATERAL (SELECT * FROM events
-                WHERE (log_id, "offset", logged_at) = (l.log_id, l."offset", l.logged_at) OFFSET 0) e ON true
+            LEFT JOIN LATERAL (
+                SELECT event_id, user_id, project_id, occurred_at, received_at, header IS NOT NULL AS has_header,
+                    date_trunc('day', occurred_at, 'UTC') AS day
+                FROM events
+                WHERE (log_id, "offset", logged_at) = (l.log_id, l."offset", l.logged_at) AND {EventSql.IsNotLabel}
+                UNION ALL SELECT event_id, user_id, project_id, occurred_at, received_at, has_header, NULL
+                FROM (SELECT * FROM labels WHERE event_id = l.event_id OFFSET 0) AS b WHERE tenant = $1 LIMIT 1) e ON true
         """;
 
     /// <summary>Also the days of a time range whose rows are all gone, which the plan can't list.</summary>

@@ -38,7 +38,7 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
     const string SelectNearby = $"""
         {Select} unpacked_events e WHERE e.logged_at >= $8 - {EventSql.SkewMax}
             AND (coalesce(e.tool, '') = ANY ($3) OR e.task_id = ANY ($4) OR NOT e.is_packed AND cardinality($4) > 0)
-            AND e.tenant = $1 AND e.event_id <> ALL ($2)
+            AND e.tenant = $1 AND e.event_id <> ALL ($2) AND {EventSql.IsNotLabel}
             AND ((e.user_id, e.project_id, date_bin('1 day', e.occurred_at, 'epoch'))
                 IN (SELECT * FROM unnest($5::text[], $6::text[], $7::timestamptz[]))) IS TRUE
         """;
@@ -81,7 +81,7 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
         await ReadOffsetsAsync(cancellationToken);
         Removed = await Query(SelectRemoved, [slice.Ids, slice.ReceivedFrom], cancellationToken)
             .ToListAsync(cancellationToken);
-        if (Removed.Count == 0)
+        if (Removed.TrueForAll(e => e.Row.IsLabel))
             return;
         foreach (var stored in Removed)
             if (SubjectOf(stored) is { } subject)

@@ -78,8 +78,11 @@ sealed class EventRow
     /// <summary><c>data.submissionId</c> of a task_status event.</summary>
     public string? SubmissionId { get; init; }
 
-    /// <summary>The data of a label event.</summary>
-    public Label? Label { get; init; }
+    /// <summary>The data of a label event; null after <see cref="DropValue"/>.</summary>
+    public Label? Label { get; set; }
+
+    /// <summary>A label counts in no work metric.</summary>
+    public bool IsLabel => Type == EventType.Label;
 
     /// <summary>Of a performance event; NaN where there is none.</summary>
     public double Fps { get; init; } = double.NaN;
@@ -168,7 +171,7 @@ sealed class EventRow
     public void Redact(ArraySegment<byte> value) => (_value, IsRedacted) = (value, true);
 
     /// <summary>For callers that hold many events and don't need their bytes.</summary>
-    public void DropValue() => _value = ArraySegment<byte>.Empty;
+    public void DropValue() => (_value, Label) = (ArraySegment<byte>.Empty, null);
 
     /// <summary>In a replay: the live revision stored another copy of this event, so this one is a duplicate.</summary>
     public bool IsLaterCopy { get; set; }

@@ -237,10 +237,13 @@ sealed class PostgresEventStore(
         /// <summary>States of objects and tasks first, because what they count for is part of the activity.</summary>
         public async Task AddActivityAsync(Fence fence, List<EventRow> rows, CancellationToken stop)
         {
-            if (rows.Exists(row => row.Label is not null))
+            _notes.AddRange(ReadingStatements.Add(fence, rows));
+            if (RedactedEvents.Record(rows) is { } redacted)
+                _notes.Add(redacted);
+            if (rows.Exists(row => row.IsLabel))
             {
-                _notes.Add(LabelStatement.Insert(fence.LogId, rows.FindAll(row => row.Label is not null)));
-                rows = rows.FindAll(row => row.Label is null);
+                _notes.Add(LabelStatement.Insert(fence.LogId, rows.FindAll(row => row.IsLabel)));
+                rows = rows.FindAll(row => !row.IsLabel);
             }
             if (rows.Count == 0)
                 return;
@@ -265,9 +268,6 @@ sealed class PostgresEventStore(
             )
                 _merges.Add(activity);
             writers.Tables.Note(_merges.Sum(m => m.Rows));
-            _notes.AddRange(ReadingStatements.Add(fence, rows));
-            if (RedactedEvents.Record(rows) is { } redacted)
-                _notes.Add(redacted);
             if (writers.Members.Insert(rows) is { } members)
                 _notes.Add(members);
             if (ChangedDays.Record(buckets, _notedBefore) is { } days)

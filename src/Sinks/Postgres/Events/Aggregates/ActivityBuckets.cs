@@ -92,6 +92,8 @@ sealed class ActivityBuckets
 
     public void Add(EventRow row, CountingRules rules)
     {
+        if (row.IsLabel)
+            return;
         var key = KeyOf(row);
         var sums = Of(key);
         sums.Events++;

@@ -46,7 +46,7 @@ static class EventTable
             WriteContent(
                 buffer,
                 rows[i],
-                packed.AsSpan(0, mayPack && rows[i].Label is null ? EventPacker.Pack(rows[i], packed) : 0),
+                packed.AsSpan(0, mayPack && !rows[i].IsLabel ? EventPacker.Pack(rows[i], packed) : 0),
                 rules
             );
             await buffer.EndRowAsync(cancellationToken);

@@ -1,4 +1,5 @@
 -- The contents of label events, which outlive their rows in events. See docs/label-quality.md. role is a LabelRole.
+-- An undo needs tool and has_header once the row in events is gone.
 CREATE TABLE labels (
     occurred_at   timestamptz NOT NULL,
     received_at   timestamptz NOT NULL,
@@ -13,11 +14,15 @@ CREATE TABLE labels (
     submission_id text COLLATE "C",
     task_hash     text COLLATE "C",
     answers       json NOT NULL,
-    PRIMARY KEY (tenant, project_id, task_id, event_id)
+    tool          text COLLATE "C",
+    has_header    boolean NOT NULL DEFAULT true,
+    PRIMARY KEY (event_id, tenant)
 );
+CREATE INDEX labels_task ON labels (tenant, project_id, task_id);
+CREATE INDEX labels_user ON labels (tenant, user_id, project_id);
 
--- Who has labels in which project. added only grows, so it shows that a project has new labels. Each partition has its
--- own rows, so batches never wait for each other.
+-- Who has labels in which project. The sum of added is the number of labels. Each partition has its own rows, so
+-- batches never wait for each other. A recount uses log_id 0.
 CREATE TABLE label_members (
     added      bigint NOT NULL,
     log_id     int NOT NULL,

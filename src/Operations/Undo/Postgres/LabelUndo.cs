@@ -1,0 +1,43 @@
+using Pipeline.Sinks.Labels;
+
+namespace Pipeline.Operations.Undo.Postgres;
+
+/// <summary>Takes back a slice's labels, including those whose events retention has dropped.</summary>
+static class LabelUndo
+{
+    /// <param name="session">Has locked the offsets of these revisions.</param>
+    /// <param name="revisions">The live one first.</param>
+    /// <returns>The ids of the removed labels.</returns>
+    public static async Task<HashSet<Guid>> RunAsync(
+        NpgsqlConnection session,
+        IEnumerable<string> revisions,
+        UndoSlice slice,
+        CancellationToken cancellationToken
+    )
+    {
+        HashSet<Guid> ids = [];
+        foreach (var revision in revisions)
+        {
+            // One index lookup per id, even if the table's statistics don't know the tenant yet.
+            var delete = $"""
+                DELETE FROM {revision}.labels WHERE ctid = ANY (ARRAY(
+                    SELECT l.ctid FROM unnest($2::uuid[], $3::timestamptz[]) AS s (id, received_from), LATERAL (
+                        SELECT ctid, tenant, received_at FROM {revision}.labels WHERE event_id = s.id OFFSET 0) l
+                    WHERE l.tenant = $1 AND l.received_at >= s.received_from))
+                RETURNING event_id, user_id
+                """;
+            var removed = await session
+                .Command(delete, slice.Tenant, slice.Ids, slice.ReceivedFrom)
+                .ToListAsync<(Guid Id, string UserId)>(cancellationToken);
+            // A replay gets the ids of earlier labels before the labels themselves, so it frees the live ones too.
+            ids.UnionWith(removed.Select(label => label.Id));
+            if (ids.Count == 0)
+                continue;
+            var freeIds = $"DELETE FROM {revision}.event_ledger WHERE tenant = $1 AND event_id = ANY ($2)";
+            await session.Command(freeIds, slice.Tenant, ids.ToArray()).RunAsync(cancellationToken);
+            string[] users = [.. removed.Select(label => label.UserId).Distinct()];
+            await LabelMembers.RecountAsync(session, revision, slice.Tenant, users, cancellationToken);
+        }
+        return ids;
+    }
+}
