@@ -9,7 +9,7 @@ test('every page opens without signing in, and the console names the setting for
   const failures = [];
   page.on('response', response => response.status() >= 400 && failures.push(response.url()));
   const menu = page.getByRole('navigation').locator('a:not([target])');
-  const pages = ['Projects', 'People', 'Timesheet', 'Sources'];
+  const pages = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources'];
   await page.goto('/');
   await expect(menu).toHaveText(pages);
   for (const name of pages) {

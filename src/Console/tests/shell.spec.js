@@ -53,12 +53,12 @@ test('an annotator signs in with a token, but not with one that has expired', as
   await expect(page.getByRole('alert')).toHaveCount(0);
 });
 
-const WORK = ['Projects', 'People', 'Timesheet', 'Sources'];
+const WORK = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources'];
 const ROLES = [
   ['reader', {}, WORK, 'Projects'],
-  ['reader', { project_id: 'sim-street-pilot-001' }, ['Projects', 'People', 'Timesheet'], 'Projects'],
+  ['reader', { project_id: 'sim-street-pilot-001' }, ['Projects', 'People', 'Quality', 'Timesheet'], 'Projects'],
   ['reader', { user_id: 'sim-user-0001' }, ['My work', 'Timesheet'], 'My work'],
-  ['lead', {}, ['Projects', 'People', 'Timesheet', 'Pay', 'Sources', 'Calendar', 'Access'], 'Projects'],
+  ['lead', {}, ['Projects', 'People', 'Quality', 'Timesheet', 'Pay', 'Sources', 'Calendar', 'Access'], 'Projects'],
   ['producer', {}, ['Sources'], 'Sources'],
   ['operator', {}, [...WORK, 'Dead letters', 'Analysis jobs', 'Search'], 'Dead letters'],
   [

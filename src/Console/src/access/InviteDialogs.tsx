@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { request } from '../api/client';
+import { Checklist } from '../ui/Checklist';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import type { NewLinks } from './LinksDialog';
@@ -72,35 +73,5 @@ export function InviteClient({ options, onCreated, onClose }: InviteProps): VNod
         </Form>
       )}
     </Dialog>
-  );
-}
-
-interface ChecklistProps {
-  label: string;
-  options: Option[];
-  selected: string[];
-  onChange: (selected: string[]) => void;
-}
-
-function Checklist({ label, options, selected, onChange }: ChecklistProps): VNode {
-  const hasAll = selected.length === options.length;
-  const toggle = (id: string): void =>
-    onChange(selected.includes(id) ? selected.filter(other => other !== id) : [...selected, id]);
-  return (
-    <div class="field">
-      <div class="row spread">
-        <span class="strong">{label}</span>
-        <button type="button" class="quiet" onClick={() => onChange(hasAll ? [] : options.map(([id]) => id))}>
-          {hasAll ? 'Select none' : 'Select all'}
-        </button>
-      </div>
-      <fieldset class="checklist" aria-label={label}>
-        {options.map(([id, name]) => (
-          <label key={id} class="row">
-            <input type="checkbox" checked={selected.includes(id)} onChange={() => toggle(id)} /> <bdi>{name}</bdi>
-          </label>
-        ))}
-      </fieldset>
-    </div>
   );
 }

@@ -7,7 +7,7 @@ import type { components, paths } from './schema';
 /** A type of the OpenAPI document, such as `Schema<'PeopleTable'>`. */
 export type Schema<Name extends keyof components['schemas']> = components['schemas'][Name];
 
-type Method = 'get' | 'put' | 'post' | 'delete';
+type Method = 'get' | 'put' | 'post' | 'patch' | 'delete';
 
 export type Route<M extends Method> = { [P in keyof paths]: M extends keyof paths[P] ? P : never }[keyof paths];
 

@@ -98,7 +98,9 @@ function Item(item: Schema<'AttentionItem'>): VNode {
       </div>
       <div class="row">
         {kind === 'silent_source' && canManage('team') && <a href={pageUrl('calendar')}>Add days off</a>}
-        {item.user_id ? (
+        {item.question ? (
+          <a href={pageUrl('quality', { project: projectId, question: item.question })}>See scores</a>
+        ) : item.user_id ? (
           <PersonLink id={item.user_id} name={item.user_name} />
         ) : kind === 'silent_source' && me.project_id === null ? (
           <a href={pageUrl('sources')}>Sources</a>

@@ -53,6 +53,8 @@ export const KINDS: Record<string, Kind> = {
   },
   acceptance_drop: acceptance('Before'),
   low_acceptance: acceptance('The others'),
+  low_accuracy: { label: 'May need help', tone: 'accent' },
+  low_agreement: { label: 'May need help', tone: 'accent' },
   stuck_tasks: {
     label: 'Stuck tasks',
     tone: 'warn',

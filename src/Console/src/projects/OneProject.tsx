@@ -29,6 +29,9 @@ export function OneProject({ id }: { id: string }): VNode {
   const forecast = useQuery('/api/v1/projects/{project_id}/forecast', input, REFRESH_MS);
   const controls = (
     <>
+      <a class="button" href={pageUrl('quality')}>
+        Label quality
+      </a>
       <ProjectFilter />
       <TimeZoneFilter />
     </>

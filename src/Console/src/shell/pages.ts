@@ -27,6 +27,7 @@ const PayPage = lazy(async () => (await import('../pay/PayPage')).PayPage);
 const RatesPage = lazy(async () => (await import('../pay/RatesPage')).RatesPage);
 const ManagePeoplePage = lazy(async () => (await import('../people/ManagePeoplePage')).ManagePeoplePage);
 const PerformancePage = lazy(async () => (await import('../performance/PerformancePage')).PerformancePage);
+const QualityPage = lazy(async () => (await import('../quality/QualityPage')).QualityPage);
 const ReplaysPage = lazy(async () => (await import('../replays/ReplaysPage')).ReplaysPage);
 const SearchPage = lazy(async () => (await import('../search/SearchPage')).SearchPage);
 const SourcesPage = lazy(async () => (await import('../sources/SourcesPage')).SourcesPage);
@@ -57,6 +58,7 @@ export const PAGES: PageEntry[] = [
   { name: 'my-work', component: PersonPage, isAllowed: isAnnotator, menu: work('My work', 'person') },
   { name: 'projects', component: ProjectsPage, isAllowed: canSeeTeam, menu: work('Projects', 'folder') },
   { name: 'people', component: PeoplePage, isAllowed: canSeeTeam, menu: work('People', 'people') },
+  { name: 'quality', component: QualityPage, isAllowed: canSeeTeam, menu: work('Quality', 'check') },
   {
     name: 'timesheet',
     component: TimesheetPage,

@@ -88,7 +88,7 @@ export function Table<Row>(props: TableProps<Row>): VNode {
               {sorted.slice(0, limit).map((row, index) => (
                 <tr key={index}>
                   {columns.map(column => (
-                    <td key={column.label} class={cellClass(column)}>
+                    <td key={column.label} class={cellClass(column)} data-label={column.label}>
                       {column.cell ? column.cell(row) : formatValue(column.value?.(row))}
                     </td>
                   ))}

@@ -1,0 +1,93 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { request, type Schema } from '../api/client';
+import { canManage } from '../api/identity';
+import { useAsync } from '../api/useQuery';
+import { listProjects } from '../shell/Filters';
+import { currentUrl, navigate } from '../shell/location';
+import { Checklist } from '../ui/Checklist';
+import { Dialog } from '../ui/Dialog';
+import { ActionButton, Form } from '../ui/Form';
+import { formatCount, projectName } from '../ui/format';
+import { Banner, Load } from '../ui/Messages';
+import { type Group, groupId } from './results';
+
+interface SettingsProps {
+  group: Group;
+  onChange: () => void;
+}
+
+interface LinkProps extends SettingsProps {
+  id: string;
+  /** The other projects that have labels. */
+  others: Group[];
+}
+
+function change(project_id: string, body: Schema<'LabelSettings'>): Promise<unknown> {
+  return request('patch', '/api/v1/projects/{project_id}/label-settings', { path: { project_id }, body });
+}
+
+export function ImportedGold({ group, onChange }: SettingsProps): VNode | null {
+  const { imported_gold_labels: count, imported_gold_confirmed: isConfirmed } = group;
+  if (count === 0 && !isConfirmed) return null;
+  const action = canManage('team') && (
+    <ActionButton onClick={() => change(groupId(group), { imported_gold_confirmed: !isConfirmed }).then(onChange)}>
+      {isConfirmed ? 'Stop using as gold' : 'Confirm as gold'}
+    </ActionButton>
+  );
+  return (
+    <Banner tone={isConfirmed ? 'neutral' : 'warn'} action={action}>
+      {isConfirmed
+        ? 'Imported gold is confirmed, so accuracy is measured against it. This includes later imports.'
+        : `${formatCount(count, 'imported label is', 'imported labels are')} marked as gold, but not used as gold yet. Label Studio sets this mark by default, so a lead must confirm that the answers are correct.`}
+    </Banner>
+  );
+}
+
+export function LinkProjects(props: LinkProps): VNode {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <button type="button" onClick={() => setOpen(true)}>
+        {props.group.projects.length > 1 ? 'Change links' : 'Link projects'}
+      </button>
+      {isOpen && <LinkDialog {...props} onClose={() => setOpen(false)} />}
+    </>
+  );
+}
+
+function LinkDialog({ id, group, others, onChange, onClose }: LinkProps & { onClose: () => void }): VNode {
+  const [selected, setSelected] = useState(group.projects.map(p => p.project_id).filter(other => other !== id));
+  const withWork = useAsync('projects', listProjects);
+  const projects = [...[group, ...others].flatMap(g => g.projects), ...(withWork.data ?? [])];
+  const names = new Map(projects.map(project => [project.project_id, projectName(project)]));
+  const options = [...names].filter(([other]) => other !== id);
+
+  async function save(): Promise<void> {
+    await change(id, { linked_project_ids: selected });
+    // After unlinking, this may no longer be the only project, and the page would show the list.
+    navigate(currentUrl({ project: id }), { replace: true });
+    onChange();
+    onClose();
+  }
+
+  return (
+    <Dialog title="Link projects" onClose={onClose}>
+      <p>
+        Select the projects that have the same tasks as <bdi>{names.get(id)}</bdi>, such as a copy for each annotator.
+        Their labels are then compared as one project. Hours and pay don't change. To unlink a project, clear its box.
+      </p>
+      <Load query={withWork}>
+        {() =>
+          options.length > 0 ? (
+            <Form submitLabel="Save" onSubmit={save} onCancel={onClose}>
+              <Checklist label="Projects" options={options} selected={selected} onChange={setSelected} />
+            </Form>
+          ) : (
+            <p class="muted">There is no other project yet. Import or sync the copies first.</p>
+          )
+        }
+      </Load>
+    </Dialog>
+  );
+}

@@ -1,0 +1,141 @@
+import type { VNode } from 'preact';
+import { canManage, me } from '../api/identity';
+import { pageUrl, param, setParams } from '../shell/location';
+import { Page } from '../shell/Page';
+import { selectedProject } from '../shell/selection';
+import { formatAgo, formatNumber } from '../ui/format';
+import { Banner, Empty, Load } from '../ui/Messages';
+import { Classes } from './Classes';
+import { ImportedGold, LinkProjects } from './LabelSettings';
+import { Overview } from './Overview';
+import { PeopleScores } from './PeopleScores';
+import { ReviewList } from './ReviewList';
+import { type Group, groupId, groupName, type Question, urgency, useResults, VERDICTS } from './results';
+import { Trust } from './Trust';
+import './quality.css';
+
+export function QualityPage(): VNode {
+  const query = { project_id: me.project_id ?? undefined };
+  const overview = useResults('/api/v1/stats/agreement', { query }, data => data.projects.every(g => g.is_current));
+  const groups = overview.data?.projects ?? [];
+  const id = selectedProject() ?? (groups.length === 1 ? groups.map(groupId)[0] : undefined);
+  if (id) return <ProjectQuality key={id} id={id} groups={groups} onChange={overview.reload} />;
+  return (
+    <Page title="Quality">
+      <Load query={overview}>
+        {() => (groups.length > 0 ? <Overview groups={groups} /> : <NoLabels title="No labels yet" />)}
+      </Load>
+    </Page>
+  );
+}
+
+function ProjectQuality({ id, groups, onChange }: { id: string; groups: Group[]; onChange: () => void }): VNode {
+  const path = { project_id: id };
+  const result = useResults('/api/v1/stats/projects/{project_id}/agreement', { path }, data => data.is_current);
+  const group = result.data;
+  const others = groups.filter(other => !other.projects.some(project => project.project_id === id));
+  const questions = group?.questions ?? [];
+  const question = selectedQuestion(questions);
+  const state = group?.is_current ? `Analyzed ${formatAgo(group.computed_at)}` : 'Updating…';
+  const reload = (): void => {
+    result.reload();
+    onChange();
+  };
+  return (
+    <Page
+      title="Quality"
+      subtitle={
+        group && (
+          <>
+            <bdi>{groupName(group)}</bdi>
+            {group.computed_at && ` · ${state}`}
+          </>
+        )
+      }
+      parent={others.length > 0 ? { label: 'All projects', href: pageUrl('quality', { project: null }) } : undefined}
+      controls={
+        <>
+          {question && questions.length > 1 && <QuestionPicker questions={questions} selected={question} />}
+          {group && canManage('team') && <LinkProjects id={id} group={group} others={others} onChange={reload} />}
+        </>
+      }
+    >
+      <Load query={result}>
+        {data => (
+          <>
+            {question ? <Trust question={question} /> : <NoResult {...data} />}
+            {data.not_compared.length > 0 && (
+              <p class="muted">
+                Parts of answers that weren't compared, such as polygons, rotated boxes and free text:{' '}
+                {data.not_compared.map(part => `${formatNumber(part.count)} in “${part.question}”`).join(', ')}.
+              </p>
+            )}
+            <ImportedGold group={data} onChange={reload} />
+            {question && (
+              <>
+                <Classes question={question} />
+                <PeopleScores group={data} question={question} />
+                <ReviewList group={data} question={question} />
+              </>
+            )}
+          </>
+        )}
+      </Load>
+    </Page>
+  );
+}
+
+/** The question in the URL, or else the most urgent one. Questions of different kinds can share a name. */
+function selectedQuestion(questions: Question[]): Question | undefined {
+  const sorted = questions.toSorted((a, b) => urgency(a) - urgency(b));
+  const named = sorted.filter(q => q.question === param('question'));
+  return named.find(q => q.kind === param('kind')) ?? named[0] ?? sorted[0];
+}
+
+function QuestionPicker({ questions, selected }: { questions: Question[]; selected: Question }): VNode {
+  const select = (q?: Question): void => setParams({ question: q?.question, kind: q?.kind });
+  return (
+    <select
+      class="quality-question"
+      aria-label="Question"
+      value={questions.indexOf(selected)}
+      onChange={e => select(questions[e.currentTarget.selectedIndex])}
+    >
+      {questions.map((q, index) => (
+        <option key={index} value={index}>
+          {`${q.question} (${q.kind}): ${VERDICTS[q.verdict]?.label}`}
+        </option>
+      ))}
+    </select>
+  );
+}
+
+function NoResult({ has_labels, computed_at, error }: Group): VNode {
+  if (!has_labels) return <NoLabels title="This project has no labels yet" />;
+  if (error)
+    return (
+      <Banner tone="bad" title="The labels couldn't be analyzed">
+        {error}
+      </Banner>
+    );
+  return computed_at ? (
+    <Empty title="Nothing to compare yet">
+      Pipeline compares people's choices, text spans and boxes. This project has none so far.
+    </Empty>
+  ) : (
+    <Banner tone="accent" title="Analyzing the labels…">
+      This usually takes a few seconds, and the page updates by itself. If it takes minutes, ask your operator whether a
+      processor has the role <code>analysis</code>.
+    </Banner>
+  );
+}
+
+function NoLabels({ title }: { title: string }): VNode {
+  return (
+    <Empty title={title}>
+      This page compares people's answers, to show whether you can trust them and who needs help. Labels are off until a
+      lead turns them on under {me.project_id ? 'Sources' : <a href={pageUrl('sources')}>Sources</a>}. To add earlier
+      work, then run a full sync or import the file again.
+    </Empty>
+  );
+}
