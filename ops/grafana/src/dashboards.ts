@@ -88,7 +88,7 @@ export function board(given: Board) {
 /** Grafana puts it into a statement as it is, without quotes of its own. */
 const all = "''";
 
-function list(name: string, label: string, options: string, withAll: boolean) {
+export function list(name: string, label: string, options: string, withAll: boolean) {
   // Grafana shows an error for a list without rows.
   const query = `WITH options AS (${options}) SELECT * FROM options UNION ALL SELECT 'None', '' WHERE NOT EXISTS (SELECT FROM options)`;
   const made = new dashboard.QueryVariableBuilder(name)

@@ -1,5 +1,6 @@
 import { annotator } from './efficiency/annotator.js';
 import { forecast } from './efficiency/forecast.js';
+import { labels } from './efficiency/labels.js';
 import { overview as efficiency } from './efficiency/overview.js';
 import { people } from './efficiency/people.js';
 import { project } from './efficiency/project.js';
@@ -16,6 +17,6 @@ import { stores } from './pipeline/stores.js';
 
 /** By the folder that Grafana shows them in. */
 export const folders = {
-  efficiency: [efficiency, project, people, annotator, reviews, tools, forecast, quality],
+  efficiency: [efficiency, project, people, annotator, reviews, labels, tools, forecast, quality],
   pipeline: [pipeline, ingest, consumers, failures, stores, analyses, processes],
 };

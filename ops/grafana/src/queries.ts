@@ -53,7 +53,7 @@ export interface Asked {
 }
 
 /** As a quoted SQL string. Grafana puts a backslash before each double quote, which PostgreSQL would keep. */
-const variable = (name: string) => `replace(${hole(`${name}:sqlstring`)}, '\\"', '"')`;
+export const variable = (name: string) => `replace(${hole(`${name}:sqlstring`)}, '\\"', '"')`;
 export const project = variable('project');
 export const person = variable('person');
 export const tool = variable('tool');
@@ -95,7 +95,7 @@ export function panel(
 }
 
 /** Several of one name have their ids behind it: Grafana offers, and draws, one of those that are called alike. */
-const names = (id: string, from: string) =>
+export const names = (id: string, from: string) =>
   `(SELECT ${id}, CASE count(*) OVER (PARTITION BY name) WHEN 1 THEN name ELSE name || ' (' || ${id} || ')' END AS name FROM ${from}) AS n`;
 
 export const projectNames = names('project_id', `pipeline.panel_projects WHERE tenant = ${tenant}`);

@@ -59,12 +59,13 @@ public sealed class LoadedQuarter : IAsyncLifetime
             .Concat(AwkwardIdTests.Events())
             .Concat(HeadlineTests.Events())
             .ToList();
-        await Pipeline.Topic.PublishAsync(events.Select(StatisticsApiTests.Record));
+        await Pipeline.Topic.PublishAsync(events.Concat(LabelPanelTests.Events()).Select(StatisticsApiTests.Record));
         await Pipeline.StartProcessorsAsync(("Pipeline__Processors__DaysInterval", "00:00:01"));
         Ingest = await Pipeline.StartIngestAsync();
         await Pipeline.StoredToTheEndAsync();
         await Pipeline.TasksFollowedAsync();
         await Pipeline.Database.RowsAsync(Others, _ => 0);
+        await LabelPanelTests.AnalyzeAsync(Pipeline.Database);
         if (Pipeline.Influx is not null)
             await Until.DoneAsync(
                 "every point is written",

@@ -114,6 +114,8 @@ public sealed class PanelQueryTests(LoadedQuarter quarter)
     [InlineData("SELECT amount FROM control.pay_rates")]
     [InlineData("SELECT rate FROM control.pay_lines")]
     [InlineData("SELECT rate FROM control.pay_erased_work")]
+    [InlineData("SELECT answers FROM pipeline.labels")]
+    [InlineData("SELECT consensus FROM control.label_results")]
     [InlineData("DELETE FROM pipeline.names")]
     public async Task Grafana_s_role_reads_no_event_and_no_byte_of_a_dead_letter(string sql)
     {

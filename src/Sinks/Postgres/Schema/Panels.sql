@@ -485,6 +485,33 @@ CROSS JOIN LATERAL (SELECT sum(annotated_s) AS seconds, count(DISTINCT project_i
 CROSS JOIN LATERAL (SELECT count(DISTINCT project_id || chr(10) || task_id) AS tasks FROM {revision}.task_outcomes
     WHERE tenant = r.tenant AND user_id = ANY (p.ids) AND project_id = ANY (r.project_ids)) AS o;
 
+-- The projects whose labels were analyzed. Linked projects share a result, which the next two views list under
+-- result_project_id. No view may select the column consensus, because it has the gold answers.
+CREATE VIEW panel_label_projects WITH (security_barrier) AS
+SELECT r.tenant, p.project_id, coalesce(nullif(n.name, ''), p.project_id) AS name, r.project_id AS result_project_id, r.computed_at, r.result ->> 'error' AS error
+FROM (SELECT tenant, project_id, project_ids, computed_at, result FROM control.label_results WHERE {own}) AS r
+CROSS JOIN unnest(r.project_ids) AS p (project_id)
+LEFT JOIN control.names n ON n.tenant = r.tenant AND n.kind = 'project' AND n.id = p.project_id;
+
+CREATE VIEW panel_label_questions WITH (security_barrier) AS
+SELECT r.tenant, r.project_id, q.* FROM control.label_results r,
+    jsonb_to_recordset(r.result -> 'questions') AS q (question text, kind text, verdict text, tasks_labeled int, tasks_compared int, agreement float8,
+        alpha float8, alpha_low float8, alpha_high float8, alpha_reason text, classes jsonb, confusions jsonb, review jsonb)
+WHERE {own};
+
+-- Each person's scores on each question, with merges applied. rank is their position in the API's list. The times are
+-- collected in one object, so that they are computed once for a project.
+CREATE VIEW panel_label_people WITH (security_barrier) AS
+SELECT r.tenant, r.project_id, q.question, q.kind, s.ordinality AS rank, coalesce(p.person_id, s.user_id) AS person_id,
+       coalesce(nullif(n.name, ''), p.person_id, s.user_id) AS person_name, s.labels, s.accuracy, s.agreement, s.needs_help, (t.times ->> s.user_id)::float8 AS time_per_task_s
+FROM (SELECT tenant, project_id, result FROM control.label_results WHERE {own}) AS r
+CROSS JOIN LATERAL (SELECT jsonb_object_agg(user_id, time_per_task_s) AS times, r.result -> 'questions' AS questions FROM panel_label_times
+    WHERE tenant = r.tenant AND project_id = r.project_id) AS t
+CROSS JOIN jsonb_to_recordset(t.questions) AS q (question text, kind text, people jsonb)
+CROSS JOIN ROWS FROM (jsonb_to_recordset(q.people) AS (user_id text, labels int, accuracy jsonb, agreement jsonb, needs_help jsonb)) WITH ORDINALITY AS s
+LEFT JOIN control.people p ON p.tenant = r.tenant AND p.user_id = s.user_id
+LEFT JOIN control.names n ON n.tenant = r.tenant AND n.kind = 'user' AND n.id = coalesce(p.person_id, s.user_id);
+
 -- The expected finish of each project, as the API and the console show it. ForecastWorker stores it.
 CREATE VIEW panel_finish_forecasts WITH (security_barrier) AS
 SELECT f.*, coalesce(nullif(n.name, ''), f.project_id) AS name FROM (SELECT * FROM control.finish_forecasts WHERE {own}
