@@ -113,7 +113,7 @@ sealed class Arrival(Books books, LogEnds log)
 
     async Task<Arrived> LookAtInflux(InfluxPoints influx, Balance balance, List<LogEnd> ends, CancellationToken stop)
     {
-        var (places, stored) = (log.Committed(ends), balance.Of("stored"));
+        var (places, stored) = (log.Committed(ends), balance.Of("stored") - await books.CountLabels(stop));
         var behind = BehindOf("InfluxDB", ends, places);
         if (behind.Count > 0 && (_counted == 0 || Stopwatch.GetElapsedTime(_counted) > CountsEvery))
             (_points, _counted) = (await influx.CountIfItAnswers(stop) ?? _points, Stopwatch.GetTimestamp());

@@ -115,6 +115,14 @@ public sealed class DemoTests
         var names = await http.GetStringAsync("/api/v1/names");
         Assert.Contains("Ada Okafor", names, StringComparison.Ordinal);
         Assert.Contains("Street pilot", names, StringComparison.Ordinal);
+        var labeled = await Until.DoneAsync(
+            "the labels are analyzed",
+            async () => (await http.GetFromJsonAsync<JsonNode>("/api/v1/stats/agreement"))!["projects"]!.AsArray(),
+            all => all.All(p => (bool)p!["is_current"]!)
+        );
+        Assert.Equal(projects.Count, labeled.Count);
+        var needHelp = labeled.SelectMany(p => p!["questions"]!.AsArray()).SelectMany(q => q!["people"]!.AsArray());
+        Assert.Equal(["Ada Okafor"], needHelp.Select(person => $"{person!["user_name"]}").Distinct());
         foreach (var (host, status) in new[] { ("localhost", 200), ("host.docker.internal", 200), ("other.test", 400) })
         {
             http.DefaultRequestHeaders.Host = $"{host}:{console.Port}";

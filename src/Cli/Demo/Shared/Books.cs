@@ -116,6 +116,13 @@ sealed class Books(
         return reasons;
     }
 
+    /// <summary>Labels are stored events that have no point in InfluxDB.</summary>
+    public async Task<long> CountLabels(CancellationToken cancellationToken)
+    {
+        await using var connection = await source.OpenConnectionAsync(cancellationToken);
+        return await Count(connection, "SELECT count(*) FROM pipeline.labels", cancellationToken);
+    }
+
     /// <summary>The offsets and days that the task metrics don't include yet.</summary>
     public async Task<long> CountTaskBacklog(CancellationToken cancellationToken)
     {

@@ -33,7 +33,7 @@ static class DemoSetup
     /// <summary>On-time chances that make one project late, one at risk and one on track, on any weekday.</summary>
     static readonly double[] Chances = [0.02, 0.62, 0.95];
 
-    /// <summary>Produces the team's work of the last five weeks to the events topic.</summary>
+    /// <summary>Produces the team's work and labels of the last five weeks to the events topic.</summary>
     /// <returns>The number of events.</returns>
     public static async Task<long> SendAsync(string kafka, CancellationToken cancellationToken)
     {
@@ -50,7 +50,7 @@ static class DemoSetup
             Until = DateTimeOffset.FromUnixTimeSeconds(TimeProvider.System.GetUtcNow().ToUnixTimeSeconds()),
         };
         var tally = new Tally();
-        var events = tally.Count(new SimulatedWork(team).Events());
+        var events = tally.Count(new DemoLabels(team.Seed).AddTo(new SimulatedWork(team).Events()));
         await EventsByTopic.Send(events, kafka, Topics.EfficiencyEvents, new Pace(null), tally, cancellationToken);
         if (tally.Accepted == tally.Made)
             return tally.Made;

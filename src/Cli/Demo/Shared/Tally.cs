@@ -27,6 +27,9 @@ sealed class Tally
     /// <summary>Somebody of whom there are events.</summary>
     public int AnyUser => _users.Min();
 
+    /// <summary>Only the demo sends labels.</summary>
+    IEnumerable<EventType> PrintedTypes => Types.Where(type => type != EventType.Label || _made[(int)type] > 0);
+
     /// <summary>Passes the events on and counts them as made.</summary>
     public IEnumerable<SimulatedEvent> Count(IEnumerable<SimulatedEvent> events)
     {
@@ -53,7 +56,7 @@ sealed class Tally
     /// <summary>How many of each type there were, and how they came.</summary>
     public void PrintMade()
     {
-        foreach (var type in Types)
+        foreach (var type in PrintedTypes)
             Console.WriteLine($"  {type.Name(), -22}{_made[(int)type], 10}");
         PrintWays();
     }
@@ -61,7 +64,7 @@ sealed class Tally
     public void PrintSent()
     {
         Console.WriteLine($"  {"", -22}{"sent", 10}{"accepted", 10}{"rejected", 10}");
-        foreach (var type in Types)
+        foreach (var type in PrintedTypes)
             Console.WriteLine(
                 $"  {type.Name(), -22}{_made[(int)type], 10}{_accepted[(int)type], 10}{_refused[(int)type], 10}"
             );

@@ -13,6 +13,7 @@ enum Purpose
     Work,
     Delivery,
     Incident,
+    Labels,
 }
 
 /// <summary>

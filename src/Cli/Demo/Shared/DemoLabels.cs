@@ -1,0 +1,112 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Pipeline.Cli.Demo.Simulation;
+using Pipeline.Contracts.Events;
+using Pipeline.Contracts.Labels;
+
+namespace Pipeline.Cli.Demo.Shared;
+
+/// <summary>Adds a choice and boxes to each task that the demo's team submits.</summary>
+sealed class DemoLabels(int seed)
+{
+    /// <summary>The team's fastest annotator, who needs help.</summary>
+    const int HastyUser = 0;
+
+    const int OverlapEvery = 3,
+        GoldEvery = 2 * OverlapEvery;
+
+    /// <summary>People share a project's tasks for this long after they last submitted one.</summary>
+    const long MemberForMs = 10 * TimeSpan.MillisecondsPerDay;
+
+    /// <summary>A system user, so that the team gets no further member.</summary>
+    const string GoldAuthor = "sim:nobody";
+
+    /// <summary>In each list, the first two classes are the most frequent ones, and are easily confused.</summary>
+    static readonly string[] Weather = ["Cloudy", "Fog", "Sunny", "Rain"],
+        Objects = ["Car", "Van", "Person", "Bicycle"];
+
+    readonly Dictionary<(string Project, int User), long> _lastSubmittedMs = [];
+    readonly HashSet<string> _tasks = [];
+    Chance _chance = Chance.Of(seed, Purpose.Labels);
+
+    /// <summary>Returns the work unchanged, with the labels after each task's first submission.</summary>
+    public IEnumerable<SimulatedEvent> AddTo(IEnumerable<SimulatedEvent> work) =>
+        work.SelectMany(e => e.Type == EventType.TaskStatus ? LabelsOf(e).Prepend(e) : [e]);
+
+    IEnumerable<SimulatedEvent> LabelsOf(SimulatedEvent status)
+    {
+        var json = JsonNode.Parse(status.Bytes.Span)!;
+        var (project, task) = ((string)json["project_id"]!, (string)json["data"]!["taskId"]!);
+        if ((string?)json["data"]!["type"] != "submit" || !_tasks.Add(task))
+            yield break;
+        _lastSubmittedMs[(project, status.User)] = status.OccurredAtMs;
+        var weather = DrawClass(Weather);
+        var boxes = Enumerable.Range(0, 2 + _chance.Below(3)).Select(DrawBox).ToArray();
+        if (_tasks.Count % GoldEvery == 0)
+            yield return ToEvent(status, project, ToLabel(task, weather, boxes) with { Role = LabelRole.Gold });
+        var members =
+            from last in _lastSubmittedMs
+            where last.Key.Project == project && last.Value > status.OccurredAtMs - MemberForMs
+            select last.Key.User;
+        foreach (var user in _tasks.Count % OverlapEvery == 0 ? members : [status.User])
+        {
+            var errorRate = user == HastyUser ? 0.45 : 0.03;
+            var label = ToLabel(task, Answer(Weather, weather, errorRate), boxes.Select(b => Answer(b, errorRate)));
+            yield return ToEvent(status with { User = user }, project, label);
+        }
+    }
+
+    string DrawClass(string[] classes) =>
+        classes[Math.Min(_chance.Below(classes.Length), _chance.Below(classes.Length + 2))];
+
+    LabelRegion DrawBox(int column) =>
+        new(
+            20 + (300 * column),
+            20 + _chance.Below(400),
+            80 + _chance.Below(180),
+            80 + _chance.Below(180),
+            DrawClass(Objects)
+        );
+
+    string Answer(string[] classes, string correct, double errorRate) =>
+        _chance.Is(errorRate) ? classes[correct == classes[0] ? 1 : 0] : correct;
+
+    LabelRegion Answer(LabelRegion correct, double errorRate) =>
+        correct with
+        {
+            X = correct.X + Math.Round(2 * _chance.Normal()),
+            Y = correct.Y + Math.Round(2 * _chance.Normal()),
+            Class = Answer(Objects, correct.Class, errorRate / 2),
+        };
+
+    static Label ToLabel(string task, string weather, IEnumerable<LabelRegion> boxes) =>
+        new(
+            task,
+            [
+                new("Weather", AnswerKind.Choices) { Choices = [weather] },
+                new("Objects", AnswerKind.Boxes) { Regions = [.. boxes] },
+            ]
+        );
+
+    static SimulatedEvent ToEvent(SimulatedEvent submission, string project, Label label) =>
+        submission with
+        {
+            Type = EventType.Label,
+            SkewMs = 0,
+            IsRepeat = false,
+            Bytes = JsonSerializer.SerializeToUtf8Bytes(
+                new
+                {
+                    event_id = Guid.NewGuid(),
+                    event_type = EventType.Label.Name(),
+                    timestamp = DateTimeOffset.FromUnixTimeMilliseconds(submission.OccurredAtMs).UtcDateTime,
+                    user_id = label.Role == LabelRole.Gold
+                        ? GoldAuthor
+                        : Encoding.UTF8.GetString(SimulatedWork.UserId(submission.User)),
+                    project_id = project,
+                    data = label.ToJson(),
+                }
+            ),
+        };
+}
