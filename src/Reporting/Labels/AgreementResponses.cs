@@ -43,7 +43,8 @@ sealed record QuestionAgreement
     public required string Kind { get; init; }
 
     [Description(
-        "By alpha, or else by agreement: high from 0.8, moderate from 0.667, or low. too_little_data below 20 compared tasks."
+        "By alpha, or else by agreement: high from 0.8, moderate from 0.667, or low. "
+            + "too_little_data with fewer than 20 compared tasks or only one class."
     )]
     public required string Verdict { get; init; }
 

@@ -47,7 +47,7 @@ static class ProjectAnalysis
         {
             Question = question.Name,
             Kind = question.Kind.Name(),
-            Verdict = Verdict(compared, alpha.Value ?? agreement),
+            Verdict = Verdict(compared, question.Kind == AnswerKind.Choices ? alpha.Value : agreement),
             Labels = question.Votes.Answers.Length,
             TasksLabeled = question.Votes.TaskCount,
             TasksCompared = compared,
@@ -71,7 +71,7 @@ static class ProjectAnalysis
 
     /// <summary>These are Krippendorff's thresholds for alpha. For agreement, they are only a rule of thumb.</summary>
     static string Verdict(int tasksCompared, double? score) =>
-        tasksCompared < 20 ? "too_little_data"
+        tasksCompared < 20 || score is null ? "too_little_data"
         : score >= 0.8 ? "high"
         : score >= 0.667 ? "moderate"
         : "low";

@@ -21,7 +21,7 @@ const COLUMNS: Column<Row>[] = [
     value: row => groupName(row.group),
     cell: ({ group, question: q }) => (
       <>
-        <a href={pageUrl('quality', { project: groupId(group), question: q?.question, kind: q?.kind })}>
+        <a href={pageUrl('quality', { project: groupId(group), question: q?.question })}>
           <bdi>{groupName(group)}</bdi>
         </a>{' '}
         {q && <bdi class="muted">· {q.question}</bdi>}

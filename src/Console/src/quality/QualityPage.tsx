@@ -85,15 +85,14 @@ function ProjectQuality({ id, groups, onChange }: { id: string; groups: Group[];
   );
 }
 
-/** The question in the URL, or else the most urgent one. Questions of different kinds can share a name. */
+/** The question in the URL, or else the most urgent one. */
 function selectedQuestion(questions: Question[]): Question | undefined {
   const sorted = questions.toSorted((a, b) => urgency(a) - urgency(b));
-  const named = sorted.filter(q => q.question === param('question'));
-  return named.find(q => q.kind === param('kind')) ?? named[0] ?? sorted[0];
+  return sorted.find(q => q.question === param('question')) ?? sorted[0];
 }
 
 function QuestionPicker({ questions, selected }: { questions: Question[]; selected: Question }): VNode {
-  const select = (q?: Question): void => setParams({ question: q?.question, kind: q?.kind });
+  const select = (q?: Question): void => setParams({ question: q?.question });
   return (
     <select
       class="quality-question"
@@ -135,7 +134,7 @@ function NoLabels({ title }: { title: string }): VNode {
     <Empty title={title}>
       This page compares people's answers, to show whether you can trust them and who needs help. Labels are off until a
       lead turns them on under {me.project_id ? 'Sources' : <a href={pageUrl('sources')}>Sources</a>}. To add earlier
-      work, then run a full sync or import the file again.
+      work, import your files again. A connector adds it by itself.
     </Empty>
   );
 }

@@ -79,7 +79,7 @@ export function Trust({ question }: { question: Question }): VNode {
 function explain({ question, kind, verdict, agreement, alpha_reason, tasks_compared }: Question): string {
   if (tasks_compared === 0)
     return 'Agreement needs overlap: give at least 20 tasks to two or more people. If each person works in their own copy of this project, a lead can compare the copies with “Link projects”.';
-  if (verdict === 'too_little_data')
+  if (verdict === 'too_little_data' && alpha_reason !== 'one_class')
     return `Only ${formatCount(tasks_compared, 'task has', 'tasks have')} answers from two or more people. A verdict needs 20.`;
   const share = formatPercent(agreement);
   if (kind !== 'choices') return `Two people's ${kind} for “${question}” overlap by ${share} on average.`;

@@ -475,15 +475,19 @@ LEFT JOIN control.names n ON n.tenant = m.tenant AND n.kind = 'project' AND n.id
 -- The mean annotating time per task of each person in a result of label quality. A very short task can have no time slot
 -- of its own, so submitted tasks count too.
 CREATE VIEW panel_label_times WITH (security_barrier) AS
-SELECT r.tenant, r.project_id, u.user_id, t.seconds::float8 / greatest(t.tasks, o.tasks, 1) AS time_per_task_s
+SELECT r.tenant, r.project_id, u.user_id, (s.times ->> coalesce(p.person_id, u.user_id))::float8 AS time_per_task_s
 FROM (SELECT tenant, project_id, project_ids, user_ids FROM control.label_results WHERE {own}) AS r
-CROSS JOIN unnest(r.user_ids) AS u (user_id)
-CROSS JOIN LATERAL (SELECT u.user_id || ARRAY(SELECT b.user_id FROM control.people a JOIN control.people b USING (tenant, person_id)
-    WHERE a.tenant = r.tenant AND a.user_id = u.user_id) AS ids OFFSET 0) AS p
-CROSS JOIN LATERAL (SELECT sum(annotated_s) AS seconds, count(DISTINCT project_id || chr(10) || task_id) AS tasks FROM {revision}.task_times
-    WHERE tenant = r.tenant AND user_id = ANY (p.ids) AND project_id = ANY (r.project_ids) AND annotated_s > 0) AS t
-CROSS JOIN LATERAL (SELECT count(DISTINCT project_id || chr(10) || task_id) AS tasks FROM {revision}.task_outcomes
-    WHERE tenant = r.tenant AND user_id = ANY (p.ids) AND project_id = ANY (r.project_ids)) AS o;
+CROSS JOIN LATERAL (SELECT jsonb_object_agg(person_id, seconds) AS times, r.user_ids FROM (
+    SELECT coalesce(k.person_id, w.user_id) AS person_id, sum(seconds) / greatest(sum(timed), sum(submitted), 1) AS seconds FROM (
+        SELECT m.user_id, t.seconds, t.timed, 0 AS submitted
+        FROM (SELECT DISTINCT project_id, user_id FROM {revision}.members WHERE tenant = r.tenant AND project_id = ANY (r.project_ids)) AS m
+        CROSS JOIN LATERAL (SELECT sum(annotated_s) AS seconds, count(DISTINCT task_id) AS timed FROM {revision}.task_times
+            WHERE (tenant, user_id, project_id) = (r.tenant, m.user_id, m.project_id) AND annotated_s > 0) AS t
+        UNION ALL SELECT user_id, NULL, 0, count(DISTINCT task_id) FROM {revision}.task_outcomes
+        WHERE tenant = r.tenant AND project_id = ANY (r.project_ids) AND user_id IS NOT NULL GROUP BY user_id, project_id) AS w
+    LEFT JOIN control.people k ON k.tenant = r.tenant AND k.user_id = w.user_id GROUP BY 1) AS people) AS s
+CROSS JOIN unnest(s.user_ids) AS u (user_id)
+LEFT JOIN control.people p ON p.tenant = r.tenant AND p.user_id = u.user_id;
 
 -- The projects whose labels were analyzed. Linked projects share a result, which the next two views list under
 -- result_project_id. No view may select the column consensus, because it has the gold answers.
