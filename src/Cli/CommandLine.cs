@@ -91,6 +91,7 @@ static class CommandLine
         root.Subcommands.Add(ConnectCommands.Make());
         root.Subcommands.Add(ImportCommand.Make());
         root.Subcommands.Add(UploadCommands.Make());
+        root.Subcommands.Add(LabelCommands.Make());
         root.Subcommands.Add(ExportCommand.Make());
         root.Subcommands.Add(BackupCommands.MakeBackup(settings));
         root.Subcommands.Add(BackupCommands.MakeRestore(settings));

@@ -26,6 +26,9 @@ interface IImporter
     /// </summary>
     bool ReceivesWebhooks => false;
 
+    /// <summary>Whether it adds labels to <see cref="ImportSession.Labels"/> if they are on for the source.</summary>
+    bool CanReadLabels => false;
+
     /// <summary>
     /// Recognizes this tool's files, so that users don't have to name the tool. It must not match an ordinary table.
     /// </summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Http.Queries;
+using Pipeline.Importers.Labels;
 using Pipeline.Importers.Notes;
 using Pipeline.Importers.Pending;
 using Pipeline.Importers.Publishing;
@@ -17,6 +18,7 @@ static class ImportEndpoints
     public static IServiceCollection AddImporters(this IServiceCollection services) =>
         services
             .AddUploads()
+            .AddLabelImports()
             .AddSingleton<StoredEventIds>()
             .AddSingleton<ImportNoteStore>()
             .AddSingleton<EarlierTableImports>()

@@ -1,3 +1,6 @@
+using System.Text.Json.Serialization;
+using Pipeline.Importers.Labels;
+
 namespace Pipeline.Importers;
 
 /// <summary>The result of importing a webhook or a file.</summary>
@@ -44,15 +47,20 @@ sealed record ImportReport(
     /// <summary>Null for a webhook or a stream, or if PostgreSQL is unavailable.</summary>
     public Uploads.Rows.ImportChanges? Changes { get; init; }
 
+    /// <summary>Left out if labels are off for the source. The other numbers don't include labels.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LabelCounts? Labels { get; init; }
+
     internal static ImportReport Of(ImportSession session, bool isDryRun) =>
         new(
             isDryRun ? "dry_run"
-                : session.Rejected > 0 ? "partial"
+                : session.Rejected > 0 || session.Labels?.Counts.Rejected > 0 ? "partial"
                 : "success",
             $"{session.Accepted} events {(isDryRun ? "would be accepted" : "accepted")}"
                 + Clause(session.AlreadyKnown, "already imported")
                 + Clause(session.Rejected, "rejected")
-                + Clause(session.Ignored.Values.Sum(), "ignored"),
+                + Clause(session.Ignored.Values.Sum(), "ignored")
+                + Describe(session.Labels?.Counts, isDryRun),
             session.Source,
             session.Accepted,
             session.AlreadyKnown,
@@ -72,7 +80,18 @@ sealed record ImportReport(
             session.Sample,
             session.Encoding?.Name,
             session.Account.Reconcile()
-        );
+        )
+        {
+            Labels = session.Labels?.Counts,
+        };
+
+    static string Describe(LabelCounts? labels, bool isDryRun) =>
+        labels is null || labels.Counted + labels.Rejected + labels.Erased == 0
+            ? ""
+            : $"; {labels.Accepted} labels {(isDryRun ? "would be accepted" : "accepted")}"
+                + Clause(labels.AlreadyKnown, "already imported")
+                + Clause(labels.Rejected, "rejected")
+                + Clause(labels.Erased, "of erased people left out");
 
     static string Clause(int? count, string outcome) => count > 0 ? $", {count} {outcome}" : "";
 }

@@ -59,6 +59,7 @@ sealed class ImportRequestHandler(
             File = DisplayName.Clean(query.FileName) is { Length: > 0 } name ? name : null,
             Replaces = query.ReplacedIds(),
             KeepsSharedEvents = !isTable,
+            CanHaveLabels = importer.CanReadLabels,
             ClientDisconnected = replaces ? default : http.RequestAborted,
         };
         if (await replacer.PrepareAsync(sent, cancellationToken) is not { } request)

@@ -1,6 +1,7 @@
 using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Ids;
 using Pipeline.Importers.Accounting;
+using Pipeline.Importers.Labels;
 using Pipeline.Importers.Spreadsheets.History;
 using Pipeline.Sinks.Names;
 
@@ -116,6 +117,11 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     /// <summary>The users who have new events.</summary>
     public HashSet<string> UserIds { get; } = [];
 
+    /// <summary>Null if labels are off for the source.</summary>
+    public LabelImport? Labels { get; private set; }
+
+    public void TurnLabelsOn(LabelHistory? history) => Labels = new(this, deliver, history);
+
     /// <summary>Prefixes a user or project id with the source, because every tool numbers its own from 1.</summary>
     public string QualifyId(string id) => $"{source}:{id}";
 
@@ -124,6 +130,8 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
         _chunk.Add(e);
         if (_chunk.Count == ChunkEventsMax)
             await DeliverChunkAsync(cancellationToken);
+        if (Labels is { IsFull: true })
+            await Labels.DeliverAsync(cancellationToken);
     }
 
     /// <summary>Delivers the remaining events. The owner of the session calls this; importers don't.</summary>
@@ -131,6 +139,8 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     {
         await DeliverChunkAsync(cancellationToken);
         Account.CloseRow();
+        if (Labels is not null)
+            await Labels.CompleteAsync(cancellationToken);
     }
 
     async Task DeliverChunkAsync(CancellationToken cancellationToken)

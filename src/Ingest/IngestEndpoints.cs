@@ -8,6 +8,7 @@ using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Http.Queries;
 using Pipeline.Importers;
 using Pipeline.Importers.Connectors.Api;
+using Pipeline.Importers.Labels;
 using Pipeline.Importers.Uploads.Api;
 using Pipeline.Ingest.Demo;
 using Pipeline.Ingest.Docs;
@@ -90,6 +91,7 @@ static class IngestEndpoints
         audited.MapPay();
         audited.MapCalendar();
         audited.MapLabelSettings();
+        audited.MapLabelSources();
         audited.MapUploads(ActivatorUtilities.CreateInstance<ReadAuditFilter>(services));
         // Without keys, anyone could create a key that becomes valid when keys are turned on.
         if (services.GetRequiredService<AuthOptions>().IsOn)

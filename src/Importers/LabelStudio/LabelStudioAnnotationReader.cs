@@ -1,3 +1,5 @@
+using Pipeline.Importers.Labels.LabelStudio;
+
 namespace Pipeline.Importers.LabelStudio;
 
 /// <summary>Reads an annotation of a webhook, the API or a JSON export, and decides whose work it is.</summary>
@@ -11,21 +13,21 @@ static class LabelStudioAnnotationReader
 
     /// <param name="task">The annotation's task, if the input contains it.</param>
     /// <param name="project">The project for an annotation that doesn't name one.</param>
+    /// <param name="tasks">The tasks of a webhook with several annotations, by id. Only labels need them.</param>
     /// <returns>The events of the annotation and of its reviews.</returns>
     public static IEnumerable<ImportedEvent> Read(
         LabelStudioObject annotation,
         LabelStudioObject? task,
         string? project,
         string location,
-        ImportSession session
+        ImportSession session,
+        ILookup<string?, LabelStudioObject>? tasks = null
     )
     {
         var id = annotation.Required("id", annotation.Id("id"));
-        var factory = new LabelStudioEventFactory(
-            session,
-            annotation.Project(project),
-            annotation.Required("task", annotation.Id("task") ?? task?.Id("id"))
-        );
+        project = annotation.Project(project);
+        var taskId = annotation.Required("task", annotation.Id("task") ?? task?.Id("id"));
+        var factory = new LabelStudioEventFactory(session, project, taskId);
         var created = annotation.Required("created_at", annotation.Time("created_at"));
         var updated = annotation.Time("updated_at") ?? created;
         var total = annotation.Milliseconds("lead_time");
@@ -79,6 +81,9 @@ static class LabelStudioAnnotationReader
                 : "manual",
             Regions = RegionsOf(annotation),
         };
+        LabelStudioLabels
+            .Of(session, project, taskId, task ?? tasks?[taskId].FirstOrDefault())
+            ?.AddAnnotation(annotation, read, row.Where);
         return read.Events()
             .Concat(annotation.Items("reviews").SelectMany(r => Review(r, read, location, session)))
             .Select(e => e with { Row = row });

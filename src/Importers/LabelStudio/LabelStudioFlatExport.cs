@@ -157,6 +157,12 @@ sealed class LabelStudioFlatExport(string? project, ImportSession session)
                 + "and so do imported annotations that have a lead_time. The JSON export has all of this, but it "
                 + "can't correct annotations that were imported from this file."
         );
+        if (session.Labels is not null)
+            session.Warn(
+                "labels_need_json",
+                "No labels were read, because this format doesn't distinguish classes from free text. In Label "
+                    + "Studio, choose the export format JSON."
+            );
         if (_hasAnnotations && !_hasMicroseconds)
             session.Warn(
                 "imprecise_times",

@@ -31,6 +31,8 @@ sealed class LabelStudioImporter(string? defaultProject = null) : IConfigurableI
 
     public bool ReceivesWebhooks => true;
 
+    public bool CanReadLabels => true;
+
     public string? Recognize(FileHead head) => Recognition.LabelStudioFiles.Recognize(head);
 
     public Problem? Configure(IEnumerable<KeyValuePair<string, StringValues>> parameters, out IImporter configured)

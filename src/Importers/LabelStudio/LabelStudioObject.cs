@@ -208,7 +208,10 @@ sealed class LabelStudioObject(JsonElement json)
         }
     }
 
-    JsonElement? Field(string name) =>
+    /// <summary>The same object, with errors of its own.</summary>
+    public LabelStudioObject Copy() => new(json);
+
+    public JsonElement? Field(string name) =>
         json.ValueKind == JsonValueKind.Object
         && json.TryGetProperty(name, out var value)
         && value.ValueKind != JsonValueKind.Null
@@ -217,7 +220,7 @@ sealed class LabelStudioObject(JsonElement json)
 
     void SetError(string reason, string detail) => _error ??= (reason, detail);
 
-    static string TextOf(JsonElement value)
+    public static string TextOf(JsonElement value)
     {
         try
         {

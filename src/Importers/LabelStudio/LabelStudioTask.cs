@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Pipeline.Importers.Labels.LabelStudio;
 
 namespace Pipeline.Importers.LabelStudio;
 
@@ -13,6 +14,9 @@ static class LabelStudioTask
         "id,project,created_at,updated_at,is_labeled,total_annotations,cancelled_annotations,annotations,"
         + "task,result,completed_by,updated_by,lead_time,draft_created_at,was_cancelled,ground_truth,import_id,"
         + "parent_prediction,last_action,last_created_by,reviews,accepted,created_by,fixed_annotation_history";
+
+    public static string FieldsFor(ImportSession session) =>
+        session.Labels is null ? ListedFields : $"{ListedFields},{LabelStudioLabels.ListedFields}";
 
     /// <summary>Maps a task of <c>/api/tasks</c>. An invalid task is rejected in the session.</summary>
     /// <param name="project">The project that was listed, without the source's prefix.</param>
@@ -38,6 +42,8 @@ static class LabelStudioTask
         [
             .. annotations.SelectMany(a => LabelStudioAnnotationReader.Read(a, task, project, location, session)),
         ];
+        if (session.Labels is not null)
+            LabelStudioLabels.Of(session, project, task.Copy().Id("id"), task)?.AddTask(annotations, location);
         // Only the API reports is_labeled, and it lists all tasks. Most exports contain only annotated tasks, and
         // reporting those as created would make it look as if no work were left.
         var isLabeled = task.Flag("is_labeled");

@@ -1,3 +1,5 @@
+using Pipeline.Contracts.Labels;
+using Pipeline.Importers.Labels.LabelStudio;
 using Pipeline.Sinks.Names;
 
 namespace Pipeline.Importers.LabelStudio;
@@ -56,8 +58,9 @@ static class LabelStudioWebhook
     {
         // A webhook with several annotations has several tasks, but those annotations are new and need no task.
         var task = webhook.Items("task").Take(2).ToList() is [var single] ? single : null;
+        var tasks = session.Labels is null ? null : webhook.Items("task").ToLookup(t => t.Id("id"));
         return Payload(webhook, "annotation", action, session)
-            .SelectMany(a => LabelStudioAnnotationReader.Read(a, task, project, action, session));
+            .SelectMany(a => LabelStudioAnnotationReader.Read(a, task, project, action, session, tasks));
     }
 
     /// <summary>
@@ -109,6 +112,13 @@ static class LabelStudioWebhook
         var factory = new LabelStudioEventFactory(session, annotation.Project(project), null);
         if (annotation.RejectIfInvalid(action, session))
             return [];
+        LabelStudioLabels.Withdraw(
+            session,
+            session.QualifyId(annotation.Project(project)),
+            Label.AnyTask,
+            id,
+            session.ReceivedAt
+        );
         return [factory.Annotation($"deletion:{id}", session.ReceivedAt, session.SystemUser, "delete", id, "unknown")];
     }
 }

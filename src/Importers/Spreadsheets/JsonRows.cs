@@ -44,12 +44,13 @@ static class JsonRows
     /// <exception cref="InvalidDataException">The file can't be read as a table.</exception>
     public static async IAsyncEnumerable<JsonRow> ReadAsync(
         ImportFile file,
+        bool keepsLists,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         if (await FirstAsync(file, cancellationToken) == (byte)'[')
         {
-            await foreach (var row in ReadArrayAsync(file, cancellationToken))
+            await foreach (var row in ReadArrayAsync(file, keepsLists, cancellationToken))
                 yield return row;
             yield break;
         }
@@ -66,7 +67,7 @@ static class JsonRows
                         + "send only the array. Otherwise, write each object on a single line."
                 );
             isFirst = false;
-            foreach (var row in ReadLine($"line {number}", line))
+            foreach (var row in ReadLine($"line {number}", line, keepsLists))
                 yield return row with
                 {
                     Number = number,
@@ -92,12 +93,12 @@ static class JsonRows
     }
 
     /// <summary>An invalid line doesn't affect the other lines.</summary>
-    static List<JsonRow> ReadLine(string location, string line)
+    static List<JsonRow> ReadLine(string location, string line, bool keepsLists)
     {
         try
         {
             using var json = JsonDocument.Parse(line, Lenient);
-            return RowsOf(location, json.RootElement);
+            return RowsOf(location, json.RootElement, keepsLists);
         }
         catch (JsonException e)
         {
@@ -113,6 +114,7 @@ static class JsonRows
     /// </summary>
     static async IAsyncEnumerable<JsonRow> ReadArrayAsync(
         ImportFile file,
+        bool keepsLists,
         [EnumeratorCancellation] CancellationToken stop
     )
     {
@@ -124,7 +126,7 @@ static class JsonRows
         for (var number = 1; await NextAsync(items, number); number++)
         {
             body.StartNextItem();
-            foreach (var row in RowsOf($"item {number}", items.Current))
+            foreach (var row in RowsOf($"item {number}", items.Current, keepsLists))
                 yield return row with
                 {
                     Number = number,
@@ -146,7 +148,7 @@ static class JsonRows
         }
     }
 
-    static List<JsonRow> RowsOf(string location, JsonElement item)
+    static List<JsonRow> RowsOf(string location, JsonElement item, bool keepsLists)
     {
         if (item.ValueKind != JsonValueKind.Object)
             return [new(location, [], "Each row must be a JSON object, but this one isn't.")];
@@ -155,7 +157,7 @@ static class JsonRows
         {
             if (Columns.LabelboxRows.Of(item) is { } labels)
                 return [.. labels.Select(label => new JsonRow(location, label, null))];
-            Add(cells, "", item);
+            Add(cells, "", item, keepsLists);
             return [new(location, cells, null) { ArrayField = FindArrayField(item) }];
         }
         catch (InvalidOperationException)
@@ -172,13 +174,16 @@ static class JsonRows
             .Select(f => f.Name)
             .FirstOrDefault();
 
-    /// <summary>Flattens nested objects and skips arrays.</summary>
-    static void Add(List<(string, string)> cells, string prefix, JsonElement item)
+    /// <summary>Flattens nested objects.</summary>
+    static void Add(List<(string, string)> cells, string prefix, JsonElement item, bool keepsLists)
     {
         foreach (var field in item.EnumerateObject())
             if (field.Value.ValueKind == JsonValueKind.Object)
-                Add(cells, $"{prefix}{field.Name}.", field.Value);
-            else if (field.Value.ValueKind is not (JsonValueKind.Array or JsonValueKind.Null))
+                Add(cells, $"{prefix}{field.Name}.", field.Value, keepsLists);
+            else if (
+                field.Value.ValueKind != JsonValueKind.Null
+                && (keepsLists || field.Value.ValueKind != JsonValueKind.Array)
+            )
                 cells.Add(
                     (
                         prefix + field.Name,

@@ -155,7 +155,7 @@ sealed class TableColumns
     /// <summary>
     /// Finds columns by exact name, by normalized name, or by number, since two columns may share a name.
     /// </summary>
-    int[] IndexesOf(string name)
+    public int[] IndexesOf(string name)
     {
         if (Indexes(i => _names[i] == name) is { Length: > 0 } exact)
             return exact;

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Primitives;
 using Pipeline.Hosting.Http;
 using Pipeline.Importers.Files;
+using Pipeline.Importers.Labels.Spreadsheets;
 using Pipeline.Importers.Spreadsheets.Columns;
 using Pipeline.Importers.Spreadsheets.History;
 using Pipeline.Importers.Spreadsheets.Rows;
@@ -19,6 +20,8 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
     public string Summary =>
         "Import a spreadsheet or other table as XLSX, CSV or JSON. Extra parameters, such as user_id=COLUMN, map its columns";
 
+    public bool CanReadLabels => true;
+
     public Problem? Configure(IEnumerable<KeyValuePair<string, StringValues>> parameters, out IImporter configured)
     {
         var problem = TableMapping.Read(parameters, out var parsed);
@@ -33,9 +36,12 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
                 mapping.Sheet,
                 cancellationToken
             );
-        var (plan, problem) = await TablePlanner.PlanAsync(file, mapping, cancellationToken);
+        var labels = new LabelTableImport(file, mapping, session);
+        var (plan, problem) = mapping.IsLabelsOnly
+            ? default
+            : await TablePlanner.PlanAsync(file, mapping, cancellationToken);
         if (plan is null)
-            return problem;
+            return await labels.ReadAsync(problem, cancellationToken);
         session.Columns = plan.Columns;
         session.Header = PlanText.Header(plan.Rows);
         session.Sample = await PlanText.SampleAsync(file, plan.Rows, cancellationToken);
@@ -56,6 +62,7 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
         await foreach (var row in plan.ReadAsync(file, cancellationToken))
             await writer.AddAsync(reader.Read(row), cancellationToken);
         await writer.CompleteAsync(cancellationToken);
+        await labels.AddToWorkAsync(plan, cancellationToken);
         return null;
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using Microsoft.Extensions.Primitives;
 using Pipeline.Contracts;
@@ -42,6 +43,11 @@ sealed class TableMapping
             Parameter("total_rows", (m, text) => m.SetTotalRows(text)),
             Parameter("day_cells", (m, text) => m.SetDayCells(text)),
             Parameter("month", (m, text) => m.SetMonth(text)),
+            .. Labels.Spreadsheets.LabelColumns.Parameters.Select(name =>
+                Parameter(name, (m, text) => m.SetLabelColumn(name, text))
+            ),
+            Parameter("default_question", (m, text) => m.SetQuestion(text)),
+            Parameter("labels_only", (m, text) => m.SetLabelsOnly(text)),
             // ImportQuery reads these. They are listed to be suggested for a misspelled name.
             Parameter("source", (_, _) => null),
             Parameter("dry_run", (_, _) => null),
@@ -82,6 +88,15 @@ sealed class TableMapping
 
     /// <summary>The name or number of a workbook's sheet, or null for the default.</summary>
     public string? Sheet { get; private set; }
+
+    /// <summary>The columns chosen for labels, by parameter. Empty means "no column".</summary>
+    public ImmutableSortedDictionary<string, string> LabelColumns { get; private set; } =
+        ImmutableSortedDictionary<string, string>.Empty;
+
+    public string? DefaultQuestion { get; private set; }
+
+    /// <summary>Whether the rows are only labels, even if they could be read as work.</summary>
+    public bool IsLabelsOnly { get; private set; }
 
     /// <summary>The column chosen for a field. Empty means "no column", and null means "detect it".</summary>
     public string? ColumnOf(TableField field) => _columns.GetValueOrDefault(field);
@@ -158,6 +173,26 @@ sealed class TableMapping
             && count <= RowEvents.ObjectsMax
             ? null
             : $"must be a whole number from 0 to {RowEvents.ObjectsMax}.";
+    }
+
+    string? SetLabelColumn(string parameter, string text)
+    {
+        LabelColumns = LabelColumns.SetItem(parameter, text);
+        return null;
+    }
+
+    string? SetQuestion(string text)
+    {
+        DefaultQuestion = IdText.Normal(text);
+        return IdRules.IsValid(DefaultQuestion)
+            ? null
+            : "must be 1 to 128 characters long, without control characters.";
+    }
+
+    string? SetLabelsOnly(string text)
+    {
+        IsLabelsOnly = text == "true";
+        return text is "true" or "false" ? null : "must be true or false.";
     }
 
     string? SetSheet(string text)

@@ -97,6 +97,7 @@ static class TablePlanner
             var rows = await TableRows.OpenAsync(
                 file,
                 names => new TableColumns(names, mapping).Count,
+                keepsLists: false,
                 cancellationToken
             );
             var preset = mapping.IsLegacy ? null : TablePreset.Find(rows.Columns);

@@ -12,7 +12,7 @@ namespace Pipeline.Importers.Spreadsheets;
 /// <param name="Error">Why the item isn't a valid row.</param>
 readonly record struct TableRow(int Number, string Location, IReadOnlyList<string> Cells, string? Error = null)
 {
-    /// <summary>The cells before cleaning. Null unless they differ and earlier releases garbled the file.</summary>
+    /// <summary>The cells before cleaning. Null unless they differ and are needed, as in a garbled file.</summary>
     public IReadOnlyList<string>? Uncleaned { get; init; }
 
     /// <returns>Empty if there is no such cell.</returns>
@@ -33,34 +33,42 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
     /// <summary>The first rows of a CSV file, including its title and header.</summary>
     public IReadOnlyList<TableRow> Head { get; private init; } = [];
 
+    /// <summary>Whether every row that cleaning changes has <see cref="TableRow.Uncleaned"/>.</summary>
+    public bool KeepsUncleaned { get; init; }
+
+    bool KeepsLists { get; init; }
+
     /// <summary>How many rows are searched for the header, which may follow a title.</summary>
     const int HeadRows = 30;
 
     /// <param name="fieldsIn">Returns how many fields a row would provide if it were the header.</param>
+    /// <param name="keepsLists">Whether a JSON array is a cell. Otherwise it is skipped.</param>
     /// <exception cref="InvalidDataException">The file can't be read as a table.</exception>
     public static async Task<TableRows> OpenAsync(
         ImportFile file,
         Func<IReadOnlyList<string>, int> fieldsIn,
+        bool keepsLists,
         CancellationToken cancellationToken
     )
     {
         if (await JsonRows.IsJsonAsync(file, cancellationToken))
         {
-            var (names, arrayField) = await NamesAsync(file, cancellationToken);
-            return Create(names, null) with { ArrayField = arrayField };
+            var (names, arrayField) = await NamesAsync(file, keepsLists, cancellationToken);
+            return Create(names, null) with { ArrayField = arrayField, KeepsLists = keepsLists };
         }
         using var text = new StreamReader(file.Open());
         var head = CsvText.Rows(text).Take(HeadRows).ToList();
         var header = head.DefaultIfEmpty(new CsvRow(0, [])).MaxBy(r => fieldsIn(CheckCount(r.Cells)));
-        return Create(header.Cells, header.Number) with { Head = [.. head.Select(row => Clean(row, file))] };
+        var rows = Create(header.Cells, header.Number);
+        return rows with { Head = [.. head.Select(row => rows.Clean(row, file))] };
     }
 
-    static TableRow Clean(CsvRow row, ImportFile file) => Clean(row.Number, $"row {row.Number}", row.Cells, file);
+    TableRow Clean(CsvRow row, ImportFile file) => Clean(row.Number, $"row {row.Number}", row.Cells, file);
 
-    static TableRow Clean(int number, string location, string[] written, ImportFile file)
+    TableRow Clean(int number, string location, string[] written, ImportFile file)
     {
         var cells = Array.ConvertAll(written, CellText.Clean);
-        var isNeeded = file.TextEncoding?.Garble is not null && !cells.SequenceEqual(written);
+        var isNeeded = (KeepsUncleaned || file.TextEncoding?.Garble is not null) && !cells.SequenceEqual(written);
         return new(number, location, cells) { Uncleaned = isNeeded ? written : null };
     }
 
@@ -77,7 +85,7 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
             ? ReadCsv(file, header, cancellationToken).ToAsyncEnumerable()
             : ReadJsonAsync(file, cancellationToken);
 
-    static IEnumerable<TableRow> ReadCsv(ImportFile file, int header, CancellationToken cancellationToken)
+    IEnumerable<TableRow> ReadCsv(ImportFile file, int header, CancellationToken cancellationToken)
     {
         using var text = new StreamReader(file.Open());
         foreach (var row in CsvText.Rows(text))
@@ -94,7 +102,7 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
     )
     {
         var indexes = Columns.Index().ToDictionary(c => c.Item, c => c.Index);
-        await foreach (var row in JsonRows.ReadAsync(file, cancellationToken))
+        await foreach (var row in JsonRows.ReadAsync(file, KeepsLists, cancellationToken))
         {
             var cells = new string[indexes.Count];
             Array.Fill(cells, "");
@@ -110,12 +118,13 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
     /// <summary>Objects may omit fields, so the columns are known only after reading all of them.</summary>
     static async Task<(IReadOnlyList<string> Names, string? List)> NamesAsync(
         ImportFile file,
+        bool keepsLists,
         CancellationToken cancellationToken
     )
     {
         var (names, known, rows) = (new List<string>(), new HashSet<string>(), 0);
         string? arrayField = null;
-        await foreach (var row in JsonRows.ReadAsync(file, cancellationToken))
+        await foreach (var row in JsonRows.ReadAsync(file, keepsLists, cancellationToken))
         {
             arrayField = ++rows == 1 ? row.ArrayField : null;
             foreach (var (column, _) in row.Cells)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Npgsql;
+using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Ids;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Privacy;
@@ -122,11 +123,36 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
     public async Task AddEventsAsync(IReadOnlyList<ImportedEvent> events, CancellationToken cancellationToken)
     {
         Guid[] ids = [.. events.SelectMany(e => ImportBatchWriter.IdsOf(request.Source, e))];
+        if (events is [{ Type: EventType.Label }, ..])
+        {
+            await AddLabelsAsync([.. ids.Zip(events, (id, e) => (id, e.UserId, e.At))], cancellationToken);
+            return;
+        }
         LostEvents.ExceptWith(ids);
         _peopleWithEvents.UnionWith(events.Select(e => e.UserId).Where(id => !SourceIds.IsNobody(id)));
         await AddPeopleAsync([.. events.Select(e => (e.UserId, e.At))], cancellationToken);
         await AddIdsAsync(ids, events.Select(e => e.At), cancellationToken);
     }
+
+    /// <summary>Labels don't extend <see cref="Span"/>, which marks timesheets as incomplete during the upload.</summary>
+    public async Task AddLabelsAsync(
+        List<(Guid Id, string UserId, DateTimeOffset At)> labels,
+        CancellationToken cancellationToken
+    )
+    {
+        Guid[] ids = [.. labels.Select(label => label.Id)];
+        LostEvents.ExceptWith(ids);
+        await ListPeopleAsync(labels.ConvertAll(label => (label.UserId, label.At)), cancellationToken);
+        await AddIdsAsync(ids, labels.Select(label => label.At), cancellationToken);
+    }
+
+    /// <summary>Removes the file's name, because it may be that of an erased person whose labels are left out.</summary>
+    public Task RemoveNameAsync(CancellationToken cancellationToken) =>
+        Id is null
+            ? Task.CompletedTask
+            : database
+                .Command("UPDATE control.imports SET file = NULL WHERE import_id = $1", Id)
+                .RunAsync(cancellationToken);
 
     public async Task AddIdsAsync(Guid[] ids, IEnumerable<DateTimeOffset> times, CancellationToken cancellationToken)
     {
@@ -143,6 +169,11 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
         _people.UnionWith(work.Select(w => w.UserId).Where(id => !SourceIds.IsNobody(id)));
         foreach (var at in work.Select(w => Clamp(w.At)))
             Span = Span is var (first, last) ? (at < first ? at : first, at > last ? at : last) : (at, at);
+        await ListPeopleAsync(work, cancellationToken);
+    }
+
+    async Task ListPeopleAsync(List<(string UserId, DateTimeOffset At)> work, CancellationToken cancellationToken)
+    {
         if (Id is null || work.Count == 0)
             return;
         var added = work.Where(w =>
@@ -176,7 +207,10 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
             Math.Round(hours, 6),
             objects,
             report.Accepted + (report.AlreadyKnown ?? 0)
-        );
+        )
+        {
+            Labels = report.Labels?.Counted is > 0 and var labels ? labels : null,
+        };
         // The name of a sheet may be that of a person.
         var format = report.Format?.Split(", sheet ", 2) is [var kind, _] ? $"{kind})" : report.Format;
         await database

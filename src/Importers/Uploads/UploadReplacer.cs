@@ -1,5 +1,6 @@
 using Npgsql;
 using Pipeline.Hosting.Http;
+using Pipeline.Importers.Labels.Spreadsheets;
 using Pipeline.Importers.Uploads.Uncounted;
 using Pipeline.Sinks.Undo;
 
@@ -69,7 +70,11 @@ sealed class UploadReplacer(
         var check = await runner.RunAsync(request, UploadMode.Check, read, cancellationToken);
         if (check.Report is not { } preview)
             return check;
-        if (request.Reason is null && preview.Accepted + preview.AlreadyKnown == 0)
+        // A table whose work wasn't recognized must not take the place of hours.
+        var labels = preview.Warnings.Any(w => w.Reason == LabelTableImport.WorkNotRead)
+            ? 0
+            : preview.Labels?.Counted ?? 0;
+        if (request.Reason is null && preview.Accepted + preview.AlreadyKnown + labels == 0)
             return Fail(
                 new(
                     400,

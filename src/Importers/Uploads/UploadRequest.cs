@@ -11,6 +11,8 @@ sealed record UploadRequest(string Tenant, string Source)
 
     public string? File { get; init; }
 
+    public bool CanHaveLabels { get; init; }
+
     /// <summary>Set only for a manual entry.</summary>
     public string? Reason { get; init; }
 

@@ -1,6 +1,7 @@
 using Npgsql;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Privacy;
+using Pipeline.Importers.Labels;
 using Pipeline.Importers.Notes;
 using Pipeline.Importers.Publishing;
 using Pipeline.Importers.Spreadsheets.History;
@@ -33,6 +34,8 @@ sealed class UploadRunner(
     ImportNoteStore notes,
     TableHistoryStore tableHistory,
     UncountedWriter uncounted,
+    LabelSources labelSources,
+    LabelHistory labelHistory,
     IngestOptions options,
     TimeProvider clock
 )
@@ -56,6 +59,11 @@ sealed class UploadRunner(
                     : clock.GetUtcNow();
             // 2. Record and publish its events, chunk by chunk.
             session = CreateSession(request, mode, upload, receivedAt);
+            if (
+                request.CanHaveLabels
+                && await labelSources.IsOnAsync(request.Tenant, request.Source, request.IsListed, cancellationToken)
+            )
+                session.TurnLabelsOn(labelHistory);
             if (await read(session) is { } problem)
                 return new(session, null, problem);
             // 3. Compare it with earlier uploads, and store its uncounted work and its totals.

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Pipeline.Contracts;
 using Pipeline.Hosting.Http;
+using Pipeline.Importers.Labels.Spreadsheets;
 using Pipeline.Importers.Recognition;
 using Pipeline.Importers.Spreadsheets;
 
@@ -39,8 +40,10 @@ sealed class SheetImport(Workbook workbook, TableMapping mapping, ImportSession 
                 return null;
             }
             var explained = problem with { Detail = $"{Explain(sheet, problem)} {export?.WorkbookWarning}".TrimEnd() };
+            if (problem.Code == LabelTableImport.LabelsOff)
+                first = explained;
             // Any other problem means that this is the right sheet, and that the user has to fix it.
-            if (!IsNoTable(problem))
+            else if (!IsNoTable(problem))
                 return explained;
             first ??= explained;
         }

@@ -22,6 +22,7 @@ sealed record ServedTask(
             ["created_at"] = LabelStudioData.Format(CreatedAt),
             ["updated_at"] = LabelStudioData.Format(UpdatedAt),
             ["is_labeled"] = IsLabeled,
+            ["data"] = new JsonObject { ["text"] = $"Task {Id}" },
             ["total_annotations"] = Annotations,
             ["annotations"] = Build(),
         };

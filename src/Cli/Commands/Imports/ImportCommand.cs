@@ -110,7 +110,9 @@ static class ImportCommand
                     return CommandLine.Refused;
                 var report = await SendAsync(api, route, query, file, cancellationToken);
                 Write(report, preview, parsed.GetValue(Listing.Json));
-                return Listing.Text(report, "refused") == "0" ? CommandLine.Done : CommandLine.Refused;
+                return Listing.Text(report, "refused") == "0" && (int?)report["labels"]?["rejected"] is null or 0
+                    ? CommandLine.Done
+                    : CommandLine.Refused;
             });
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -160,7 +162,8 @@ static class ImportCommand
             Console.WriteLine($"\nNothing was imported. Add --set {ProjectParameter}=NUMBER.");
             return false;
         }
-        Console.Write($"\nImport {(int)preview["accepted"]!} events? [y/N] ");
+        var labels = (int?)preview["labels"]?["accepted"] is > 0 and var count ? $" and {count} labels" : "";
+        Console.Write($"\nImport {(int)preview["accepted"]!} events{labels}? [y/N] ");
         if (Console.ReadLine()?.Trim().ToLowerInvariant() is "y" or "yes")
             return true;
         Console.WriteLine("Nothing was imported.");

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Pipeline.Importers.Labels.Spreadsheets;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
@@ -23,7 +24,10 @@ static class ImportListing
             WriteList("Ignored", ignored.Select(kind => Shown.Line($"{kind.Key} ({kind.Value})")));
         if (Items(report, "totals") is { Count: > 0 } totals)
             Write(Console.Out, "Totals per person", Totals(totals));
-        if (report["reconciliation"] is { } account)
+        if (
+            report["reconciliation"] is { } account
+            && !Field(report, "format").StartsWith(LabelTableImport.Format, StringComparison.Ordinal)
+        )
             Write(Console.Out, "What counts", Bullets(Reconciliation(account)));
         if (report["changes"] is { } changes)
             WriteChanges(changes);

@@ -66,7 +66,7 @@ static class UploadCommands
             ),
         };
 
-    static Command Make(Command command, Func<ParseResult, IngestApi, CancellationToken, Task<int>> run)
+    public static Command Make(Command command, Func<ParseResult, IngestApi, CancellationToken, Task<int>> run)
     {
         foreach (var option in (Option[])[IngestApi.Tenant, IngestApi.Url, Listing.Json])
             command.Add(option);
@@ -116,9 +116,10 @@ static class UploadCommands
     {
         var path = $"{Path}/{parsed.GetValue(Id)}";
         var import = await api.GetAsync(path, [], cancellationToken);
+        var labels = import["totals"]?["labels"] is { } count ? $" and {count} labels" : "";
         return Confirm(
             parsed,
-            $"Undo {import["file"] ?? import["id"]}, which has {Listing.Text(import, "totals.hours")} hours?"
+            $"Undo {import["file"] ?? import["id"]}, which has {Listing.Text(import, "totals.hours")} hours{labels}?"
         ) ?? WriteUndo(parsed, await api.DeleteAsync(path, cancellationToken));
     }
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Npgsql;
 using Pipeline.Hosting.Privacy;
+using Pipeline.Importers.Labels;
 using Pipeline.Importers.Notes;
 using Pipeline.Importers.Publishing;
 using Pipeline.Sinks.Names;
@@ -19,6 +20,8 @@ sealed class PullDelivery(
     Pseudonyms pseudonyms,
     INameFilter nameFilter,
     NameStore nameStore,
+    LabelSources labelSources,
+    LabelHistory labelHistory,
     TimeProvider clock
 ) : IImportNotes
 {
@@ -28,8 +31,20 @@ sealed class PullDelivery(
     public Task<DateTimeOffset> StartAsync(CancellationToken cancellationToken) =>
         UndoneEvents.NextReceivedAtAsync(database, clock.GetUtcNow(), cancellationToken);
 
-    public ImportSession CreateSession(string tenant, string source, DateTimeOffset startedAt) =>
-        new(tenant, source, DeliverAsync) { ReceivedAt = new[] { startedAt, clock.GetUtcNow() }.Max(), Notes = this };
+    public Task<bool> HasLabelsAsync(ConnectorRow row, CancellationToken cancellationToken) =>
+        labelSources.ReadAsync(row.Tenant, row.Name, cancellationToken);
+
+    public ImportSession CreateSession(string tenant, string source, DateTimeOffset startedAt, bool hasLabels)
+    {
+        var session = new ImportSession(tenant, source, DeliverAsync)
+        {
+            ReceivedAt = new[] { startedAt, clock.GetUtcNow() }.Max(),
+            Notes = this,
+        };
+        if (hasLabels)
+            session.TurnLabelsOn(labelHistory);
+        return session;
+    }
 
     public async Task<IReadOnlyList<ImportNote>> AddAndFindAsync(
         ImportSession session,

@@ -47,6 +47,21 @@ sealed class StorageWait(IEventsTopic topic, NpgsqlDataSource database, TimeProv
         return false;
     }
 
+    /// <summary>Waits only until the events are stored, and not for the states of their tasks.</summary>
+    /// <returns>False if they weren't stored in time.</returns>
+    public async Task<bool> WaitForEventsAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        if (await topic.ReadEndsAsync() is not var (topicId, ends))
+            return false;
+        for (var started = clock.GetTimestamp(); clock.GetElapsedTime(started) < timeout; )
+        {
+            if (await CountRemainingAsync(topicId, ends, cancellationToken) is (0, _, _))
+                return true;
+            await Task.Delay(PollInterval, clock, cancellationToken);
+        }
+        return false;
+    }
+
     async Task<(long, long, long)> CountRemainingAsync(
         string topicId,
         IReadOnlyDictionary<int, long> ends,

@@ -21,7 +21,10 @@ sealed class Sync(ConnectorRow row, SyncStore store, PullDelivery delivery, Date
 
     public SyncState State { get; } = row.ReadState();
 
-    public ImportSession Session => _session ??= delivery.CreateSession(row.Tenant, row.Name, startedAt);
+    public ImportSession Session => _session ??= delivery.CreateSession(row.Tenant, row.Name, startedAt, HasLabels);
+
+    /// <summary>Turning labels on restarts the sync, and turning them off applies from the next page.</summary>
+    public bool HasLabels { get; set; }
 
     public IReadOnlyList<ToolProject> Projects { get; set; } = [];
 
@@ -81,6 +84,7 @@ sealed class Sync(ConnectorRow row, SyncStore store, PullDelivery delivery, Date
             cancellationToken
         );
         _session = null;
+        HasLabels = HasLabels && await delivery.HasLabelsAsync(row, cancellationToken);
         Published += session.Accepted;
         State.Counts = State.Counts with
         {

@@ -81,7 +81,10 @@ sealed partial class SyncRunner(
     {
         var connection = definition.Connect(await ReadTokenAsync(row, definition, cancellationToken), clock);
         var client = definition.Tool.CreateClient(connection);
-        var sync = new Sync(row, store, delivery, await delivery.StartAsync(cancellationToken));
+        var sync = new Sync(row, store, delivery, await delivery.StartAsync(cancellationToken))
+        {
+            HasLabels = await delivery.HasLabelsAsync(row, cancellationToken),
+        };
         if (sync.IsRequested || clock.GetUtcNow() - sync.State.CheckedAt > CheckInterval)
             sync.SetAccount(await client.CheckAsync(cancellationToken), clock.GetUtcNow());
 

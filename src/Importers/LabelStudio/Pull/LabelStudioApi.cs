@@ -57,6 +57,7 @@ sealed class LabelStudioApi(ToolHttp http)
     /// <summary>Reads tasks with their annotations in the order of their ids, so edits can't shift the pages.</summary>
     public async Task<TaskPage> ReadTasksAsync(
         string project,
+        string fields,
         TaskPageSize size,
         DateTimeOffset since,
         long afterId,
@@ -71,7 +72,7 @@ sealed class LabelStudioApi(ToolHttp http)
                 var page = await ReadByIdAsync(
                     project,
                     $"page_size={size.Tasks}&fields=all&resolve_uri=false",
-                    LabelStudioTask.ListedFields,
+                    fields,
                     since,
                     afterId,
                     failFast: canShrink,

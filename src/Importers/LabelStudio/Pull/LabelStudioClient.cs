@@ -102,6 +102,7 @@ sealed class LabelStudioClient : IToolClient
         {
             var page = await _api.ReadTasksAsync(
                 project.Id,
+                LabelStudioTask.FieldsFor(session),
                 _refetchSize,
                 LabelStudioApi.Beginning,
                 wanted.Min - 1,

@@ -23,6 +23,8 @@ sealed class LabelStudioPull(IPull pull, LabelStudioApi api, ToolHttp http, Time
     readonly LabelStudioCursor _cursor = pull.ReadCursor<LabelStudioCursor>() ?? new();
     bool _hasUsers;
 
+    string Fields => LabelStudioTask.FieldsFor(pull.Session);
+
     /// <param name="counts">By project, a text that changes with any of its counts.</param>
     public async Task RunAsync(IReadOnlyDictionary<string, string> counts, CancellationToken cancellationToken)
     {
@@ -81,7 +83,14 @@ sealed class LabelStudioPull(IPull pull, LabelStudioApi api, ToolHttp http, Time
         for (var passes = 0; passes < 2; passes++)
         {
             var startedAt = clock.GetUtcNow();
-            var first = await api.ReadTasksAsync(project, position.PageSize, position.Since, 0, cancellationToken);
+            var first = await api.ReadTasksAsync(
+                project,
+                Fields,
+                position.PageSize,
+                position.Since,
+                0,
+                cancellationToken
+            );
             var newest = first.Tasks.Select(TaskPage.UpdatedAtOf).Append(position.Newest).Max();
             if (newest > position.Newest)
                 await ReadUsersAsync(cancellationToken);
@@ -133,6 +142,7 @@ sealed class LabelStudioPull(IPull pull, LabelStudioApi api, ToolHttp http, Time
             await ReadUsersAsync(cancellationToken);
             var page = await api.ReadTasksAsync(
                 project,
+                Fields,
                 position.PageSize,
                 position.Since,
                 pass.AfterId,

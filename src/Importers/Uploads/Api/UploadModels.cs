@@ -45,7 +45,12 @@ sealed record ListedImport(
 }
 
 /// <summary>The work that counts in an upload, including what earlier uploads also have. It is stored as JSON.</summary>
-sealed record UploadTotals(int Rows, int People, double Hours, long Objects, int Events);
+sealed record UploadTotals(int Rows, int People, double Hours, long Objects, int Events)
+{
+    /// <summary>Left out if the upload has no labels.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Labels { get; init; }
+}
 
 sealed record UploadKey(DateTime ImportedAt) : IPageKey<UploadKey>
 {
