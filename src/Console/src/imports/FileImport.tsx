@@ -107,13 +107,21 @@ export function FileImport({ undoneId }: { undoneId?: string }): VNode {
 
 function Result({ name, report }: { name: string; report: Report }): VNode {
   const { counted, people, left_out } = report.reconciliation;
+  const labels = report.labels?.accepted;
   const needsAttention = left_out.some(work => work.needs_attention);
   return (
     <>
       <Banner tone={needsAttention || !report.import_id ? 'warn' : 'good'}>
-        <strong>{`Imported ${describeWork({ ...counted, people })} from ${name}.`}</strong>
-        {report.refused > 0 && ` ${formatCount(report.refused, 'row was', 'rows were')} rejected.`} The work appears{' '}
-        {canSeeTeam() ? <a href={pageUrl('projects', { project: null })}>in your projects</a> : 'in the statistics'}{' '}
+        <strong>{`Imported ${describeWork({ ...counted, people, labels })} from ${name}.`}</strong>
+        {report.refused > 0 && ` ${formatCount(report.refused, 'row was', 'rows were')} rejected.`}{' '}
+        {labels && !report.accepted ? (
+          'The labels appear on the Quality page'
+        ) : (
+          <>
+            The work appears{' '}
+            {canSeeTeam() ? <a href={pageUrl('projects', { project: null })}>in your projects</a> : 'in the statistics'}
+          </>
+        )}{' '}
         within seconds. {!report.import_id && "It couldn't be added to the list of imports."}
       </Banner>
       {needsAttention && (

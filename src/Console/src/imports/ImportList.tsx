@@ -16,6 +16,8 @@ type Import = Schema<'ListedImport'>;
 
 const TOTALS = ['rows', 'people', 'hours', 'objects'] as const;
 
+const hasTotals = ({ totals }: Import): boolean => !!(totals.rows || totals.labels);
+
 const COLUMNS: Column<Import>[] = [
   {
     label: 'File',
@@ -24,7 +26,7 @@ const COLUMNS: Column<Import>[] = [
     cell: item => (
       <>
         <div class={item.state === 'undone' ? 'undone muted' : 'strong'}>{importName(item)}</div>
-        {item.totals.rows > 0 && <div class="muted small">{describeWork(item.totals)}</div>}
+        {hasTotals(item) && <div class="muted small">{describeWork(item.totals)}</div>}
         <div class="small">
           {stateOf(item)[2]} {item.undo_error}
         </div>
@@ -129,7 +131,7 @@ function UndoDialog({ item, onUndo, onClose }: { item: Import; onUndo: () => voi
   return (
     <Confirm title={`Undo ${importName(item)}?`} label="Undo" onConfirm={undo} onClose={onClose}>
       <p>
-        This takes back <strong>{item.totals.rows ? describeWork(item.totals) : 'what was'}</strong> imported on{' '}
+        This takes back <strong>{hasTotals(item) ? describeWork(item.totals) : 'what was'}</strong> imported on{' '}
         {formatDateTime(item.imported_at)}. Timesheets and statistics change, even for a month that you have paid.
       </p>
       <p>

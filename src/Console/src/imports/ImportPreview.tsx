@@ -12,6 +12,7 @@ import { CorrectionHint } from './CorrectionHint';
 import { HOURS, nameColumn, OBJECTS } from './columns';
 import { describeWork } from './describe';
 import { ImportSettings } from './ImportSettings';
+import { hasOnlyLabels, hasUnusedLabels, LABELS_OFF, LabelOffer, LabelSummary } from './LabelPreview';
 import { Reconciliation } from './Reconciliation';
 import { rememberSettings } from './remembered';
 import { SheetColumns } from './SheetColumns';
@@ -54,7 +55,8 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
   const missing = error?.problem.parameter as string | undefined;
   const warns = (reason: string): boolean => !!report?.warnings.some(warning => warning.reason === reason);
   const lacksProject = warns(MISSING_PROJECT);
-  const hasEffect = report && (isReplacing || report.accepted || report.names || report.refused);
+  const hasEffect =
+    report && (isReplacing || report.accepted || report.names || report.refused || report.labels?.accepted);
   const advice = report ? [...report.warnings, ...report.refusals].map(m => m.detail) : [error?.message ?? ''];
   const editing = { missing, settings, onChange: setSettings };
 
@@ -69,7 +71,9 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
         {lacksProject ? (
           <Banner tone="warn" title="Enter the project number below." />
         ) : report ? (
-          <Headline report={report} zone={settings.time_zone} />
+          !hasOnlyLabels(report) && <Headline report={report} zone={settings.time_zone} />
+        ) : error?.code === LABELS_OFF ? (
+          <LabelOffer source={settings.source ?? 'table'} isRequired onChange={preview.reload} />
         ) : error && missing && missing in LABELS ? (
           <Banner
             tone="warn"
@@ -91,9 +95,14 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
             Nothing is stored until you confirm.
           </Banner>
         )}
+        {report?.labels && <LabelSummary labels={report.labels} isHeadline={hasOnlyLabels(report)} />}
+        {report && hasUnusedLabels(report) && (
+          <LabelOffer source={report.source} isRequired={false} onChange={preview.reload} />
+        )}
         {report?.warnings.map(
           ({ reason, detail }) =>
-            reason !== MISSING_PROJECT && (
+            reason !== MISSING_PROJECT &&
+            reason !== LABELS_OFF && (
               <Banner key={detail} tone="warn">
                 {reword(detail)}
               </Banner>
@@ -121,7 +130,7 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
         advice={advice}
         {...editing}
       />
-      {report && <Reconciliation report={report} />}
+      {report && !hasOnlyLabels(report) && <Reconciliation report={report} />}
       {report?.totals[0] && (
         <Table title="Work by person" columns={TOTALS} rows={report.totals} pageSize={10} empty={null} />
       )}

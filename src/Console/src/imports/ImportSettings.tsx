@@ -33,6 +33,7 @@ export function ImportSettings({ sheet, isWorkbook, missing, advice, settings, o
         (showsAll ||
           name in settings ||
           name === 'date_order' ||
+          (name === 'labels_only' && !!sheet.columns?.some(({ read_as }) => read_as?.endsWith(', label'))) ||
           name === missing ||
           mentioned.includes(`“${OPTIONS[name]}”`));
 

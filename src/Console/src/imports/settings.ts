@@ -26,6 +26,12 @@ export const FIELDS: Record<string, string> = {
   id: 'Row id',
   submission_id: 'Submission id',
   skipped: 'Skipped',
+  label: 'Label',
+  spans: 'Label (text spans)',
+  boxes: 'Label (boxes)',
+  question: 'Question',
+  gold: 'Correct label',
+  is_gold: 'Is gold',
 };
 
 export const OPTIONS: Record<string, string> = {
@@ -44,6 +50,8 @@ export const OPTIONS: Record<string, string> = {
   default_task_id: 'Task for all rows',
   default_count: 'Objects in each row',
   default_status: 'Status for all rows',
+  default_question: 'Question for all rows',
+  labels_only: 'Rows hold',
   source: 'Source',
 };
 
@@ -55,6 +63,7 @@ export const CHOICES: Record<string, Record<string, string>> = {
   decimal_sign: { point: 'Point (1.5)', comma: 'Comma (1,5)' },
   day_cells: { hours: 'Hours', minutes: 'Minutes', count: 'Objects' },
   total_rows: { skip: 'Leave out', keep: 'Count as work' },
+  labels_only: { true: 'Only labels, no work' },
   fill_down: {
     '': 'Never',
     timestamp: 'Date',

@@ -15,6 +15,7 @@ import { formatCount, formatLatest } from '../ui/format';
 import { Banner } from '../ui/Messages';
 import { Connectors, needsAttention } from './Connectors';
 import { byLatestWork, IncomingEvents } from './IncomingEvents';
+import { LabelSources } from './LabelSources';
 
 const CONNECTORS_REFRESH_MS = 3000;
 
@@ -53,6 +54,7 @@ export function SourcesPage(): VNode {
           </p>
         </Card>
       )}
+      {canCorrect() && <LabelSources />}
       {canSeeTeam() && <IncomingEvents projects={projects} />}
       {can('events') && <SendEvents />}
     </Page>

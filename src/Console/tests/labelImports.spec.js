@@ -1,0 +1,33 @@
+import { button, createTenant, expect, expectAccessible, open, QUOTED, setting, test } from './support.js';
+
+test('a lead turns labels on from a preview, imports them, and turns them off', async ({ page }) => {
+  const { key } = await createTenant();
+  const headline = page.getByRole('dialog').locator('.banner-title');
+  const position = name =>
+    page.getByRole('group', { name: `Labels of ${name}` }).getByRole('button', { pressed: true });
+  await open(page, key, 'sources');
+  await expect(position('Spreadsheets')).toHaveText('Off');
+
+  const buffer = Buffer.from(`worker,task,label,truth\nada,1,cat,cat\nben,1,${QUOTED},cat\n,2,dog,\n`);
+  await page.getByLabel('Choose a file').setInputFiles({ name: 'pets.csv', mimeType: 'text/csv', buffer });
+  await expect(headline).toHaveText('This file has labels, but labels are off.');
+  await expectAccessible(page);
+  await button(page, 'Turn labels on').click();
+  await setting(page, 'Project for all rows').fill('pets');
+  await page.keyboard.press('Enter');
+  await expect(headline).toHaveText('3 labels will be added.');
+  await expect(page.getByText('The label at row 4 was left out.')).toBeVisible();
+  await expect(page.getByLabel('Use truth as')).toHaveValue('gold');
+  await button(page, 'Import').click();
+  await expect(page.getByText('Imported 3 labels from pets.csv.')).toBeVisible();
+  await expect(page.getByRole('table', { name: 'Imports' })).toContainText('3 labels');
+  await expect(position('Spreadsheets')).toHaveText('On');
+
+  await button(page.getByRole('group', { name: 'Labels of Spreadsheets' }), 'Off').click();
+  await expect(position('Spreadsheets')).toHaveText('Off');
+  await button(page, 'Another source').click();
+  await page.getByRole('dialog').getByRole('textbox').fill('berlin');
+  await button(page, 'Turn labels on').click();
+  await expect(position('berlin')).toHaveText('On');
+  await expectAccessible(page);
+});
