@@ -123,6 +123,7 @@ public class AgreementExampleTests
             Boxes(0, box, other).By("ada"),
             Boxes(0, other, new(20, 80, -10, -60, "car")).By("ben"),
             Boxes(1, other).By("one rotated"),
+            Boxes(1, box).By("the other rotated"),
             Boxes(2).By("both rotated"),
             Boxes(0, box with { Width = 0 }).By("no area")
         );

@@ -78,7 +78,7 @@ sealed class QuestionBuilder(ProjectLabels project, string name, AnswerKind kind
             _lastTask[label.Author] = task;
             var (number, notCompared) = Number(answer);
             _notCompared += notCompared;
-            if (number == Question.NoAnswer)
+            if (number == Question.NoAnswer || (notCompared > 0 && LacksPartner(number)))
                 continue;
             _workers.Add(label.Author);
             _answers.Add(number);
@@ -92,6 +92,11 @@ sealed class QuestionBuilder(ProjectLabels project, string name, AnswerKind kind
         _gold.Add(goldAnswer);
         _model.Add(modelAnswer);
     }
+
+    /// <summary>Every pair of a task's votes must have a score.</summary>
+    bool LacksPartner(int answer) =>
+        kind != AnswerKind.Choices
+        && _answers.Skip(_starts[^1]).Any(other => _regionSets[answer].SharesNothingWith(_regionSets[other]));
 
     static bool AreIndependent(CountedLabel a, CountedLabel b) =>
         a.Author != b.Author && (a.Submission == 0 || a.Submission != b.Submission);

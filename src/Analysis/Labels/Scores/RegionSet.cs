@@ -41,9 +41,21 @@ sealed record RegionSet(LabelRegion[] Regions, int NotCompared)
             weights[i++] = Iou(a, b) is > 0 and var iou && a.Class == b.Class ? iou : 0;
         var total = Assignment.MaxTotal(weights, rows, columns);
         ArrayPool<double>.Shared.Return(weights);
-        // A surplus region may belong to one that can't be compared.
-        return total / Math.Max(rows, columns - few.NotCompared);
+        return total / Math.Max(1, Math.Max(CountAgainst(other), other.CountAgainst(this)));
     }
+
+    /// <summary>Whether each region of either answer may be one that can't be compared in the other.</summary>
+    public bool SharesNothingWith(RegionSet other) =>
+        NotCompared > 0 && CountAgainst(other) + other.CountAgainst(this) == 0;
+
+    /// <summary>A region without a partner may belong to one that the other answer has, but that can't be compared.</summary>
+    int CountAgainst(RegionSet other) =>
+        other.NotCompared == 0
+            ? Regions.Length
+            : Math.Max(
+                Regions.Length - other.NotCompared,
+                Math.Min(other.Regions.Length, Regions.Count(a => other.Regions.Any(b => Iou(a, b) > 0)))
+            );
 
     /// <summary>In this form, equal regions overlap by exactly their size, without a rounding error.</summary>
     static double Overlap(double a, double aSize, double b, double bSize) =>

@@ -54,7 +54,7 @@ function summarize(people: Person[]): string {
   const count = people.filter(person => person.needs_help).length;
   if (count > 0) return `${formatCount(count, 'person scores', 'people score')} clearly below the others.`;
   return people.some(person => person.accuracy?.has_enough_data || person.agreement?.has_enough_data)
-    ? 'There is no strong evidence that anyone scores below the others.'
+    ? 'There is no strong evidence that anyone scores far below the others.'
     : 'Too little data. A score needs 10 tasks that have gold or that someone else also answered.';
 }
 
