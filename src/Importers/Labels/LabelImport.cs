@@ -30,6 +30,9 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
 
     public LabelCounts Counts => new(_accepted, _alreadyKnown, _rejected, _erased);
 
+    /// <summary>Whether the request has <c>labels_only=true</c>, which lets labels replace work.</summary>
+    public bool IsRequestedWithoutWork { get; set; }
+
     /// <summary>Whether it is time to call <see cref="DeliverAsync"/>.</summary>
     public bool IsFull =>
         _bytes >= ChunkBytesMax
@@ -144,7 +147,7 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
         var (chunk, chunkBytes) = (new List<ImportedEvent>(), 0);
         foreach (var (e, answeredAt, bytes) in _pending.Values)
         {
-            if (erasures?[e.UserId].Any(erasure => answeredAt is { } at ? erasure.Covers(at) : erasure.IsWhole) == true)
+            if (erasures?[e.UserId].Any(erasure => answeredAt is not { } at || erasure.Covers(at)) == true)
             {
                 if (++_erased == 1 && session.Upload is not null)
                     await session.Upload.RemoveNameAsync(cancellationToken);

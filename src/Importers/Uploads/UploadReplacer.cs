@@ -1,6 +1,5 @@
 using Npgsql;
 using Pipeline.Hosting.Http;
-using Pipeline.Importers.Labels.Spreadsheets;
 using Pipeline.Importers.Uploads.Uncounted;
 using Pipeline.Sinks.Undo;
 
@@ -70,16 +69,28 @@ sealed class UploadReplacer(
         var check = await runner.RunAsync(request, UploadMode.Check, read, cancellationToken);
         if (check.Report is not { } preview)
             return check;
-        // A table whose work wasn't recognized must not take the place of hours.
-        var labels = preview.Warnings.Any(w => w.Reason == LabelTableImport.WorkNotRead)
-            ? 0
-            : preview.Labels?.Counted ?? 0;
-        if (request.Reason is null && preview.Accepted + preview.AlreadyKnown + labels == 0)
+        var hasNoWork = request.Reason is null && preview.Accepted + preview.AlreadyKnown == 0;
+        if (hasNoWork && preview.Labels is not { Counted: > 0 })
             return Fail(
                 new(
                     400,
                     "nothing_to_import",
                     "No row of this file would count, so nothing was replaced. Preview the file to see why."
+                )
+            );
+        if (
+            hasNoWork
+            && check.Session.Labels is { IsRequestedWithoutWork: false }
+            && (await uploads.FindAsync(request.Tenant, request.Replaces, cancellationToken)).Any(u =>
+                u.Totals is not { Events: 0 }
+            )
+        )
+            return Fail(
+                new(
+                    400,
+                    "nothing_to_import",
+                    "This file has only labels, but the earlier import has work, so nothing was replaced. To take "
+                        + "back that work, add labels_only=true."
                 )
             );
         if (check.Session.Upload!.Comparison.Warnings.HeldElsewhere is { } held)

@@ -40,10 +40,8 @@ sealed class SheetImport(Workbook workbook, TableMapping mapping, ImportSession 
                 return null;
             }
             var explained = problem with { Detail = $"{Explain(sheet, problem)} {export?.WorkbookWarning}".TrimEnd() };
-            if (problem.Code == LabelTableImport.LabelsOff)
-                first = explained;
             // Any other problem means that this is the right sheet, and that the user has to fix it.
-            else if (!IsNoTable(problem))
+            if (!IsNoTable(problem) && problem.Code != LabelTableImport.LabelsOff)
                 return explained;
             first ??= explained;
         }
@@ -53,17 +51,20 @@ sealed class SheetImport(Workbook workbook, TableMapping mapping, ImportSession 
 
     /// <summary>
     /// The visible sheets, starting with the one that release 0.2.0 chose. An overview by day in front of it can be read
-    /// too, but would count the same work again.
+    /// too, but would count the same work again. Any sheet with work comes before one that has only labels.
     /// </summary>
     async Task<IEnumerable<SheetSurvey>> CandidatesAsync(CancellationToken cancellationToken)
     {
         var visible = workbook.Sheets.Where(s => !s.IsHidden).ToList();
-        foreach (var sheet in visible.Count > 1 ? visible : [])
+        var earlier = mapping.For(TableReading.Second);
+        TableMapping[] readings = session.Labels is null ? [earlier] : [earlier, mapping];
+        foreach (var reading in readings)
+        foreach (var sheet in visible.Count > 1 && !mapping.IsLabelsOnly ? visible : [])
         {
             await using var csv = (await workbook.ReadAsync(sheet, cancellationToken)).File;
             if (csv is null)
                 break;
-            var (_, problem) = await TablePlanner.PlanAsync(csv, mapping.For(TableReading.Second), cancellationToken);
+            var (_, problem) = await TablePlanner.PlanAsync(csv, reading, cancellationToken);
             if (problem is null || !IsNoTable(problem))
                 return visible.OrderBy(s => s != sheet);
         }

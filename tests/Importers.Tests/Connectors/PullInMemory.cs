@@ -24,6 +24,9 @@ sealed class PullInMemory(string source) : IPull
 
     public IReadOnlyList<ToolProject> Projects { get; private set; } = [];
 
+    /// <summary>Turns labels on until the first commit of each pull.</summary>
+    public bool HasLabels { get; set; }
+
     public bool IsRequested { get; private set; }
 
     public ImportSession Session => _session ??= new("default", source, (_, chunk, _) =>
@@ -42,6 +45,8 @@ sealed class PullInMemory(string source) : IPull
         (_session, IsRequested) = (null, isRequested);
         _uncommitted.Clear();
         Warnings.Clear();
+        if (HasLabels)
+            Session.TurnLabelsOn(null);
         Projects = await client.ListProjectsAsync(cancellationToken);
         await client.PullAsync(this, cancellationToken);
         await FlushAsync(cancellationToken);

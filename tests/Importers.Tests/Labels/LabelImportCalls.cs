@@ -28,8 +28,8 @@ static class LabelImportCalls
     public static Task<ReadLabels> ReadAsync(IImporter importer, string body) =>
         ReadAsync(importer, Encoding.UTF8.GetBytes(body));
 
-    /// <summary>Runs an importer with labels on, without any server.</summary>
-    public static async Task<ReadLabels> ReadAsync(IImporter importer, byte[] body)
+    /// <summary>Runs an importer without any server.</summary>
+    public static async Task<ReadLabels> ReadAsync(IImporter importer, byte[] body, bool hasLabels = true)
     {
         List<ImportedEvent> events = [];
         var session = new ImportSession("default", "s", (_, chunk, _) =>
@@ -37,7 +37,8 @@ static class LabelImportCalls
             events.AddRange(chunk);
             return Task.CompletedTask;
         });
-        session.TurnLabelsOn(null);
+        if (hasLabels)
+            session.TurnLabelsOn(null);
         var (file, problem) = await ImportFile.ReadAsync(new MemoryStream(body), 100_000_000, default);
         await using (file)
             problem ??= await ImportRunner.ReadAsync(importer, file!, session, default);

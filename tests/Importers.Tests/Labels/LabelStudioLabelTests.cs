@@ -132,6 +132,17 @@ public class LabelStudioLabelTests
     }
 
     [Fact]
+    public async Task An_unreadable_prediction_rejects_no_work()
+    {
+        const string Fields = """ "predictions":[{"result":[],"\ud83d field":1}],"data" """;
+
+        var read = await ReadAsync(Importer, Export(Box()).Replace("\"data\"", Fields, StringComparison.Ordinal));
+
+        Assert.Equal(("s:0 1 q=Car", 2, 0), (read.Text, read.WorkEvents, read.Session.Rejected));
+        Assert.Equal("invalid_label", Assert.Single(read.Session.Warnings).Reason);
+    }
+
+    [Fact]
     public Task Any_result_is_imported_or_rejected() =>
         Fuzz.StreamAsync(
             [Encoding.UTF8.GetBytes(Export($"{Box()},{Span(1, 2)},{Result("taxonomy", "'taxonomy':[['a']]")}"))],

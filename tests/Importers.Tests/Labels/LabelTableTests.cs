@@ -39,6 +39,16 @@ public class LabelTableTests
     [InlineData("worker,task,Mood\na,1,good", "missing_column")]
     [InlineData(Header + "a,1,x", "unknown_column", "gold=right")]
     [InlineData("worker,task,label,label\na,1,x,y", "ambiguous_table")]
+    [InlineData(Header + "a,1,it is red\nb,1,it is red\na,2,it is big\nb,2,it is big", "ambiguous_table")]
+    [InlineData("task,truth\n1,今天的天气真的非常好\n2,明天的天气可能不太好", "ambiguous_table")]
+    [InlineData(Header + "a,1,it is red\na,2,it is big", "a 1 label=it is red; a 2 label=it is big", "label=label")]
+    [InlineData(Header + "a,1,not a cat\na,2,not a cat", "a 1 label=not a cat; a 2 label=not a cat")]
+    [InlineData("id,question,worker,answer\n1,q,a,x", "ambiguous_table")]
+    [InlineData("id,question,worker,answer\n1,q,a,x", "a 1 q=x", "task_id=id")]
+    [InlineData("id,question,worker,answer\n1,q,a,x", "a q label=x", "task_id=question")]
+    [InlineData("user,task,category,hours\na,1,x,2", "missing_column")]
+    [InlineData("user,task,category,hours\na,1,x,2", "missing_column", "label=category")]
+    [InlineData("user,task,category,hours\na,1,x,2", "a 1 label=x", "labels_only=true")]
     public async Task A_label_table_adds_no_work(string table, string expected, string query = "")
     {
         var read = await ReadAsync(Importer(query), table);
@@ -50,6 +60,8 @@ public class LabelTableTests
     [InlineData("user,task,date,hours,labels,category\na,1,2025-11-03,1,35,review", "")]
     [InlineData("user,task,date,hours,label\na,1,2025-11-03,1,cat", "a 1 label=cat")]
     [InlineData("""{"labels":["x"],"user":"a","task":1,"date":"2025-11-03","hours":1}""", "a 1 label=x")]
+    [InlineData("user,task,date,hours,response\na,1,2025-11-03,1,hello", "")]
+    [InlineData("user,task,date,hours,label\na,1,2025-11-03,0.5,it is red\na,2,2025-11-03,0.5,it is big", "")]
     public async Task A_work_table_remains_work(string table, string expected)
     {
         var read = await ReadAsync(Importer(), table);
@@ -61,7 +73,7 @@ public class LabelTableTests
     [InlineData(Header + "a,1,cat\nb,1,Cat", "similar_names")]
     [InlineData(Header + "a,1,1\nb,1,-1", "")]
     [InlineData(Header + "a,1,N/A", "blank_label")]
-    [InlineData("worker,task,label,hours\na,1,x,2", "work_not_read")]
+    [InlineData("worker,id,label,date\na,1,x,2025-11-03", "labels_not_read")]
     public async Task What_may_be_misread_gets_a_warning(string table, string expected) =>
         Assert.Equal(
             expected,
@@ -77,6 +89,65 @@ public class LabelTableTests
         );
 
         Assert.Equal("a t label=1", (await ReadAsync(Importer(), workbook)).Text);
+    }
+
+    static IEnumerable<string> Rows(params string[] lines) => lines.Select(line => TestWorkbook.Row(line.Split(',')));
+
+    [Fact]
+    public async Task A_later_sheet_with_work_wins_over_labels()
+    {
+        var workbook = new TestWorkbook()
+            .Sheet("Tasks", Rows("user,task,category", "a,1,x"))
+            .Sheet("Week", Rows("姓名,日期,工时", "a,2025-11-03,2"));
+
+        var read = await ReadAsync(Importer(), workbook.ToBytes());
+
+        Assert.Equal(("", 2), (read.Text, read.Session.Account.Reconcile().Counted.Hours));
+    }
+
+    [Fact]
+    public async Task While_labels_are_off_a_timesheet_keeps_its_error()
+    {
+        var workbook = new TestWorkbook()
+            .Sheet("Week", Rows("user,hours", "a,2"))
+            .Sheet("Tasks", Rows("user,task,category", "a,1,x"));
+
+        Assert.Equal("missing_column", (await ReadAsync(Importer(), workbook.ToBytes(), hasLabels: false)).Problem);
+    }
+
+    [Fact]
+    public async Task Task_content_is_hashed()
+    {
+        var table = $"question,worker,answer\nIs 7 odd?,a,x\nIs 7  odd?,b,x\n{new string('z', 200)},c,x\nTask 7,d,x";
+
+        Assert.Matches(
+            @"^a (text-\w{16}) label=x; b \1 label=x; c text-\w{16} label=x; d Task 7 label=x$",
+            (await ReadAsync(Importer(), table)).Text
+        );
+    }
+
+    [Fact]
+    public async Task Labels_replace_work_only_on_request()
+    {
+        var team = await TeamWithLabelsAsync("table");
+        var query = $"{Project}&replace={await team.ImportAsync($"{Team.Hours}ada,p,2025-11-03,2")}";
+
+        (await team.SendAsync("POST", $"sources?{query}", $"{Header}ada,1,cat")).IsProblem(400, "nothing_to_import");
+        Assert.Equal(2, await team.HoursAsync());
+
+        await team.ImportAsync($"{Header}ada,1,cat", $"{query}&labels_only=true");
+        Assert.Equal(0, await team.HoursAsync());
+    }
+
+    [Fact]
+    public async Task An_undated_label_does_not_return_after_the_erasure_of_a_range()
+    {
+        var team = await TeamWithLabelsAsync("table");
+        await team.ImportAsync($"{Header}ada,1,cat", Project);
+        await team.ImportAsync($"{Header}ada,1,dog", Project);
+        await team.EraseAsync("ada?from=2025-11-01T00:00:00Z");
+
+        Assert.Equal("0 0 0 1", LabelCounts(await team.PreviewAsync($"{Header}ada,1,dog", Project)));
     }
 
     [Fact]

@@ -85,6 +85,11 @@ sealed class LabelStudioApi(ToolHttp http)
             {
                 size.Shrink();
             }
+            catch (ToolException e) when (e.Code == ToolException.TooLarge && fields != LabelStudioTask.ListedFields)
+            {
+                // The fields that only labels need must not block the work.
+                fields = LabelStudioTask.ListedFields;
+            }
         }
     }
 

@@ -12,7 +12,7 @@ sealed class LabelStudioLabels(ImportSession session, string projectId, string t
     public const string PredictionPrefix = "prediction:";
 
     /// <summary>What a connector requests in addition to <see cref="LabelStudioTask.ListedFields"/>.</summary>
-    public const string ListedFields = "data,predictions,prediction";
+    public const string ListedFields = "data,predictions";
 
     /// <param name="task">If the input has it. It is copied, so that an invalid field can't reject its work.</param>
     /// <returns>Null if labels are off.</returns>
@@ -53,14 +53,14 @@ sealed class LabelStudioLabels(ImportSession session, string projectId, string t
             Add(json, annotation.Id, role, at, author, location);
         else if (annotation.Edit is not null)
             Withdraw(session, projectId, taskId, annotation.Id, at);
-        AddPredictions(json.Items("prediction"), location);
+        ReadOrReject(location, () => AddPredictions(json.Items("prediction"), location));
     }
 
     /// <summary>Adds the predictions of a task in an export or a pull, and withdraws its deleted annotations.</summary>
     public void AddTask(IEnumerable<LabelStudioObject> annotations, string location)
     {
-        AddPredictions(task!.Items("predictions"), location);
-        if (task.Time("created_at") is not { } created)
+        ReadOrReject(location, () => AddPredictions(task!.Items("predictions"), location));
+        if (task!.Time("created_at") is not { } created)
             return;
         Dictionary<string, DateTimeOffset?> present = [];
         foreach (var annotation in annotations.Where(a => a.Flag("was_cancelled") != true))
@@ -99,9 +99,7 @@ sealed class LabelStudioLabels(ImportSession session, string projectId, string t
         DateTimeOffset at,
         (DateTimeOffset At, string User) author,
         string location
-    )
-    {
-        try
+    ) => ReadOrReject(location, () =>
         {
             var label = new Label(taskId, LabelStudioAnswers.Read(json))
             {
@@ -115,6 +113,13 @@ sealed class LabelStudioLabels(ImportSession session, string projectId, string t
             session.Labels!.Add(
                 new ImportedLabel(key, at, author.User, projectId, label, location) { AnsweredAt = author.At }
             );
+        });
+
+    void ReadOrReject(string location, Action read)
+    {
+        try
+        {
+            read();
         }
         catch (FormatException e)
         {

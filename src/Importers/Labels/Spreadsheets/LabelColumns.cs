@@ -71,10 +71,20 @@ sealed class LabelColumns
             .Where(i => taken?.Contains(names[i]) != true)
             .ToLookup(i => ColumnNames.Normalize(names[i]));
         foreach (var (field, synonyms) in Synonyms.Where(s => !chosen.Contains(s.Key)))
-        // In a timesheet, a category is a kind of work.
-        foreach (var name in synonyms.Split(", ").Where(name => work is null || name != "category"))
+        foreach (var name in synonyms.Split(", ").Where(name => work is null || IsClearInWork(field, name)))
             if (IsOpen(field) && free[name].Except(_indexes.Values).ToArray() is [_, ..] found)
                 Assign(field, found, name);
+        if (
+            !Fields.Has(TableField.TaskId)
+            && IndexOf(Task) is { } task
+            && ColumnNames.Normalize(names[task]) is "question" or "question id"
+            && free["id"].Except(_indexes.Values).Any()
+        )
+            Problem ??= TableProblems.Ambiguous(
+                Task,
+                $"The task could be the column id or {NearNames.Shown(names[task])}. Add the parameter "
+                    + "task_id=COLUMN to choose one."
+            );
 
         Answer = AnswerFields.FirstOrDefault(Has, Label);
         Kind =
@@ -143,6 +153,12 @@ sealed class LabelColumns
             IsGold => "whether the row's label is gold",
             _ => field == Answer ? LabelCells.Describe(Kind) : "text",
         };
+
+    /// <summary>In a timesheet, a category is a kind of work, and a response may be the work itself.</summary>
+    static bool IsClearInWork(string field, string name) =>
+        field == Label
+            ? name is "label" or "labels" or "class" or "标签"
+            : (field, name) is not (Task, "question" or "question id");
 
     bool IsOpen(string field) => AnswerFields.Contains(field) ? !AnswerFields.Any(Has) : !Has(field);
 

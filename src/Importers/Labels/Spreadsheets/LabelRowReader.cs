@@ -2,7 +2,6 @@ using Pipeline.Contracts;
 using Pipeline.Contracts.Labels;
 using Pipeline.Hosting.Http;
 using Pipeline.Importers.Spreadsheets;
-using Pipeline.Importers.Spreadsheets.Cells;
 using Pipeline.Importers.Spreadsheets.Rows;
 
 namespace Pipeline.Importers.Labels.Spreadsheets;
@@ -55,8 +54,7 @@ sealed class LabelRowReader(LabelColumns columns, TableMapping mapping, RowTimes
         }
         var project = work?.ProjectId
             ?? Id("project", Cell(LabelColumns.Project), mapping.DefaultOf(TableField.ProjectId));
-        var task = work?.TaskId
-            ?? Id("task", taskCell.Length == 0 || IdRules.IsValid(taskCell) ? taskCell : TaskText.ToId(taskCell), null);
+        var task = work?.TaskId ?? Id("task", FreeText.ToTaskId(taskCell), null);
         var question = Id("question", Cell(LabelColumns.Question), columns.DefaultQuestion);
         if (error is null && gold.Length > 0)
             yield return new(project, task, session.SystemUser, question, gold, LabelRole.Gold, null, row.Location);

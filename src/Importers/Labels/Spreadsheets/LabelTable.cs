@@ -46,6 +46,7 @@ sealed record LabelTable(ImportFile File, TableMapping Mapping, TablePlan? Work,
     public async Task<Problem?> ImportAsync(ImportSession session, CancellationToken cancellationToken)
     {
         var (times, problem) = await ScanTimesAsync(cancellationToken);
+        problem ??= await FreeText.CheckAsync(this, cancellationToken);
         if (problem is not null)
             return problem;
         var reader = new LabelRowReader(Columns, Mapping, times, session);

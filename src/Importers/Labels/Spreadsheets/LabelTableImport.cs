@@ -12,8 +12,7 @@ namespace Pipeline.Importers.Labels.Spreadsheets;
 sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSession session)
 {
     public const string Format = "Label table",
-        LabelsOff = "labels_off",
-        WorkNotRead = "work_not_read";
+        LabelsOff = "labels_off";
 
     bool IsRequested => mapping.IsLabelsOnly || mapping.LabelColumns.Values.Any(name => name.Length > 0);
 
@@ -32,10 +31,15 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
         try
         {
             var table = await LabelTable.OpenAsync(file, work.Mapping, work, cancellationToken);
-            if (table.Columns.Missing is not null && !IsRequested)
+            if (table.Columns.Missing is not null && !IsRequested && !table.Columns.Has(table.Columns.Answer))
                 return;
             if ((Check(table.Columns) ?? await table.ImportAsync(session, cancellationToken)) is { } problem)
-                Warn(problem.Detail);
+                // A new task column would change the keys of the work, which could then count twice.
+                Warn(
+                    problem.Parameter == LabelColumns.Task
+                        ? $"{problem.Detail} If the work is already imported, also add labels_only=true."
+                        : problem.Detail
+                );
             else
                 AddToColumns(table.Columns.Describe([]));
         }
@@ -79,14 +83,20 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
     {
         var columns = table.Columns;
         var sample = await PlanText.SampleAsync(file, table.Rows, cancellationToken);
-        var mayBeWork = notWork is not null && MayBeWork(columns, sample);
-        if (!IsRequested && (columns.Missing is not null || (mayBeWork && session.Labels is null)))
+        if (!IsRequested && columns.Missing is not null)
             return columns.Missing == LabelColumns.Label && session.Labels is not null
                 ? notWork! with
                 {
                     Detail = $"If the table has only labels, add label=COLUMN. {notWork.Detail}",
                 }
                 : notWork;
+        if (notWork is not null && (notWork.Parameter == "count" || MayBeWork(columns, sample)))
+            return session.Labels is null && !IsRequested
+                ? notWork
+                : notWork with
+                {
+                    Detail = $"If the table has no work, add labels_only=true. {notWork.Detail}",
+                };
         var (header, described) = (PlanText.Header(table.Rows), columns.Describe(sample));
         var problem = session.Labels is null
             ? new Problem(400, LabelsOff, HowToTurnOn)
@@ -94,8 +104,7 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
         if (problem is not null)
             return problem with { Extensions = [("header", header), ("sample", sample), ("columns", described)] };
         (session.Format, session.Header, session.Sample, session.Columns) = (Format, header, sample, described);
-        if (mayBeWork)
-            session.Warn(WorkNotRead, $"Only labels were read, and no hours or objects. {notWork!.Detail}");
+        session.Labels!.IsRequestedWithoutWork = mapping.IsLabelsOnly;
         return null;
     }
 
