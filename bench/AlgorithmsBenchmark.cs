@@ -6,6 +6,7 @@ using Pipeline.Analysis;
 using Pipeline.Analysis.Native;
 using Pipeline.Analysis.Python;
 using Pipeline.Analysis.Tests;
+using Pipeline.Benchmarks.Labels;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Numerics;
 
@@ -117,7 +118,9 @@ static class AlgorithmsBenchmark
             name,
             Parameters.TryGetValue(name, out var parameters) ? JsonElement.Parse(parameters) : null,
             AnalysisPriority.Normal,
-            Input(reads, name is "random_forest" or "pca", isNative ? Native : Python),
+            reads is ["labels"]
+                ? Labels(asSpans: name == "iou_matching")
+                : Input(reads, name is "random_forest" or "pca", isNative ? Native : Python),
             new AnalysisOptions(PreferNative: isNative)
         );
         var took = new List<double>();
@@ -136,6 +139,17 @@ static class AlgorithmsBenchmark
         // What takes everything from its parameters says nothing of a number of values.
         var n = outcome.Metadata!.N > 0 ? outcome.Metadata.N : 2L * 100 * 100;
         return new MeasuredAlgorithm(name, outcome.Metadata.Engine, n, Math.Round(took.Order().ElementAt(rounds / 10)));
+    }
+
+    static AnalysisInput? Labels(bool asSpans)
+    {
+        var rows = GeneratedLabels
+            .Of(new Random(1), Native, workers: 20, classes: 5, (3, 7))
+            .Rows.Select(row =>
+                new object[] { row[0], row[1], asSpans ? new int[][] { [row[2], 9], [7, 20] } : row[2] }
+            );
+        AnalysisRequestReader.ReadLabels(JsonSerializer.SerializeToUtf8Bytes(rows), out var labels);
+        return labels;
     }
 
     static AnalysisInput? Input(string[] reads, bool columns, int n)

@@ -57,15 +57,16 @@ sealed partial class HostProcess : IAsyncDisposable
         }
     }
 
-    public double ResidentMiB
+    public double ResidentMiB => StatusMiB("VmRSS");
+
+    public double PeakResidentMiB => StatusMiB("VmHWM");
+
+    double StatusMiB(string name)
     {
-        get
-        {
-            var line = File.ReadLines($"/proc/{_process.Id}/status")
-                .First(l => l.StartsWith("VmRSS", StringComparison.Ordinal));
-            return double.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture)
-                / 1024;
-        }
+        var line = File.ReadLines($"/proc/{_process.Id}/status")
+            .First(l => l.StartsWith(name, StringComparison.Ordinal));
+        return double.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture)
+            / 1024;
     }
 
     public int Id => _process.Id;

@@ -1,5 +1,6 @@
 using Pipeline.Benchmarks;
 using Pipeline.Benchmarks.Advisor;
+using Pipeline.Benchmarks.Labels;
 using Pipeline.Benchmarks.Postgres;
 
 string? After(string option) =>
@@ -33,6 +34,7 @@ var known = new Dictionary<string, Func<Task>>
     ["analysis"] = WithServers(AnalysisBenchmark.RunAsync),
     ["analysis-requests"] = WithServers(AnalysisRequestsBenchmark.RunAsync),
     ["analysis-transport"] = WithServers(AnalysisTransportBenchmark.RunAsync),
+    ["labels"] = WithServers(LabelsBenchmark.RunAsync),
     ["bottlenecks"] = WithServers(BottleneckBenchmark.RunAsync),
     ["auto-tuning"] = WithServers(TuningBenchmark.RunAsync),
     ["forecast-accuracy"] = () => ForecastBenchmark.RunAsync(report),

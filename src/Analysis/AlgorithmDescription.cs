@@ -7,7 +7,7 @@ namespace Pipeline.Analysis;
 /// <summary>An algorithm as <c>GET algorithms</c> lists it.</summary>
 /// <param name="Parameters">JSON Schema of its parameters.</param>
 /// <param name="Reads">
-/// Which inputs it takes: values, columns, texts; none where the parameters hold everything.
+/// Which inputs it takes: values, columns, texts, labels; none where the parameters hold everything.
 /// </param>
 /// <param name="Summary">One sentence.</param>
 /// <param name="Source">The published definition that it follows. A Python file need not say.</param>

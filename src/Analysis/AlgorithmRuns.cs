@@ -89,7 +89,11 @@ sealed class AlgorithmRuns(
         var work = WorkAsync(
             algorithm,
             request,
-            algorithm.Reads.Length == 0 || algorithm.Cost.Of(metadata.N) > Long,
+            // The time for labels also depends on their classes and regions, which the estimate doesn't know.
+            algorithm.Reads
+                is []
+                    or ["labels"]
+                || algorithm.Cost.Of(metadata.N) > Long,
             both.Token
         );
         try

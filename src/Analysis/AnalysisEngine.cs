@@ -1,3 +1,4 @@
+using Pipeline.Analysis.Labels;
 using Pipeline.Contracts;
 using Pipeline.Contracts.Analysis;
 
@@ -9,12 +10,14 @@ namespace Pipeline.Analysis;
 /// </summary>
 /// <param name="stored">Null where no store is at hand: then <c>input.events</c> is refused.</param>
 /// <param name="metrics">Null where nothing is counted.</param>
+/// <param name="labels">Null if the engine has no access to stored labels.</param>
 sealed class AnalysisEngine(
     AlgorithmRegistry registry,
     AlgorithmRuns runs,
     RememberedResults results,
     StoredInputs? stored = null,
-    AnalysisMetrics? metrics = null
+    AnalysisMetrics? metrics = null,
+    StoredLabelInputs? labels = null
 ) : IAnalysisEngine
 {
     readonly CostCorrections _costs = new();
@@ -38,6 +41,8 @@ sealed class AnalysisEngine(
         try
         {
             var algorithm = registry.Choose(request).Description;
+            if (request.Input is ProjectLabelsInput)
+                return StoredLabelInputs.EstimatedCost;
             return algorithm.Cost.Of(
                     request.Input is EventsInput events ? StoredInputs.Estimate(events) : Count(request.Input)
                 ) * _costs.Correction(algorithm.Name);
@@ -63,7 +68,9 @@ sealed class AnalysisEngine(
         {
             // 1. Who does it, and on what. What cannot be asked for is told before anything is reserved.
             var chosen = registry.Choose(request);
-            (request, var events) = await WithStoredAsync(request, stop);
+            (request, var events) = request.Input is ProjectLabelsInput project
+                ? await WithLabelsAsync(request, chosen.Description, project, stop)
+                : await WithStoredAsync(request, stop);
             CheckInput(chosen.Description, request);
             var n = Count(request.Input);
             var metadata = new AnalysisMetadata(chosen.Engine, chosen.Description.Version, TimeSpan.Zero, n)
@@ -85,8 +92,8 @@ sealed class AnalysisEngine(
             var took = time.Elapsed;
             if (outcome.Fault is null)
                 await known.AddAsync(outcome.Result, stop);
-            // A timeout says that it takes at least as long.
-            if (outcome.Fault is null or { Reason: AnalysisFaultCode.Timeout })
+            // A timeout says that it takes at least as long. Reading a project takes far longer than its analysis.
+            if (request.Input is not LabelSet && outcome.Fault is null or { Reason: AnalysisFaultCode.Timeout })
                 _costs.Note(request.Algorithm, chosen.Description.Cost.Of(n), took);
             return StoredOutcomes.Complete(
                 outcome with
@@ -135,12 +142,39 @@ sealed class AnalysisEngine(
         }
     }
 
+    async Task<(AnalysisRequest, AnalysedEvents?)> WithLabelsAsync(
+        AnalysisRequest request,
+        AlgorithmDescription algorithm,
+        ProjectLabelsInput project,
+        CancellationToken cancellationToken
+    )
+    {
+        CheckInput(algorithm, request);
+        if (labels is null)
+            throw new AnalysisException(
+                new(AnalysisFaultCode.NotAllowed, "This engine has no access to stored labels.", LabelsInput.Path)
+            );
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(request.Options.TimeoutMs);
+        try
+        {
+            var found = await labels.ReadAsync(request.Tenant, algorithm.Name, project, deadline.Token);
+            return (request with { Input = found.Input }, found.Events);
+        }
+        catch (OperationCanceledException)
+        {
+            throw new AnalysisException(AlgorithmRuns.Late(request, cancellationToken).Fault!);
+        }
+    }
+
     static long Count(AnalysisInput? input) =>
         input switch
         {
             ValuesInput one => one.Values.Length,
             ColumnsInput many => many.Columns.Sum(c => (long)c.Length),
             TextsInput texts => texts.Texts.Count,
+            LabelsInput given => given.Rows.Length,
+            LabelSet project => project.Votes.Answers.Length,
             _ => 0,
         };
 
@@ -151,6 +185,7 @@ sealed class AnalysisEngine(
             ValuesInput => "values",
             ColumnsInput => "columns",
             TextsInput => "texts",
+            LabelsInput or ProjectLabelsInput or LabelSet => "labels",
             _ => null,
         };
         if (kind is null && algorithm.Reads.Length > 0)

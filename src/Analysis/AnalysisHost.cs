@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Http;
+using Pipeline.Analysis.Labels;
 using Pipeline.Analysis.Python;
 using Pipeline.Hosting;
 using Pipeline.Reporting.Queries;
@@ -43,7 +44,8 @@ static class AnalysisHost
             .AddSingleton<MetricsReader>()
             .AddSingleton<MemberReader>()
             .AddSingleton<DurationReader>()
-            .AddSingleton<StoredInputs>();
+            .AddSingleton<StoredInputs>()
+            .AddSingleton<StoredLabelInputs>();
         services.AddSingleton<AnalysisMetrics>();
         services
             .AddSingleton<AnalysisEngine>()

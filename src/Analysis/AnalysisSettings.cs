@@ -19,7 +19,10 @@ public sealed class AnalysisSettings : PythonOptions, IValidatableObject
     [Range(1, 10_000)]
     public int MaxConcurrent { get; set; } = 64;
 
-    /// <summary>The largest HTTP request or batch, in bytes. A larger one gets status 413. Default 16 MiB.</summary>
+    /// <summary>
+    /// The largest HTTP request or batch, in bytes. A larger one gets status 413. Default 16 MiB.
+    /// With <c>input.labels</c>, a request may be three times as large.
+    /// </summary>
     [Range(1024, 256 * 1024 * 1024)]
     public int BodyBytesMax { get; set; } = 16 * 1024 * 1024;
 

@@ -1,4 +1,5 @@
 using Pipeline.Analysis.Cache;
+using Pipeline.Analysis.Labels;
 using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis;
@@ -13,7 +14,8 @@ sealed class RememberedResults(ResultCache cache, SharedCache? shared = null)
     /// <param name="n">Values that it analyses.</param>
     public Place Of(ChosenAlgorithm chosen, AnalysisRequest request, long n)
     {
-        if (!cache.ShouldCache(chosen.Description, n))
+        // The result for a stored project names people, and an erasure doesn't clear the caches.
+        if (request.Input is LabelSet || !cache.ShouldCache(chosen.Description, n))
             return default;
         var key = CacheKey.Of(request.Tenant, chosen.Code, chosen.Description, request.Parameters, request.Input);
         return new Place(this, key, request.Algorithm, shared?.ShouldCache(chosen.Description.Cost.Of(n)) == true);

@@ -279,6 +279,10 @@ public sealed class AnalysisEngineTests
             "linear_regression",
             "anomalies",
             "matrix_multiply",
+            "krippendorff_alpha",
+            "majority_vote",
+            "dawid_skene",
+            "iou_matching",
         ];
         Assert.Equal(wanted.Order(StringComparer.Ordinal), algorithms.Select(a => a.Name));
         Assert.All(algorithms, a =>

@@ -152,6 +152,10 @@ readonly record struct CacheKey(UInt128 High, UInt128 Low)
                     Add(hash, MemoryMarshal.AsBytes(many.Columns[i].Span));
                 }
                 break;
+            case LabelsInput labels:
+                Add(hash, "labels");
+                Add(hash, labels.Digest.Span);
+                break;
             case TextsInput texts:
                 Add(hash, "texts");
                 foreach (var text in texts.Texts)

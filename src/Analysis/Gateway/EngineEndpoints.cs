@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Options;
 using Microsoft.Net.Http.Headers;
+using Pipeline.Analysis.Http;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Privacy;
@@ -83,8 +84,12 @@ static class EngineEndpoints
             await new Problem(415, "unsupported_media_type", "Content-Type must be application/json.").WriteAsync(http);
             return;
         }
-        using var body = new RequestBody(engines.Budget, options.BodyBytesMax);
-        if (await body.ReadAsync(http.Request, http.RequestAborted) is { } problem)
+        var limit = new JsonBodyLimit(options.BodyBytesMax, options.InFlightBytesMax);
+        using var body = new RequestBody(engines.Budget, limit.WithLabels);
+        var problem = await body.ReadAsync(http.Request, http.RequestAborted);
+        if (problem is { Status: 413 } || (problem is null && !limit.Allows(body.Span)))
+            problem = new Problem(413, "body_too_large", limit.Message);
+        if (problem is not null)
             await problem.WriteAsync(http);
         else
             await ForwardAsync(http, path, pseudonyms.ApplyToAnalysisJobs(http.Tenant(), body.Memory), engines);

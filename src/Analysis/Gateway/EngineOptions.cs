@@ -16,6 +16,7 @@ sealed class EngineOptions : IValidatableObject
 
     /// <summary>
     /// The largest request or batch, in bytes after decompression. A larger one gets status 413. Default 16 MiB.
+    /// With <c>input.labels</c>, a request may be three times as large.
     /// </summary>
     [Range(1024, 256 * 1024 * 1024)]
     public int BodyBytesMax { get; set; } = 16 * 1024 * 1024;

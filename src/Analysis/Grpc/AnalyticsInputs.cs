@@ -1,3 +1,4 @@
+using System.Text;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Processors.Analysis.Grpc.Messages;
 
@@ -9,11 +10,17 @@ static class AnalyticsInputs
     /// <exception cref="AnalysisException">There are two kinds of input, or too much of one.</exception>
     public static AnalysisInput? Read(AnalyzeRequest request, AlgorithmDescription? algorithm)
     {
-        if (
-            (request.Data.Count > 0 ? 1 : 0) + (request.Columns.Count > 0 ? 1 : 0) + (request.Texts.Count > 0 ? 1 : 0)
-            > 1
-        )
-            throw Invalid("Set only one of data, columns and texts.", "");
+        ReadOnlySpan<int> sizes =
+        [
+            request.Data.Count,
+            request.Columns.Count,
+            request.Texts.Count,
+            request.LabelsJson.Length,
+        ];
+        if (sizes.Length - sizes.Count(0) > 1)
+            throw Invalid("Set only one of data, columns, texts and labels_json.", "");
+        if (request.LabelsJson.Length > 0)
+            return Labels(request.LabelsJson);
         if (request.Columns.Count > 0)
             return Columns(request.Columns);
         if (request.Texts.Count > 0)
@@ -27,6 +34,18 @@ static class AnalyticsInputs
             ? new ValuesInput(request.Data.ToArray())
             : null;
     }
+
+    /// <summary>A gRPC error has no field for the path, so the message includes it.</summary>
+    static AnalysisInput? Labels(string json) =>
+        AnalysisRequestReader.ReadLabels(Encoding.UTF8.GetBytes(json), out var labels) is { } fault
+            ? throw new AnalysisException(
+                fault with
+                {
+                    Message =
+                        $"labels_json{fault.Path.Replace(LabelsInput.Path, "", StringComparison.Ordinal)}: {fault.Message}",
+                }
+            )
+            : labels;
 
     static ColumnsInput Columns(IReadOnlyList<Column> columns)
     {

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Microsoft.AspNetCore.Http.Features;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Hosting;
 
@@ -14,12 +15,14 @@ sealed class AnalysisBodies(AnalysisSettings settings)
 
     readonly InFlightBytes _budget = new(4L * settings.BodyBytesMax);
 
+    JsonBodyLimit Limit => new(settings.BodyBytesMax, _budget.Max);
+
     /// <param name="use">Has the body until it completes.</param>
     public async Task ReadAsync(HttpContext http, Func<ReadOnlyMemory<byte>, Task> use, Func<AnalysisFault, Task> fail)
     {
         // A body that does not say its length is taken for the longest there may be.
         var reserved = http.Request.ContentLength ?? settings.BodyBytesMax;
-        if (reserved > settings.BodyBytesMax)
+        if (reserved > Limit.WithLabels)
         {
             await TooLargeAsync(http, fail);
             return;
@@ -36,17 +39,19 @@ sealed class AnalysisBodies(AnalysisSettings settings)
         }
         try
         {
-            var body = new ArrayBufferWriter<byte>(Step);
+            if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } serverLimit)
+                serverLimit.MaxRequestBodySize = null;
+            var body = new ArrayBufferWriter<byte>((int)(http.Request.ContentLength ?? 0) + Step);
             for (int read; (read = await http.Request.Body.ReadAsync(body.GetMemory(Step), http.RequestAborted)) > 0; )
             {
                 body.Advance(read);
-                if (body.WrittenCount > settings.BodyBytesMax)
+                if (body.WrittenCount > reserved)
                 {
                     await TooLargeAsync(http, fail);
                     return;
                 }
             }
-            await use(body.WrittenMemory);
+            await (Limit.Allows(body.WrittenSpan) ? use(body.WrittenMemory) : TooLargeAsync(http, fail));
         }
         finally
         {
@@ -58,11 +63,6 @@ sealed class AnalysisBodies(AnalysisSettings settings)
     {
         // What is left of the body is not read: the connection cannot carry another request.
         http.Response.Headers.Connection = "close";
-        return fail(
-            new AnalysisFault(
-                AnalysisFaultCode.TooLarge,
-                $"The body is larger than the limit of {settings.BodyBytesMax} bytes."
-            )
-        );
+        return fail(new AnalysisFault(AnalysisFaultCode.TooLarge, Limit.Message));
     }
 }

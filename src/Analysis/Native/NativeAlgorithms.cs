@@ -1,3 +1,5 @@
+using Pipeline.Analysis.Labels;
+
 namespace Pipeline.Analysis.Native;
 
 /// <summary>All algorithms of this process, by name. A new one is one more entry of one of these lists.</summary>
@@ -7,5 +9,6 @@ static class NativeAlgorithms
         .All.Concat(OrderAlgorithms.All)
         .Concat(SeriesAlgorithms.All)
         .Concat(ColumnAlgorithms.All)
+        .Concat(LabelAlgorithms.All)
         .ToDictionary(a => a.Name, StringComparer.Ordinal);
 }

@@ -27,6 +27,8 @@ sealed class NativeCall(Arguments arguments, AnalysisInput? input, Utf8JsonWrite
 {
     public Arguments Arguments => arguments;
 
+    public AnalysisInput? Input => input;
+
     public CancellationToken Cancel => cancel;
 
     public NanPolicy Nan =>

@@ -205,7 +205,7 @@ sealed class ParameterSet(params Parameter[] parameters)
             {
                 var parameter = Array.Find(parameters, p => p.Name == property.Name)
                     ?? throw Fault(
-                        $"There is no parameter {NearNames.Shown(property.Name)}. Valid parameters: {string.Join(", ", parameters.Select(p => p.Name))}.",
+                        $"There is no parameter {NearNames.Shown(property.Name)}. Valid parameters: {string.Join(", ", parameters.Select(p => p.Name).DefaultIfEmpty("none"))}.",
                         property.Name
                     );
                 if (

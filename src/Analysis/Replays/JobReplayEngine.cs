@@ -1,5 +1,6 @@
 using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Jobs;
+using Pipeline.Analysis.Labels;
 using Pipeline.Analysis.Python;
 using Pipeline.Contracts.Analysis;
 
@@ -14,7 +15,8 @@ sealed class JobReplayEngine(
     AlgorithmRuns runs,
     PythonEngine python,
     StoredInputs stored,
-    TimeProvider clock
+    TimeProvider clock,
+    StoredLabelInputs? labels = null
 )
 {
     /// <summary>After this long, a replayed job starts even though live ones are running.</summary>
@@ -35,7 +37,8 @@ sealed class JobReplayEngine(
         registry,
         runs,
         new RememberedResults(new ResultCache(new AnalysisSettings { CacheBytesMax = 0 }, clock)),
-        stored
+        stored,
+        labels: labels
     );
 
     /// <summary>Completes when the Python algorithms have been loaded.</summary>

@@ -6,17 +6,17 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Contracts.Analysis;
 
 /// <summary>
-/// Reads <c>input</c>: exactly one of <c>values</c>, <c>columns</c>, <c>texts</c>, <c>f64le</c>, <c>events</c>. A null
-/// among numbers is NaN: a value that is missing.
+/// Reads <c>input</c>: exactly one of <c>values</c>, <c>columns</c>, <c>texts</c>, <c>f64le</c>, <c>events</c>,
+/// <c>labels</c>. A null among numbers is NaN: a value that is missing.
 /// </summary>
 static class AnalysisInputReader
 {
-    const string Kinds = "values, columns, texts, f64le, events";
+    const string Kinds = "values, columns, texts, f64le, events, labels";
 
     /// <summary>The same limit as in the statistics API.</summary>
     const int DaysMax = 36_600;
 
-    public static AnalysisInput? Read(ref Utf8JsonReader reader, string path)
+    public static AnalysisInput? Read(ref Utf8JsonReader reader, ReadOnlySpan<byte> json, string path)
     {
         var fields = new JsonFields(path);
         AnalysisInput? input = null;
@@ -34,6 +34,7 @@ static class AnalysisInputReader
                         "texts" => new TextsInput(Texts(ref reader, fields.At(name))),
                         "f64le" => new ValuesInput(Float64(ref reader, fields.At(name))),
                         "events" => Events(ref reader, fields.At(name)),
+                        "labels" => LabelsInputReader.Read(ref reader, json),
                         _ => throw fields.Unknown(Kinds),
                     };
             if (found is not null && input is not null)

@@ -15,9 +15,19 @@ public static class AnalysisRequestReader
 
     /// <summary>Reads a whole body or record value as one request. Never throws for what the bytes hold.</summary>
     /// <returns>Null, or the first fault with its path.</returns>
-    public static AnalysisFault? Read(ReadOnlySpan<byte> json, out AnalysisRequest? request)
+    public static AnalysisFault? Read(ReadOnlySpan<byte> json, out AnalysisRequest? request) =>
+        Read(json, Request, out request);
+
+    /// <summary>Reads the value of <c>input.labels</c> alone.</summary>
+    public static AnalysisFault? ReadLabels(ReadOnlySpan<byte> json, out AnalysisInput? input) =>
+        Read(json, LabelsInputReader.Read, out input);
+
+    delegate T ValueReader<out T>(ref Utf8JsonReader reader, ReadOnlySpan<byte> json);
+
+    static AnalysisFault? Read<T>(ReadOnlySpan<byte> json, ValueReader<T> read, out T? value)
+        where T : class
     {
-        request = null;
+        value = null;
         if (!Utf8.IsValid(json))
             return new AnalysisFault(AnalysisFaultCode.MalformedRequest, "The request is not valid UTF-8.");
         if (!JsonStrings.HasOnlyScalarEscapes(json))
@@ -29,13 +39,13 @@ public static class AnalysisRequestReader
         {
             var reader = new Utf8JsonReader(json, ReaderOptions);
             reader.Read();
-            var whole = Request(ref reader);
+            var whole = read(ref reader, json);
             if (reader.Read())
                 return new AnalysisFault(
                     AnalysisFaultCode.MalformedRequest,
                     "There is extra content after the request's JSON object."
                 );
-            request = whole;
+            value = whole;
             return null;
         }
         catch (JsonException e)
@@ -51,7 +61,7 @@ public static class AnalysisRequestReader
         }
     }
 
-    static AnalysisRequest Request(ref Utf8JsonReader reader)
+    static AnalysisRequest Request(ref Utf8JsonReader reader, ReadOnlySpan<byte> json)
     {
         var fields = new JsonFields("");
         string? requestId = null,
@@ -77,7 +87,7 @@ public static class AnalysisRequestReader
                     priority = Priority(ref reader, fields);
                     break;
                 case "input":
-                    input = AnalysisInputReader.Read(ref reader, fields.At(name));
+                    input = AnalysisInputReader.Read(ref reader, json, fields.At(name));
                     break;
                 case "options":
                     options = Options(ref reader, fields.At(name));

@@ -91,7 +91,12 @@ sealed record AnalyzeInput(
         IReadOnlyDictionary<string, IReadOnlyList<double?>>? Columns = null,
     IReadOnlyList<string>? Texts = null,
     [property: Description("Base64-encoded little-endian 64-bit floats.")] string? F64le = null,
-    [property: Description("A metric of stored events.")] AnalyzeEvents? Events = null
+    [property: Description("A metric of stored events.")] AnalyzeEvents? Events = null,
+    [property: Description(
+        "A list of [task, worker, label], where a label is a string, a number, or a list of choices, spans or boxes. "
+            + "For a stored project, an object with project_id and optionally question."
+    )]
+        JsonNode? Labels = null
 );
 
 sealed record AnalyzeEvents(

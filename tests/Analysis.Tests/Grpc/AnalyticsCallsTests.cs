@@ -81,7 +81,7 @@ public sealed class AnalyticsCallsTests : IAsyncLifetime
             {
                 (
                     new AnalyzeRequest { Data = { 1 }, Texts = { "a" } },
-                    "invalid_request: Set only one of data, columns and texts."
+                    "invalid_request: Set only one of data, columns, texts and labels_json."
                 ),
                 (
                     new AnalyzeRequest

@@ -1,99 +1,93 @@
 namespace Pipeline.Analysis.Labels.Scores;
 
+/// <summary>Describes the errors of each worker. A new model has had its first round, on the shares of the votes.</summary>
+interface IWorkerModel
+{
+    /// <summary>Estimates the tasks' classes from the model, and then the model from those.</summary>
+    /// <returns>The largest change of any of a worker's probabilities.</returns>
+    double RunRound();
+
+    /// <param name="ofVotes">Receives the probability that each of the task's votes is right.</param>
+    /// <returns>The most probable class. The lowest number wins a tie.</returns>
+    (int Class, double Probability) Estimate(int task, Span<double> ofVotes);
+}
+
 /// <summary>
-/// Estimates each task's true class together with each worker's confusion matrix, by expectation maximization (Dawid
-/// and Skene, 1979). It starts from the shares of the votes.
+/// Estimates each task's true class together with each worker's errors, by expectation maximization (Dawid and Skene,
+/// 1979).
 /// </summary>
 sealed class DawidSkene
 {
     public const int RoundsDefault = 100;
 
-    /// <summary>Keeps one vote from ruling out a class.</summary>
-    const double CountMin = 1e-10;
+    public const string Auto = "auto";
+
+    /// <summary>Probabilities that are closer than this are equal, both between rounds and between classes.</summary>
+    public const double Tolerance = 1e-6;
 
     readonly Votes _votes;
-    readonly int _classes;
+    readonly (int Class, double Probability)[] _tasks;
+    readonly double[] _ofVotes;
 
-    /// <summary>By worker, given class and true class.</summary>
-    readonly double[] _logConfusion;
-    readonly double[] _logPriors;
-
-    DawidSkene(Votes votes)
+    DawidSkene(Votes votes, int rounds, string preferredModel, CancellationToken cancellationToken)
     {
-        (_votes, _classes) = (votes, votes.AnswerCount);
-        (_logConfusion, _logPriors) = (new double[votes.WorkerCount * _classes * _classes], new double[_classes]);
-    }
-
-    /// <returns>Null if there are too many classes.</returns>
-    public static DawidSkene? Fit(Votes votes, int rounds, CancellationToken cancellationToken)
-    {
-        if ((double)votes.WorkerCount * votes.AnswerCount * votes.AnswerCount > 4e6)
-            return null;
-        var model = new DawidSkene(votes);
-        for (var round = 0; round < rounds; round++)
+        // Classes and workers without votes, such as those of gold, must not affect the result.
+        var (answers, classes) = WithoutGaps(votes.Answers, votes.AnswerCount);
+        var (workers, voters) = WithoutGaps(votes.Workers, votes.WorkerCount);
+        var used = new Votes(votes.Starts, workers, answers, voters.Length, classes.Length);
+        var prefersMatrices =
+            preferredModel == Auto ? ConfusionModel.HasEnoughVotes(used) : preferredModel == ConfusionModel.Name;
+        (_votes, Model) = (
+            votes,
+            prefersMatrices && ConfusionModel.Fits(used) ? ConfusionModel.Name : OneCoinModel.Name
+        );
+        IWorkerModel model = Model == ConfusionModel.Name ? new ConfusionModel(used) : new OneCoinModel(used);
+        for (Rounds = 1; Rounds < rounds && !HasConverged; Rounds++)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            model.RunRound(fromShares: round == 0);
+            HasConverged = model.RunRound() < Tolerance;
         }
-        return model;
+        (_tasks, _ofVotes) = (new (int, double)[votes.TaskCount], new double[answers.Length]);
+        for (var task = 0; task < _tasks.Length; task++)
+        {
+            var (best, probability) = model.Estimate(task, _ofVotes.AsSpan(votes.Of(task)));
+            _tasks[task] = (classes[best], probability);
+        }
     }
 
+    public string Model { get; }
+
+    public int Rounds { get; }
+
+    public bool HasConverged { get; }
+
+    /// <param name="rounds">The maximum.</param>
+    public static DawidSkene Fit(Votes votes, int rounds, CancellationToken cancellationToken) =>
+        new(votes, rounds, Auto, cancellationToken);
+
+    public static DawidSkene Fit(Votes votes, int rounds, string preferredModel, CancellationToken cancellationToken) =>
+        new(votes, rounds, preferredModel, cancellationToken);
+
+    public (int Class, double Probability) Predict(int task) => _tasks[task];
+
+    /// <param name="other">A class that has a vote on the task.</param>
     /// <returns>The most probable class, its probability, and the probability of <paramref name="other"/>.</returns>
     public (int Class, double Probability, double OfOther) Predict(int task, int other)
     {
-        var posterior = new double[_classes];
-        Posterior(task, posterior);
-        return (Array.IndexOf(posterior, posterior.Max()), posterior.Max(), posterior[other]);
+        var vote = Array.IndexOf(_votes.Answers, other, _votes.Starts[task], _votes.CountOf(task));
+        return (_tasks[task].Class, _tasks[task].Probability, _ofVotes[vote]);
     }
 
-    int Row(int vote) => ((_votes.Workers[vote] * _classes) + _votes.Answers[vote]) * _classes;
+    /// <summary>The probability that a vote is right.</summary>
+    public double ProbabilityOf(int vote) => _ofVotes[vote];
 
-    void Posterior(int task, double[] posterior)
+    /// <returns>The new numbers, which have the same order, and the old number of each.</returns>
+    static (int[] Numbers, int[] Originals) WithoutGaps(int[] numbers, int count)
     {
-        _logPriors.CopyTo(posterior, 0);
-        for (var vote = _votes.Starts[task]; vote < _votes.Starts[task + 1]; vote++)
-        for (var c = 0; c < _classes; c++)
-            posterior[c] += _logConfusion[Row(vote) + c];
-        var (max, sum) = (posterior.Max(), 0.0);
-        for (var c = 0; c < _classes; c++)
-            sum += posterior[c] = Math.Exp(posterior[c] - max);
-        for (var c = 0; c < _classes; c++)
-            posterior[c] /= sum;
-    }
-
-    void RunRound(bool fromShares)
-    {
-        var (counts, priors, posterior) = (
-            new double[_logConfusion.Length],
-            new double[_classes],
-            new double[_classes]
-        );
-        for (var task = 0; task < _votes.TaskCount; task++)
-        {
-            Array.Clear(posterior);
-            if (fromShares)
-                foreach (var answer in _votes.Answers.AsSpan(_votes.Of(task)))
-                    posterior[answer] += 1.0 / _votes.CountOf(task);
-            else
-                Posterior(task, posterior);
-            for (var c = 0; c < _classes; c++)
-            {
-                priors[c] += posterior[c];
-                for (var vote = _votes.Starts[task]; vote < _votes.Starts[task + 1]; vote++)
-                    counts[Row(vote) + c] += posterior[c];
-            }
-        }
-        for (var c = 0; c < _classes; c++)
-        {
-            _logPriors[c] = Math.Log(priors[c] / _votes.TaskCount);
-            for (var first = c; first < counts.Length; first += _classes * _classes)
-            {
-                var sum = 0.0;
-                for (var given = 0; given < _classes; given++)
-                    sum += counts[first + (given * _classes)] += CountMin;
-                for (var given = 0; given < _classes; given++)
-                    _logConfusion[first + (given * _classes)] = Math.Log(counts[first + (given * _classes)] / sum);
-            }
-        }
+        var isUsed = new bool[count];
+        foreach (var number in numbers)
+            isUsed[number] = true;
+        int[] used = [.. Enumerable.Range(0, count).Where(number => isUsed[number])];
+        return (used.Length == count ? numbers : Array.ConvertAll(numbers, n => Array.BinarySearch(used, n)), used);
     }
 }

@@ -35,7 +35,18 @@ sealed record KrippendorffAlpha(double? Value, double? Low = null, double? High 
         var freedom = tasks.Length - 1;
         var margin =
             StudentT.InvCDF(0, 1, Math.Min(freedom, 1000), 0.975) * Math.Sqrt(freedom * leftOut.PopulationVariance);
-        return new(alpha, Math.Max(-1, alpha - margin), Math.Min(1, alpha + margin));
+
+        // The jackknife sees no variance in what didn't occur, such as a disagreement. Like a score interval, each side
+        // therefore also allows for a few unseen tasks: four disputed pairs, or two unanimous tasks of the second class.
+        Array.Sort(classCounts);
+        double Shift(double first, double second, double disputed)
+        {
+            var added = (first * ((2 * classCounts[^1]) + first)) + (second * ((2 * classCounts[^2]) + second));
+            return Alpha(count + first + second, squares + added, disagreement + disputed)!.Value - alpha;
+        }
+        var below = double.Hypot(margin, Shift(first: 4, second: 4, disputed: 8));
+        var above = double.Hypot(margin, Shift(first: 0, second: 2 * count / tasks.Length, disputed: 0));
+        return new(alpha, Math.Max(-1, alpha - below), Math.Min(1, alpha + above));
     }
 
     /// <param name="squares">The sum of each class's squared number of votes.</param>

@@ -1,0 +1,158 @@
+using Pipeline.Analysis.Labels.Scores;
+using Pipeline.Analysis.Native;
+using Pipeline.Contracts.Analysis;
+using Pipeline.Contracts.Labels;
+
+namespace Pipeline.Analysis.Labels;
+
+/// <summary>The native algorithms that read <c>input.labels</c>.</summary>
+static class LabelAlgorithms
+{
+    const string IouMatching = "iou_matching";
+
+    static readonly Parameter MaxRounds = new(
+        "max_rounds",
+        ParameterType.Integer,
+        "The maximum number of rounds. The estimation stops earlier if it converges.",
+        DawidSkene.RoundsDefault
+    )
+    {
+        Minimum = 1,
+        Maximum = 10_000,
+    };
+
+    static readonly Parameter Model = new(
+        "model",
+        ParameterType.Text,
+        "Whether each worker has a confusion matrix or one accuracy. auto uses matrices if there are enough labels. "
+            + "With too many classes or workers, the model is always one_coin.",
+        DawidSkene.Auto
+    )
+    {
+        Choices = [DawidSkene.Auto, ConfusionModel.Name, OneCoinModel.Name],
+    };
+
+    public static readonly NativeAlgorithm[] All =
+    [
+        Define(
+            "krippendorff_alpha",
+            "Raw agreement and Krippendorff's nominal alpha, with a 95% interval.",
+            "Krippendorff 2011",
+            "O(n)",
+            perLabelUs: 0.1,
+            Alpha
+        ),
+        Define(
+            "majority_vote",
+            "Each task's most frequent label and its share of the votes. A tie goes to the first label in byte order.",
+            "Plurality voting",
+            "O(n)",
+            perLabelUs: 0.15,
+            Majority
+        ),
+        Define(
+            "dawid_skene",
+            "Each task's most probable label and each worker's accuracy, estimated together.",
+            "Dawid and Skene 1979",
+            "O(rounds × (n × classes + workers × classes²)), or O(rounds × n) for one_coin",
+            perLabelUs: 1,
+            Estimate,
+            MaxRounds,
+            Model
+        ),
+        Define(
+            IouMatching,
+            "Agreement on spans or boxes, by the one-to-one matching with the highest intersection over union.",
+            "Kuhn 1955",
+            "O(regions³) for each pair of labels on a task",
+            perLabelUs: 3,
+            Match
+        ),
+    ];
+
+    public static bool Accepts(string algorithm, AnswerKind kind) =>
+        algorithm == IouMatching ? kind is AnswerKind.Spans or AnswerKind.Boxes : kind == AnswerKind.Choices;
+
+    public static string AcceptedKinds(string algorithm) => algorithm == IouMatching ? "spans or boxes" : "choices";
+
+    static NativeAlgorithm Define(
+        string name,
+        string summary,
+        string source,
+        string complexity,
+        double perLabelUs,
+        Action<NativeCall, LabelSet> run,
+        params Parameter[] parameters
+    ) => new(name, "1.0", summary, source, complexity, new(parameters), new(0.05, perLabelUs), ["labels"], call =>
+        {
+            var labels = call.Input as LabelSet ?? Select(name, (LabelsInput)call.Input!);
+            if (labels is { Votes.TaskCount: 0, NotCompared: 0 })
+                throw NativeCall.Fault(AnalysisFaultCode.TooFewValues, "There are no labels.", LabelsInput.Path);
+            call.Write("n", labels.Votes.Answers.Length);
+            call.Write("tasks", labels.Votes.TaskCount);
+            run(call, labels);
+        });
+
+    static LabelSet Select(string algorithm, LabelsInput input) =>
+        input.Kind == AnswerKind.Other || Accepts(algorithm, input.Kind)
+            ? LabelSet.Of(input, asRegions: algorithm == IouMatching)
+            : throw NativeCall.Fault(
+                AnalysisFaultCode.InvalidInput,
+                $"{algorithm} compares {AcceptedKinds(algorithm)}, but the labels have {input.Kind.Name()}. "
+                    + $"For {IouMatching}, each label is a list of [start, end, class] or [x, y, width, height, class].",
+                LabelsInput.Path
+            );
+
+    static void Alpha(NativeCall call, LabelSet labels)
+    {
+        var pairs = PairScores.OfChoices(labels.Votes);
+        var alpha = KrippendorffAlpha.Of(pairs);
+        call.WriteAgreement(pairs);
+        call.Write("alpha", alpha.Value ?? double.NaN);
+        call.Write("alpha_low", alpha.Low ?? double.NaN);
+        call.Write("alpha_high", alpha.High ?? double.NaN);
+        call.Json.WriteString("alpha_reason", alpha.Reason);
+    }
+
+    static void Majority(NativeCall call, LabelSet labels)
+    {
+        var pairs = PairScores.OfChoices(labels.Votes);
+        var tasks = Enumerable.Range(0, labels.Votes.TaskCount);
+        var best = tasks.Select(pairs.ConsensusOf).ToArray();
+        call.WriteByTask("consensus", labels, task => call.WriteLabel(labels.Classes[best[task].Answer]));
+        call.WriteByTask("shares", labels, task => call.WriteValue(best[task].Share));
+        call.WriteByTask("ties", labels, WriteTie, tasks.Where(task => best[task].TiedAnswers > 1));
+
+        void WriteTie(int task)
+        {
+            call.Json.WriteStartArray();
+            foreach (var answer in pairs.BestAnswersOf(task, out _))
+                call.WriteLabel(labels.Classes[answer]);
+            call.Json.WriteEndArray();
+        }
+    }
+
+    static void Estimate(NativeCall call, LabelSet labels)
+    {
+        var fit = DawidSkene.Fit(
+            labels.Votes,
+            call.Arguments.Integer(MaxRounds.Name),
+            call.Arguments.Text(Model.Name),
+            call.Cancel
+        );
+        call.Json.WriteString("model", fit.Model);
+        call.Write("rounds", fit.Rounds);
+        call.Json.WriteBoolean("converged", fit.HasConverged);
+        call.WriteByTask("consensus", labels, task => call.WriteLabel(labels.Classes[fit.Predict(task).Class]));
+        call.WriteByTask("probabilities", labels, task => call.WriteValue(fit.Predict(task).Probability));
+        call.WriteWorkers(labels, fit);
+    }
+
+    static void Match(NativeCall call, LabelSet labels)
+    {
+        var pairs = PairScores.OfRegions(labels.Votes, labels.RegionSets, call.Cancel);
+        call.WriteAgreement(pairs);
+        call.Write("not_compared", labels.NotCompared);
+        call.WriteByTask("task_agreement", labels, task => call.WriteValue(pairs.AgreementOf(task) ?? double.NaN));
+    }
+}

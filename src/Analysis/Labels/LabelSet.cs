@@ -1,0 +1,71 @@
+using Pipeline.Analysis.Labels.Scores;
+using Pipeline.Contracts.Analysis;
+
+namespace Pipeline.Analysis.Labels;
+
+/// <summary>What the label algorithms work on: votes, and what their numbers stand for.</summary>
+/// <param name="Classes">The answers, if they are choices.</param>
+/// <param name="RegionSets">The answers, if they are spans or boxes.</param>
+/// <param name="NotCompared">The parts of answers that were left out.</param>
+sealed record LabelSet(
+    Votes Votes,
+    IReadOnlyList<string> Tasks,
+    IReadOnlyList<string> Workers,
+    string[][] Classes,
+    IReadOnlyList<RegionSet> RegionSets,
+    long NotCompared
+) : AnalysisInput
+{
+    const int NoAnswer = -1;
+
+    /// <summary>Groups a request's labels by task, and selects each worker's last one.</summary>
+    public static LabelSet Of(LabelsInput input, bool asRegions)
+    {
+        var choices = new ChoiceClasses();
+        var regionSets = asRegions ? input.Answers.Select(answer => RegionSet.Of(answer.Regions)).ToList() : [];
+        int[] numbers = asRegions
+            ? [.. regionSets.Select((set, number) => set.IsComparable ? number : NoAnswer)]
+            : [.. input.Answers.Select(answer => choices.Add(answer.Choices))];
+        var classes = asRegions ? [] : choices.Renumber(numbers);
+
+        var (workers, answers) = (new int[input.Rows.Length], new int[input.Rows.Length]);
+        var (starts, tasks) = (new List<int>(input.Tasks.Count + 1), new List<string>(input.Tasks.Count));
+        var (count, lastTask, notCompared) = (0, -1, 0L);
+        var lastTaskOfWorker = Enumerable.Repeat(-1, input.Workers.Count).ToArray();
+        foreach (var (task, worker, answer) in ByTaskLatestFirst(input))
+        {
+            // An empty list of choices is no label, so it doesn't replace an earlier one.
+            if (lastTaskOfWorker[worker] == task || (!asRegions && numbers[answer] == NoAnswer))
+                continue;
+            lastTaskOfWorker[worker] = task;
+            notCompared += asRegions ? regionSets[answer].NotCompared : 0;
+            if (numbers[answer] == NoAnswer)
+                continue;
+            if (task != lastTask)
+            {
+                starts.Add(count);
+                tasks.Add(input.Tasks[lastTask = task]);
+            }
+            (workers[count], answers[count]) = (worker, numbers[answer]);
+            count++;
+        }
+        Array.Resize(ref workers, count);
+        Array.Resize(ref answers, count);
+        var answerCount = asRegions ? regionSets.Count : classes.Length;
+        var votes = new Votes([.. starts, count], workers, answers, input.Workers.Count, answerCount);
+        return new(votes, tasks, input.Workers, classes, regionSets, notCompared);
+    }
+
+    /// <summary>A counting sort.</summary>
+    static LabelRow[] ByTaskLatestFirst(LabelsInput input)
+    {
+        var (ends, sorted) = (new int[input.Tasks.Count], new LabelRow[input.Rows.Length]);
+        foreach (var row in input.Rows.Span)
+            ends[row.Task]++;
+        for (var task = 1; task < ends.Length; task++)
+            ends[task] += ends[task - 1];
+        foreach (var row in input.Rows.Span)
+            sorted[--ends[row.Task]] = row;
+        return sorted;
+    }
+}
