@@ -105,8 +105,12 @@ public sealed class AnalysisTaskTests
         var typed = File.ReadLines(Path.Combine(TestServers.Repository, "docs", "algorithms.md"))
             .Where(l => l.StartsWith("curl ", StringComparison.Ordinal))
             .ToList();
-        Assert.Equal(2, typed.Count);
-        foreach (var (line, text) in typed.Zip((string[])["\"task_id\":\"try-1\"", "\"result\":{\"value\":2,\"n\":3}"]))
+        Assert.Equal(3, typed.Count);
+        foreach (
+            var (line, text) in typed.Zip(
+                (string[])["\"task_id\":\"try-1\"", "\"result\":{\"value\":2,\"n\":3}", "\"consensus\":{\"1\":\"cat\"}"]
+            )
+        )
             Assert.Contains(
                 text,
                 (

@@ -17,23 +17,24 @@ readonly record struct JsonBodyLimit(int BytesMax, long InFlightBytesMax)
         + $"A single valid request with input.labels may have {WithLabels} bytes.";
 
     /// <param name="body">At most <see cref="WithLabels"/> bytes.</param>
-    public bool Allows(ReadOnlySpan<byte> body) =>
-        body.Length <= BytesMax || body.Length - LabelBytes(body) <= BytesMax;
+    public bool Allows(ReadOnlySpan<byte> body) => body.Length <= BytesMax || HasLabels(body, body.Length - BytesMax);
 
-    static long LabelBytes(ReadOnlySpan<byte> body)
+    static bool HasLabels(ReadOnlySpan<byte> body, int bytesMin)
     {
         var reader = new Utf8JsonReader(body);
         try
         {
             if (!reader.Read() || !TryEnter(ref reader, "input"u8) || !TryEnter(ref reader, "labels"u8))
-                return 0;
-            var start = reader.BytesConsumed;
-            reader.Skip();
-            return reader.BytesConsumed - start;
+                return false;
+            var (end, depth) = (reader.BytesConsumed + bytesMin, reader.CurrentDepth);
+            while (reader.Read() && reader.CurrentDepth > depth)
+                if (reader.BytesConsumed >= end)
+                    return true;
+            return false;
         }
         catch (JsonException)
         {
-            return 0;
+            return false;
         }
     }
 

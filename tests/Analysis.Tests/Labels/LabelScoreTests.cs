@@ -15,11 +15,13 @@ public sealed class LabelScoreTests
     {
         static Vector256<double> Row(double first) => Vector256.Create(first, 1 - first, 0, 0);
         int[] rows = [.. Enumerable.Repeat(0, votes), .. Enumerable.Repeat(1, votes - 2)];
-        var weights = new Vector256<double>[1];
+        var batch = new TaskBatch(rows.Length);
+        rows.CopyTo(batch.Add(0));
+        var posterior = new Vector256<double>[1];
 
-        var sum = ConfusionModel.Weigh([Row(0.5)], [Row(accuracy), Row(1 - accuracy)], rows, weights);
+        batch.Estimate([Row(0.5)], [Row(accuracy), Row(1 - accuracy)], posterior);
 
-        Assert.Equal(expected, weights[0][0] / sum, 1e-9);
+        Assert.Equal(expected, posterior[0][0], 1e-9);
     }
 
     [Fact]

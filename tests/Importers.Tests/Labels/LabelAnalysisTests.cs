@@ -34,6 +34,8 @@ public class LabelAnalysisTests
             .. queues.Settings,
             ("Pipeline__Processors__Roles", "events-postgres,analysis,results-postgres,failures"),
             ("Pipeline__Auth__Mode", "Keys"),
+            ("Pipeline__Kafka__EventTopics__0__TrustHeaders", "true"),
+            ("Pipeline__Kafka__RequestTopics__0__TrustHeaders", "true"),
             ("Pipeline__Analysis__Python", "off"),
             ("Pipeline__Analysis__CacheFrom", "00:00:00"),
         ]);

@@ -1,4 +1,3 @@
-using System.Numerics.Tensors;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
@@ -20,47 +19,31 @@ sealed class ConfusionModel : IWorkerModel
     /// <summary>Added to every count, so that one vote can't rule out a class.</summary>
     const double CountMin = 1e-10;
 
-    /// <summary>Every probability is above 1e-17, so a prior times this many can't underflow.</summary>
-    const int FactorsMax = 16;
-
     readonly Votes _votes;
+    readonly List<TaskBatch> _batches;
+
+    /// <summary>The length of a row.</summary>
+    readonly int _blocks;
 
     /// <summary>A row for each worker and given class: its probability, and its expected count in this round.</summary>
-    readonly Block[] _confusion,
+    readonly ArraySegment<double> _confusion,
         _counts;
 
-    /// <summary>One row each.</summary>
-    readonly Block[] _priors,
-        _classCounts,
-        _weights;
+    /// <summary>A row for each task of the current batch.</summary>
+    readonly ArraySegment<double> _posteriors;
 
-    /// <summary>Where each vote's row starts in <see cref="_confusion"/>.</summary>
-    readonly int[] _rows;
-
-    /// <summary>The rows of all tasks with the same number of votes. Loops of equal length are much faster.</summary>
-    readonly SortedDictionary<int, List<int>> _rowsByVotes = [];
+    readonly double[] _priors,
+        _classCounts;
 
     public ConfusionModel(Votes votes)
     {
-        var blocks = (votes.AnswerCount + Block.Count - 1) / Block.Count;
-        (_votes, _rows) = (votes, new int[votes.Answers.Length]);
-        (_priors, _classCounts, _weights) = (new Block[blocks], new Block[blocks], new Block[blocks]);
-        _confusion = new Block[votes.WorkerCount * votes.AnswerCount * blocks];
-        _counts = new Block[_confusion.Length];
-        for (var vote = 0; vote < _rows.Length; vote++)
-            _rows[vote] = ((votes.Workers[vote] * votes.AnswerCount) + votes.Answers[vote]) * blocks;
-        var tally = Numbers(_weights);
-        for (var task = 0; task < votes.TaskCount; task++)
-        {
-            var rows = _rows.AsSpan(votes.Of(task));
-            if (!_rowsByVotes.TryGetValue(rows.Length, out var group))
-                _rowsByVotes[rows.Length] = group = [];
-            group.AddRange(rows);
-            tally.Clear();
-            foreach (var answer in votes.Answers.AsSpan(votes.Of(task)))
-                tally[answer]++;
-            AddCounts(rows, 1.0 / rows.Length);
-        }
+        (_votes, _blocks) = (votes, (votes.AnswerCount + Block.Count - 1) / Block.Count);
+        (_priors, _classCounts) = (new double[_blocks * Block.Count], new double[_blocks * Block.Count]);
+        _confusion = NewRows(votes.WorkerCount * votes.AnswerCount);
+        _counts = NewRows(votes.WorkerCount * votes.AnswerCount);
+        _posteriors = NewRows(TaskBatch.TasksMax);
+        _batches = NewBatches();
+        _batches.ForEach(CountShares);
         Maximize();
     }
 
@@ -68,94 +51,92 @@ sealed class ConfusionModel : IWorkerModel
     public static bool Fits(Votes votes) => votes.AnswerCount <= ClassesMax && Cells(votes) <= CellsMax;
 
     /// <summary>With fewer compared votes than cells, the matrices fit noise and can overrule unanimous votes.</summary>
-    public static bool HasEnoughVotes(Votes votes) =>
-        Enumerable.Range(0, votes.TaskCount).Select(votes.CountOf).Where(count => count > 1).Sum() >= Cells(votes);
-
-    /// <summary>Sets <paramref name="weights"/> in proportion to the probabilities of a task's classes.</summary>
-    /// <param name="rows">The rows of the task's votes.</param>
-    /// <returns>The sum of the weights.</returns>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static double Weigh(Block[] priors, Block[] confusion, ReadOnlySpan<int> rows, Block[] weights)
+    public static bool HasEnoughVotes(Votes votes)
     {
-        if (rows.Length > FactorsMax)
-            return WeighByLogarithms(priors, confusion, rows, weights);
-        var sum = Block.Zero;
-        for (var block = 0; block < weights.Length; block++)
-            sum += weights[block] = Multiply(priors[block], confusion, rows, block);
-        return Vector256.Sum(sum);
+        var missing = Cells(votes);
+        for (var task = 0; task < votes.TaskCount && missing > 0; task++)
+            missing -= votes.CountOf(task) is > 1 and var count ? count : 0;
+        return missing <= 0;
     }
 
     public double RunRound()
     {
-        foreach (var (votesPerTask, rows) in _rowsByVotes)
-            Expect(CollectionsMarshal.AsSpan(rows), votesPerTask);
+        foreach (var batch in _batches)
+        {
+            batch.Estimate(Blocks(_priors), Blocks(_confusion), Blocks(_posteriors));
+            Count(batch);
+        }
         return Maximize();
     }
 
-    public (int Class, double Probability) Estimate(int task, Span<double> ofVotes)
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    public void Estimate((int Class, double Probability)[] tasks, double[] ofVotes)
     {
-        var sum = Weigh(_priors, _confusion, _rows.AsSpan(_votes.Of(task)), _weights);
-        var weights = Numbers(_weights);
-        for (var i = 0; i < ofVotes.Length; i++)
-            ofVotes[i] = weights[_votes.Answers[_votes.Starts[task] + i]] / sum;
-        var best = 0;
-        for (var c = 1; c < _votes.AnswerCount; c++)
-            if (weights[c] > weights[best] + (DawidSkene.Tolerance * sum))
-                best = c;
-        return (best, weights[best] / sum);
+        foreach (var batch in _batches)
+        {
+            batch.Estimate(Blocks(_priors), Blocks(_confusion), Blocks(_posteriors));
+            for (var i = 0; i < batch.Tasks.Count; i++)
+            {
+                var posterior = _posteriors.AsSpan(i * _priors.Length, _votes.AnswerCount);
+                var (task, best) = (batch.Tasks[i], 0);
+                for (var c = 1; c < posterior.Length; c++)
+                    if (posterior[c] > posterior[best] + DawidSkene.Tolerance)
+                        best = c;
+                tasks[task] = (best, posterior[best]);
+                for (var vote = _votes.Starts[task]; vote < _votes.Starts[task + 1]; vote++)
+                    ofVotes[vote] = posterior[_votes.Answers[vote]];
+            }
+        }
     }
 
     static long Cells(Votes votes) => (long)votes.WorkerCount * votes.AnswerCount * votes.AnswerCount;
 
-    static Span<double> Numbers(Span<Block> row) => MemoryMarshal.Cast<Block, double>(row);
+    static Span<Block> Blocks(Span<double> rows) => MemoryMarshal.Cast<double, Block>(rows);
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    static Block Multiply(Block product, Block[] confusion, ReadOnlySpan<int> rows, int block)
+    /// <summary>The rows start at a cache line, because a block that spans two lines is slower.</summary>
+    ArraySegment<double> NewRows(int count)
     {
-        foreach (var row in rows)
-            product *= confusion[row + block];
-        return product;
-    }
-
-    static double WeighByLogarithms(Block[] priors, Block[] confusion, ReadOnlySpan<int> rows, Block[] weights)
-    {
-        for (var block = 0; block < weights.Length; block++)
-        {
-            weights[block] = Vector256.Log(priors[block]);
-            for (var first = 0; first < rows.Length; first += FactorsMax)
-            {
-                var part = rows[first..Math.Min(first + FactorsMax, rows.Length)];
-                weights[block] += Vector256.Log(Multiply(Block.One, confusion, part, block));
-            }
-        }
-        var (max, sum) = (TensorPrimitives.Max<double>(Numbers(weights)), 0.0);
-        foreach (ref var weight in Numbers(weights))
-            sum += weight = Math.Exp(weight - max);
-        return sum;
+        const int LineBytes = 64;
+        var numbers = GC.AllocateArray<double>((count * _priors.Length) + (LineBytes / sizeof(double)), pinned: true);
+        var skippedBytes = (int)(-Marshal.UnsafeAddrOfPinnedArrayElement(numbers, 0) & (LineBytes - 1));
+        return new(numbers, skippedBytes / sizeof(double), count * _priors.Length);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    void Expect(ReadOnlySpan<int> rowsOfTasks, int votesPerTask)
+    List<TaskBatch> NewBatches()
     {
-        for (var first = 0; first < rowsOfTasks.Length; first += votesPerTask)
+        var (batches, openByVotes) = (new List<TaskBatch>(), new TaskBatch?[_votes.WorkerCount + 1]);
+        for (var task = 0; task < _votes.TaskCount; task++)
         {
-            var rows = rowsOfTasks.Slice(first, votesPerTask);
-            AddCounts(rows, 1 / Weigh(_priors, _confusion, rows, _weights));
+            ref var batch = ref openByVotes[_votes.CountOf(task)];
+            if (batch is null or { Tasks.Count: TaskBatch.TasksMax })
+                batches.Add(batch = new(_votes.CountOf(task)));
+            var rows = batch.Add(task);
+            for (int i = 0, vote = _votes.Starts[task]; i < rows.Length; i++, vote++)
+                rows[i] = ((_votes.Workers[vote] * _votes.AnswerCount) + _votes.Answers[vote]) * _blocks;
         }
+        return batches;
     }
 
-    /// <param name="scale">Turns <see cref="_weights"/> into probabilities.</param>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    void AddCounts(ReadOnlySpan<int> rows, double scale)
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    void CountShares(TaskBatch batch)
     {
-        var (weights, counts) = (_weights, _counts);
-        for (var block = 0; block < weights.Length; block++)
-        {
-            var probabilities = weights[block] * scale;
-            _classCounts[block] += probabilities;
-            foreach (var row in rows)
-                counts[row + block] += probabilities;
-        }
+        var shares = _posteriors.AsSpan();
+        shares.Clear();
+        var share = 1.0 / _votes.CountOf(batch.Tasks[0]);
+        for (var i = 0; i < batch.Tasks.Count; i++)
+            foreach (var answer in _votes.Answers.AsSpan(_votes.Of(batch.Tasks[i])))
+                shares[(i * _priors.Length) + answer] += share;
+        Count(batch);
+    }
+
+    void Count(TaskBatch batch)
+    {
+        Span<Block> posteriors = Blocks(_posteriors),
+            counts = Blocks(_counts),
+            classCounts = Blocks(_classCounts);
+        for (var block = 0; block < _blocks; block++)
+            classCounts[block] += batch.CountBlock(posteriors[block..], counts[block..], _blocks);
     }
 
     /// <summary>Turns the counts into probabilities, and clears them.</summary>
@@ -163,22 +144,23 @@ sealed class ConfusionModel : IWorkerModel
     double Maximize()
     {
         for (var c = 0; c < _votes.AnswerCount; c++)
-            Numbers(_priors)[c] = (Numbers(_classCounts)[c] + CountMin) / _votes.TaskCount;
-        var (blocks, matrixSize, change) = (_priors.Length, _priors.Length * _votes.AnswerCount, Block.Zero);
-        for (var matrix = 0; matrix < _counts.Length; matrix += matrixSize)
-        for (var column = matrix; column < matrix + blocks; column++)
+            (_priors[c], _classCounts[c]) = ((_classCounts[c] + CountMin) / _votes.TaskCount, 0);
+        Span<Block> confusion = Blocks(_confusion),
+            counts = Blocks(_counts);
+        var (matrixSize, change) = (_blocks * _votes.AnswerCount, Block.Zero);
+        for (var matrix = 0; matrix < counts.Length; matrix += matrixSize)
+        for (var column = matrix; column < matrix + _blocks; column++)
         {
             var sum = Block.Zero;
-            for (var i = column; i < matrix + matrixSize; i += blocks)
-                sum += _counts[i] += Vector256.Create(CountMin);
-            for (var i = column; i < matrix + matrixSize; i += blocks)
+            for (var i = column; i < matrix + matrixSize; i += _blocks)
+                sum += counts[i] += Vector256.Create(CountMin);
+            for (var i = column; i < matrix + matrixSize; i += _blocks)
             {
-                var probabilities = _counts[i] / sum;
-                change = Vector256.MaxNative(change, Vector256.Abs(probabilities - _confusion[i]));
-                (_confusion[i], _counts[i]) = (probabilities, Block.Zero);
+                var probabilities = counts[i] / sum;
+                change = Vector256.MaxNative(change, Vector256.Abs(probabilities - confusion[i]));
+                (confusion[i], counts[i]) = (probabilities, Block.Zero);
             }
         }
-        Array.Clear(_classCounts);
         return Math.Max(Math.Max(change[0], change[1]), Math.Max(change[2], change[3]));
     }
 }

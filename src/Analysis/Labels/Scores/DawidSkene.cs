@@ -7,9 +7,9 @@ interface IWorkerModel
     /// <returns>The largest change of any of a worker's probabilities.</returns>
     double RunRound();
 
-    /// <param name="ofVotes">Receives the probability that each of the task's votes is right.</param>
-    /// <returns>The most probable class. The lowest number wins a tie.</returns>
-    (int Class, double Probability) Estimate(int task, Span<double> ofVotes);
+    /// <param name="tasks">Receives each task's most probable class. The lowest number wins a tie.</param>
+    /// <param name="ofVotes">Receives the probability that each vote is right.</param>
+    void Estimate((int Class, double Probability)[] tasks, double[] ofVotes);
 }
 
 /// <summary>
@@ -48,11 +48,9 @@ sealed class DawidSkene
             HasConverged = model.RunRound() < Tolerance;
         }
         (_tasks, _ofVotes) = (new (int, double)[votes.TaskCount], new double[answers.Length]);
-        for (var task = 0; task < _tasks.Length; task++)
-        {
-            var (best, probability) = model.Estimate(task, _ofVotes.AsSpan(votes.Of(task)));
-            _tasks[task] = (classes[best], probability);
-        }
+        model.Estimate(_tasks, _ofVotes);
+        foreach (ref var task in _tasks.AsSpan())
+            task.Class = classes[task.Class];
     }
 
     public string Model { get; }

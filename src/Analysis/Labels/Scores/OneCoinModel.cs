@@ -46,7 +46,13 @@ sealed class OneCoinModel : IWorkerModel
         return Maximize();
     }
 
-    public (int Class, double Probability) Estimate(int task, Span<double> ofVotes)
+    public void Estimate((int Class, double Probability)[] tasks, double[] ofVotes)
+    {
+        for (var task = 0; task < tasks.Length; task++)
+            tasks[task] = Estimate(task, ofVotes.AsSpan(_votes.Of(task)));
+    }
+
+    (int Class, double Probability) Estimate(int task, Span<double> ofVotes)
     {
         var answers = _votes.Answers.AsSpan(_votes.Of(task));
         var (first, max) = (_votes.Starts[task], 0.0);
