@@ -7,14 +7,17 @@ namespace Pipeline.Analysis.Labels.Scores;
 
 /// <summary>
 /// Dawid and Skene's model: a confusion matrix for each worker. A <em>row</em> has a number for each true class, in
-/// blocks of four for SIMD. The classes that pad the last block have a prior of 0.
+/// blocks of four for SIMD. The classes that pad the last block have a prior of 0. A list of rows is stored block
+/// by block, so that a pass over one block stays in the CPU's cache.
 /// </summary>
 sealed class ConfusionModel : IWorkerModel
 {
     public const string Name = "confusion_matrix";
 
     const int ClassesMax = 32,
-        CellsMax = 2_000_000;
+        CellsMax = 2_000_000,
+        CachedCellsMax = 65_536,
+        LargeBatchSize = 50_000;
 
     /// <summary>Added to every count, so that one vote can't rule out a class.</summary>
     const double CountMin = 1e-10;
@@ -41,8 +44,10 @@ sealed class ConfusionModel : IWorkerModel
         (_priors, _classCounts) = (new double[_blocks * Block.Count], new double[_blocks * Block.Count]);
         _confusion = NewRows(votes.WorkerCount * votes.AnswerCount);
         _counts = NewRows(votes.WorkerCount * votes.AnswerCount);
-        _posteriors = NewRows(TaskBatch.TasksMax);
-        _batches = NewBatches();
+        // If the matrices exceed the cache, a pass must be long enough to use each row several times.
+        var batchSize = _counts.Count <= CachedCellsMax ? TaskBatch.SmallSize : LargeBatchSize;
+        _posteriors = NewRows(batchSize);
+        _batches = NewBatches(batchSize);
         _batches.ForEach(CountShares);
         Maximize();
     }
@@ -72,14 +77,17 @@ sealed class ConfusionModel : IWorkerModel
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Estimate((int Class, double Probability)[] tasks, double[] ofVotes)
     {
+        Span<double> posterior = new double[_priors.Length];
+        var posteriors = Blocks(_posteriors);
         foreach (var batch in _batches)
         {
             batch.Estimate(Blocks(_priors), Blocks(_confusion), Blocks(_posteriors));
             for (var i = 0; i < batch.Tasks.Count; i++)
             {
-                var posterior = _posteriors.AsSpan(i * _priors.Length, _votes.AnswerCount);
+                for (var block = 0; block < _blocks; block++)
+                    Blocks(posterior)[block] = posteriors[(block * batch.Tasks.Count) + i];
                 var (task, best) = (batch.Tasks[i], 0);
-                for (var c = 1; c < posterior.Length; c++)
+                for (var c = 1; c < _votes.AnswerCount; c++)
                     if (posterior[c] > posterior[best] + DawidSkene.Tolerance)
                         best = c;
                 tasks[task] = (best, posterior[best]);
@@ -103,17 +111,17 @@ sealed class ConfusionModel : IWorkerModel
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    List<TaskBatch> NewBatches()
+    List<TaskBatch> NewBatches(int size)
     {
         var (batches, openByVotes) = (new List<TaskBatch>(), new TaskBatch?[_votes.WorkerCount + 1]);
         for (var task = 0; task < _votes.TaskCount; task++)
         {
             ref var batch = ref openByVotes[_votes.CountOf(task)];
-            if (batch is null or { Tasks.Count: TaskBatch.TasksMax })
+            if (batch is null || batch.Tasks.Count == size)
                 batches.Add(batch = new(_votes.CountOf(task)));
             var rows = batch.Add(task);
             for (int i = 0, vote = _votes.Starts[task]; i < rows.Length; i++, vote++)
-                rows[i] = ((_votes.Workers[vote] * _votes.AnswerCount) + _votes.Answers[vote]) * _blocks;
+                rows[i] = (_votes.Workers[vote] * _votes.AnswerCount) + _votes.Answers[vote];
         }
         return batches;
     }
@@ -121,12 +129,15 @@ sealed class ConfusionModel : IWorkerModel
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     void CountShares(TaskBatch batch)
     {
-        var shares = _posteriors.AsSpan();
+        var shares = _posteriors.AsSpan(0, batch.Tasks.Count * _priors.Length);
         shares.Clear();
         var share = 1.0 / _votes.CountOf(batch.Tasks[0]);
         for (var i = 0; i < batch.Tasks.Count; i++)
             foreach (var answer in _votes.Answers.AsSpan(_votes.Of(batch.Tasks[i])))
-                shares[(i * _priors.Length) + answer] += share;
+            {
+                var (block, lane) = Math.DivRem(answer, Block.Count);
+                shares[(((block * batch.Tasks.Count) + i) * Block.Count) + lane] += share;
+            }
         Count(batch);
     }
 
@@ -136,7 +147,10 @@ sealed class ConfusionModel : IWorkerModel
             counts = Blocks(_counts),
             classCounts = Blocks(_classCounts);
         for (var block = 0; block < _blocks; block++)
-            classCounts[block] += batch.CountBlock(posteriors[block..], counts[block..], _blocks);
+            classCounts[block] += batch.CountBlock(
+                posteriors[(block * batch.Tasks.Count)..],
+                counts[(block * counts.Length / _blocks)..]
+            );
     }
 
     /// <summary>Turns the counts into probabilities, and clears them.</summary>
@@ -147,14 +161,13 @@ sealed class ConfusionModel : IWorkerModel
             (_priors[c], _classCounts[c]) = ((_classCounts[c] + CountMin) / _votes.TaskCount, 0);
         Span<Block> confusion = Blocks(_confusion),
             counts = Blocks(_counts);
-        var (matrixSize, change) = (_blocks * _votes.AnswerCount, Block.Zero);
-        for (var matrix = 0; matrix < counts.Length; matrix += matrixSize)
-        for (var column = matrix; column < matrix + _blocks; column++)
+        var (classes, change) = (_votes.AnswerCount, Block.Zero);
+        for (var first = 0; first < counts.Length; first += classes)
         {
             var sum = Block.Zero;
-            for (var i = column; i < matrix + matrixSize; i += _blocks)
+            for (var i = first; i < first + classes; i++)
                 sum += counts[i] += Vector256.Create(CountMin);
-            for (var i = column; i < matrix + matrixSize; i += _blocks)
+            for (var i = first; i < first + classes; i++)
             {
                 var probabilities = counts[i] / sum;
                 change = Vector256.MaxNative(change, Vector256.Abs(probabilities - confusion[i]));

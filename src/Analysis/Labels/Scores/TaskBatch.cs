@@ -7,20 +7,20 @@ using Block = System.Runtime.Intrinsics.Vector256<double>;
 namespace Pipeline.Analysis.Labels.Scores;
 
 /// <summary>
-/// The inner loops of <see cref="ConfusionModel"/>, for a few tasks with the same number of votes. The CPU predicts
+/// The inner loops of <see cref="ConfusionModel"/>, for tasks with the same number of votes. The CPU predicts
 /// loops of equal length, and overlaps the work on several tasks.
 /// </summary>
 sealed class TaskBatch(int votesPerTask)
 {
-    public const int TasksMax = 64;
+    public const int SmallSize = 64;
 
     /// <summary>Every probability is above 1e-17, so a prior times this many can't underflow.</summary>
     const int FactorsMax = 16;
 
-    /// <summary>Where each vote's row starts in the matrices.</summary>
-    readonly List<int> _rows = new(TasksMax * Math.Min(votesPerTask, FactorsMax));
+    /// <summary>Each vote's row in the matrices.</summary>
+    readonly List<int> _rows = new(SmallSize * Math.Min(votesPerTask, FactorsMax));
 
-    public List<int> Tasks { get; } = new(TasksMax);
+    public List<int> Tasks { get; } = new(SmallSize);
 
     /// <returns>The rows of the task's votes, for the caller to set.</returns>
     public Span<int> Add(int task)
@@ -34,33 +34,33 @@ sealed class TaskBatch(int votesPerTask)
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Estimate(ReadOnlySpan<Block> priors, ReadOnlySpan<Block> confusion, Span<Block> posteriors)
     {
-        var blocks = priors.Length;
+        var (tasks, rows) = (Tasks.Count, confusion.Length / priors.Length);
+        posteriors = posteriors[..(tasks * priors.Length)];
         if (votesPerTask <= FactorsMax)
-            for (var block = 0; block < blocks; block++)
-                MultiplyBlock(priors[block], confusion[block..], posteriors[block..], blocks);
+            for (var block = 0; block < priors.Length; block++)
+                MultiplyBlock(priors[block], confusion[(block * rows)..], posteriors[(block * tasks)..]);
         else
-            for (var task = 0; task < Tasks.Count; task++)
-                MultiplyByLogarithms(priors, confusion, task, posteriors.Slice(task * blocks, blocks));
-        for (var task = 0; task < Tasks.Count; task++)
+            for (var task = 0; task < tasks; task++)
+                MultiplyByLogarithms(priors, confusion, task, posteriors);
+        for (var task = 0; task < tasks; task++)
         {
-            var row = posteriors.Slice(task * blocks, blocks);
             var sum = Block.Zero;
-            foreach (var weights in row)
-                sum += weights;
+            for (var i = task; i < posteriors.Length; i += tasks)
+                sum += posteriors[i];
             sum = Vector256.Create(Vector256.Sum(sum));
-            foreach (ref var weights in row)
-                weights /= sum;
+            for (var i = task; i < posteriors.Length; i += tasks)
+                posteriors[i] /= sum;
         }
     }
 
     /// <summary>Adds one block of each task's posterior to the rows of its votes. Both spans start at that block.</summary>
     /// <returns>The sum of those blocks.</returns>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    public Block CountBlock(ReadOnlySpan<Block> posteriors, Span<Block> counts, int blocks)
+    public Block CountBlock(ReadOnlySpan<Block> posteriors, Span<Block> counts)
     {
         var rows = CollectionsMarshal.AsSpan(_rows);
         var sum = Block.Zero;
-        for (int first = 0, i = 0, votes = votesPerTask; first < rows.Length; first += votes, i += blocks)
+        for (int first = 0, i = 0, votes = votesPerTask; first < rows.Length; first += votes, i++)
         {
             var posterior = posteriors[i];
             sum += posterior;
@@ -71,16 +71,22 @@ sealed class TaskBatch(int votesPerTask)
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization | MethodImplOptions.NoInlining)]
-    void MultiplyBlock(Block prior, ReadOnlySpan<Block> confusion, Span<Block> products, int blocks)
+    void MultiplyBlock(Block prior, ReadOnlySpan<Block> confusion, Span<Block> products)
     {
         var rows = CollectionsMarshal.AsSpan(_rows);
-        for (int first = 0, i = 0, votes = votesPerTask; first < rows.Length; first += votes, i += blocks)
+        for (int first = 0, i = 0, votes = votesPerTask; first < rows.Length; first += votes, i++)
             products[i] = Multiply(prior, confusion, rows.Slice(first, votes));
     }
 
     /// <summary>Scales the products so that the largest is 1.</summary>
-    void MultiplyByLogarithms(ReadOnlySpan<Block> priors, ReadOnlySpan<Block> confusion, int task, Span<Block> products)
+    void MultiplyByLogarithms(
+        ReadOnlySpan<Block> priors,
+        ReadOnlySpan<Block> confusion,
+        int task,
+        Span<Block> posteriors
+    )
     {
+        Span<Block> products = stackalloc Block[priors.Length];
         var rows = CollectionsMarshal.AsSpan(_rows).Slice(task * votesPerTask, votesPerTask);
         for (var block = 0; block < products.Length; block++)
         {
@@ -88,13 +94,17 @@ sealed class TaskBatch(int votesPerTask)
             for (var first = 0; first < rows.Length; first += FactorsMax)
             {
                 var part = rows[first..Math.Min(first + FactorsMax, rows.Length)];
-                products[block] += Vector256.Log(Multiply(Block.One, confusion[block..], part));
+                products[block] += Vector256.Log(
+                    Multiply(Block.One, confusion[(block * confusion.Length / priors.Length)..], part)
+                );
             }
         }
         var logarithms = MemoryMarshal.Cast<Block, double>(products);
         var max = TensorPrimitives.Max<double>(logarithms);
         foreach (ref var value in logarithms)
             value = Math.Exp(value - max);
+        for (var block = 0; block < products.Length; block++)
+            posteriors[(block * Tasks.Count) + task] = products[block];
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
