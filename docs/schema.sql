@@ -381,6 +381,35 @@ CREATE TABLE control.keys (
     UNIQUE (invitation_hash)
 );
 
+-- Each project's latest agreement and consensus.
+CREATE TABLE control.label_results (
+    tenant text COLLATE "C" NOT NULL,
+    project_id text COLLATE "C" NOT NULL,
+    project_ids text[] COLLATE "C" NOT NULL,
+    user_ids text[] COLLATE "C" NOT NULL,
+    fingerprint text NOT NULL,
+    computed_at timestamp with time zone NOT NULL,
+    result jsonb NOT NULL,
+    consensus bytea NOT NULL,
+    PRIMARY KEY (tenant, project_id)
+);
+
+-- Linked projects, and whether imported gold is confirmed.
+CREATE TABLE control.label_settings (
+    tenant text COLLATE "C" NOT NULL,
+    project_id text COLLATE "C" NOT NULL,
+    project_ids text[] COLLATE "C" NOT NULL,
+    imported_gold_confirmed boolean NOT NULL,
+    PRIMARY KEY (tenant, project_id)
+);
+
+-- The sources whose importers produce labels.
+CREATE TABLE control.label_sources (
+    tenant text COLLATE "C" NOT NULL,
+    source text COLLATE "C" NOT NULL,
+    PRIMARY KEY (tenant, source)
+);
+
 -- The revision that is read and written.
 CREATE TABLE control.live (
     is_live boolean NOT NULL DEFAULT true,
@@ -1101,6 +1130,38 @@ CREATE TABLE rev_1.followed_logs (
     PRIMARY KEY (log_id),
     CHECK (rules >= 3)
 );
+
+-- How many labels each user has in a project.
+CREATE TABLE rev_1.label_members (
+    added bigint NOT NULL,
+    log_id integer NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    project_id text COLLATE "C" NOT NULL,
+    user_id text COLLATE "C" NOT NULL,
+    PRIMARY KEY (tenant, project_id, user_id, log_id)
+);
+
+-- The contents of each `label` event.
+CREATE TABLE rev_1.labels (
+    occurred_at timestamp with time zone NOT NULL,
+    received_at timestamp with time zone NOT NULL,
+    "offset" bigint NOT NULL,
+    event_id uuid NOT NULL,
+    role smallint NOT NULL,
+    is_partial boolean NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    project_id text COLLATE "C" NOT NULL,
+    task_id text COLLATE "C" NOT NULL,
+    user_id text COLLATE "C" NOT NULL,
+    submission_id text COLLATE "C",
+    task_hash text COLLATE "C",
+    answers json NOT NULL,
+    tool text COLLATE "C",
+    has_header boolean NOT NULL DEFAULT true,
+    PRIMARY KEY (event_id, tenant)
+);
+CREATE INDEX labels_task ON rev_1.labels (tenant, project_id, task_id);
+CREATE INDEX labels_user ON rev_1.labels (tenant, user_id, project_id);
 
 -- Which user was seen in which project.
 CREATE TABLE rev_1.members (

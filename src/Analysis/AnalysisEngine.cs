@@ -41,8 +41,8 @@ sealed class AnalysisEngine(
         try
         {
             var algorithm = registry.Choose(request).Description;
-            if (request.Input is ProjectLabelsInput)
-                return StoredLabelInputs.EstimatedCost;
+            if (LabelAlgorithms.MayTakeLong(request.Input))
+                return LabelAlgorithms.LongCost;
             return algorithm.Cost.Of(
                     request.Input is EventsInput events ? StoredInputs.Estimate(events) : Count(request.Input)
                 ) * _costs.Correction(algorithm.Name);
@@ -150,6 +150,8 @@ sealed class AnalysisEngine(
     )
     {
         CheckInput(algorithm, request);
+        if (!runs.HasRoom)
+            throw new AnalysisException(runs.Full.Fault!);
         if (labels is null)
             throw new AnalysisException(
                 new(AnalysisFaultCode.NotAllowed, "This engine has no access to stored labels.", LabelsInput.Path)

@@ -85,7 +85,8 @@ static class EngineEndpoints
             return;
         }
         var limit = new JsonBodyLimit(options.BodyBytesMax, options.InFlightBytesMax);
-        using var body = new RequestBody(engines.Budget, limit.WithLabels);
+        var isBatch = path.EndsWith("batch", StringComparison.Ordinal);
+        using var body = new RequestBody(engines.Budget, isBatch ? limit.BytesMax : limit.WithLabels);
         var problem = await body.ReadAsync(http.Request, http.RequestAborted);
         if (problem is { Status: 413 } || (problem is null && !limit.Allows(body.Span)))
             problem = new Problem(413, "body_too_large", limit.Message);

@@ -70,6 +70,12 @@ static class LabelAlgorithms
         ),
     ];
 
+    public static readonly TimeSpan LongCost = TimeSpan.FromSeconds(5);
+
+    /// <summary>A project's size is unknown until it has been read, and matching grows with the square of the regions.</summary>
+    public static bool MayTakeLong(AnalysisInput? input) =>
+        input is ProjectLabelsInput || (input is LabelsInput given && given.Answers.Sum(a => a.Regions.Count) > 2000);
+
     public static bool Accepts(string algorithm, AnswerKind kind) =>
         algorithm == IouMatching ? kind is AnswerKind.Spans or AnswerKind.Boxes : kind == AnswerKind.Choices;
 

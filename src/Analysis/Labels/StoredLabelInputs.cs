@@ -15,9 +15,6 @@ namespace Pipeline.Analysis.Labels;
 /// <summary>Reads the votes on one question of a stored project, as the input of an algorithm.</summary>
 sealed class StoredLabelInputs(NpgsqlDataSource database)
 {
-    /// <summary>A project's size is unknown until it has been read, so its job counts as long.</summary>
-    public static readonly TimeSpan EstimatedCost = TimeSpan.FromSeconds(5);
-
     /// <summary>Each read holds a connection and a whole project.</summary>
     const int ReadsMax = 2;
 

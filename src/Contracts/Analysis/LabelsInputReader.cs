@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -171,7 +170,7 @@ sealed class LabelsInputReader
         {
             _ when reader.ValueSpan.Length > LabelBytesMax => throw InvalidText(column),
             JsonTokenType.String when reader.ValueIsEscaped => reader.GetString().AsSpan(),
-            JsonTokenType.Number when reader.ValueSpan.ContainsAny(".eE"u8) => NumberText(reader.ValueSpan)
+            JsonTokenType.Number when reader.ValueSpan.ContainsAny(".eE"u8) => LabelReader.NumberText(reader.ValueSpan)
                 ?? throw InvalidText(column),
             JsonTokenType.String or JsonTokenType.Number => Decode(reader.ValueSpan),
             JsonTokenType.True or JsonTokenType.False when column == Column.Label => Decode(reader.ValueSpan),
@@ -189,15 +188,6 @@ sealed class LabelsInputReader
                 return false;
         return length > 0 || column == Column.Label;
     }
-
-    /// <summary>Makes 1.0 equal to 1, because pandas writes integers that way if a column has gaps.</summary>
-    static string? NumberText(ReadOnlySpan<byte> json) =>
-        JsonNumbers.ToDouble(json) switch
-        {
-            0 => "0",
-            double.PositiveInfinity or double.NegativeInfinity => null,
-            var number => number.ToString(double.IsInteger(number) ? "F0" : "R", CultureInfo.InvariantCulture),
-        };
 
     /// <returns>Valid until the next call.</returns>
     ReadOnlySpan<char> Decode(ReadOnlySpan<byte> utf8)

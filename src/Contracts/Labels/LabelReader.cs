@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Ids;
@@ -143,6 +145,8 @@ public static class LabelReader
             // Normalizing can make a text longer, so it comes before the check.
             JsonValueKind.String when normalizes => IdText.Normal(json.GetString()!),
             JsonValueKind.String => json.GetString(),
+            JsonValueKind.Number when JsonMarshal.GetRawUtf8Value(json) is var raw && raw.ContainsAny(".eE"u8) =>
+                NumberText(raw),
             JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => json.GetRawText(),
             _ => null,
         };
@@ -157,6 +161,15 @@ public static class LabelReader
                 json
             );
     }
+
+    /// <summary>Makes 1.0 equal to 1, because pandas writes integers that way if a column has gaps.</summary>
+    internal static string? NumberText(ReadOnlySpan<byte> json) =>
+        JsonNumbers.ToDouble(json) switch
+        {
+            0 => "0",
+            double.PositiveInfinity or double.NegativeInfinity => null,
+            var number => number.ToString(double.IsInteger(number) ? "F0" : "R", CultureInfo.InvariantCulture),
+        };
 
     static bool IsAbsent(JsonElement json) => json.ValueKind is JsonValueKind.Undefined or JsonValueKind.Null;
 

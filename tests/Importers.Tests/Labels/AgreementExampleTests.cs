@@ -55,7 +55,7 @@ public class AgreementExampleTests
     [Fact]
     public async Task A_number_equals_its_text_and_choices_form_a_set()
     {
-        var number = JsonNode.Parse("""{"taskId": 1, "answers": [{"question": "q", "choices": [1]}]}""")!;
+        var number = JsonNode.Parse("""{"taskId": 1, "answers": [{"question": "q", "choices": [1, 1.0]}]}""")!;
 
         var question = await QuestionAsync(
             PayCalls.Event("ada", "p", PayCalls.At("11-03T09:00"), "label", number),

@@ -23,8 +23,8 @@ const projects = `pipeline.panel_label_projects WHERE tenant = ${tenant}`;
 const selectedProject = `${projects} AND ${project} IN ('', project_id) ORDER BY name, project_id LIMIT 1`;
 const inProject = `tenant = ${tenant} AND project_id = (SELECT result_project_id FROM ${selectedProject})`;
 
-/** Questions of different kinds can share a name. */
-const questionName = "question || ' (' || kind || ')'";
+/** Grafana would expand a macro even inside a string, so a dollar sign gets a space after it. */
+const questionName = "replace(question, chr(36), chr(36) || ' ') || ' (' || kind || ')'";
 const inQuestion = `${inProject} AND ${questionName} = ${variable('question')}`;
 const question = `(SELECT * FROM pipeline.panel_label_questions WHERE ${inQuestion}) AS q`;
 
@@ -40,7 +40,7 @@ const score = (column: string, title: string, rangeTitle: string): string => `
     THEN ${inPercent(`${column} -> 'low'`)} || ' to ' || ${inPercent(`${column} -> 'high'`)} || ' on ' || (${column} ->> 'tasks') || ' tasks'
     ELSE 'Too little data' END AS "${rangeTitle}"`;
 
-const noLabels = 'No labels yet. Turn them on under Sources in the console.';
+const noLabels = 'No results. The Quality page in the console says why.';
 
 export const labels = board({
   uid: 'pipeline-labels',
@@ -118,7 +118,7 @@ export const labels = board({
       description:
         'The tasks on which someone used one of the classes where the consensus has the other. A frequent pair may need clearer instructions.',
       ...count,
-      empty: 'No confused classes',
+      empty: 'None to show',
       width: 12,
       height: 7,
       query: table(
@@ -146,7 +146,7 @@ export const labels = board({
       description:
         'The 100 least certain tasks whose answers differ. To download the consensus of all tasks, open the console’s Quality page.',
       ...percent,
-      empty: 'No answers differ',
+      empty: 'None to show',
       units: { People: count },
       linksToTool: true,
       query: table(`

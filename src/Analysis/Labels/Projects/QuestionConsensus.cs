@@ -97,15 +97,12 @@ sealed class QuestionConsensus
             };
         if (model is null)
             return new(task, consensus, agreement, Question.NoAnswer, null);
+        // The model could overrule a newcomer's rare class only because the class is rare.
+        if (agreement is null)
+            return new(task, consensus, null, consensus.Answer, null);
         var (weighted, probability, ofMajority) = model.Predict(task, consensus.Answer);
         // With few tasks, Dawid-Skene alone is too sure.
-        return new(
-            task,
-            consensus,
-            agreement is null ? null : (consensus.Share + ofMajority) / 2,
-            weighted,
-            probability
-        );
+        return new(task, consensus, (consensus.Share + ofMajority) / 2, weighted, probability);
     }
 
     /// <summary>Equal lists of regions have different numbers, but they are no tie.</summary>

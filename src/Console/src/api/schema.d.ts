@@ -141,6 +141,37 @@ export interface paths {
         };
         post: operations["PostSource"];
     };
+    "/api/v1/stats/agreement": {
+        parameters: {
+        };
+        get: operations["GetAgreementOverview"];
+    };
+    "/api/v1/stats/projects/{project_id}/agreement": {
+        parameters: {
+        };
+        get: operations["GetAgreement"];
+    };
+    "/api/v1/stats/projects/{project_id}/consensus": {
+        parameters: {
+        };
+        get: operations["GetConsensus"];
+    };
+    "/api/v1/projects/{project_id}/label-settings": {
+        parameters: {
+        };
+        patch: operations["ChangeLabelSettings"];
+    };
+    "/api/v1/label-sources": {
+        parameters: {
+        };
+        get: operations["ListLabelSources"];
+    };
+    "/api/v1/label-sources/{source}": {
+        parameters: {
+        };
+        put: operations["TurnLabelsOn"];
+        delete: operations["TurnLabelsOff"];
+    };
     "/api/v1/imports": {
         parameters: {
         };
@@ -434,6 +465,9 @@ export interface components {
             forecasts: components["schemas"]["SpaceForecast"][];
             tuning_steps: components["schemas"]["TuningStep"][];
         };
+        AgreementOverview: {
+            projects: components["schemas"]["ProjectAgreement"][];
+        };
         AlgorithmFault: {
             file: string;
             reason: string;
@@ -500,6 +534,7 @@ export interface components {
             user_id?: null | string;
             user_name?: null | string;
             tool?: null | string;
+            question?: null | string;
             since: string;
             task_ids: string[];
             error_message?: null | string;
@@ -592,6 +627,16 @@ export interface components {
             misses: number;
             evicted: number;
         };
+        ClassConfusion: {
+            class: string;
+            other_class: string;
+            tasks: number;
+        };
+        ClassCount: {
+            class: string;
+            count: number;
+            share: number;
+        };
         ClosedMonth: {
             month: string;
             closed_at: string;
@@ -652,6 +697,20 @@ export interface components {
             counts: components["schemas"]["ConnectorCounts"];
             warnings: components["schemas"]["ImportWarning"][];
             error: null | components["schemas"]["ConnectorError"];
+        };
+        ConsensusRow: {
+            question: string;
+            project_id: string;
+            task_id: string;
+            consensus: string;
+            labels: number;
+            share: number;
+            is_tied: boolean;
+            agreement: null | number;
+            certainty: null | number;
+            dawid_skene: null | string;
+            dawid_skene_probability: null | number;
+            gold: null | string;
         };
         ConsumerStatus: {
             consumer: string;
@@ -856,6 +915,12 @@ export interface components {
             use: number;
             events_per_s: number;
         };
+        HelpEvidence: {
+            measure: string;
+            value: number;
+            baseline: number;
+            tasks: number;
+        };
         Identity: {
             name: null | string;
             scopes: string[];
@@ -923,6 +988,7 @@ export interface components {
             reconciliation: components["schemas"]["Reconciliation"];
             import_id?: null | string;
             changes?: null | components["schemas"]["ImportChanges"];
+            labels?: null | components["schemas"]["LabelCounts"];
         };
         ImportWarning: {
             reason: string;
@@ -1051,6 +1117,35 @@ export interface components {
         KnownUsers: {
             users: components["schemas"]["KnownUser"][];
             next_cursor: null | string;
+        };
+        LabelCounts: {
+            accepted: number;
+            already_known: null | number;
+            rejected: number;
+            erased: number;
+        };
+        LabelScore: {
+            value: number;
+            low: number;
+            high: number;
+            tasks: number;
+            has_enough_data: boolean;
+        };
+        LabelSettings: {
+            linked_project_ids?: null | string[];
+            imported_gold_confirmed?: null | boolean;
+        };
+        LabelSource: {
+            source: string;
+            is_on: boolean;
+            has_connector: boolean;
+        };
+        LabelSourceList: {
+            sources: components["schemas"]["LabelSource"][];
+        };
+        LabeledProject: {
+            project_id: string;
+            project_name: null | string;
         };
         LeftOutWork: {
             reason: string;
@@ -1213,6 +1308,10 @@ export interface components {
             amount: null | number;
             unit?: string;
         };
+        NotComparedCount: {
+            question: string;
+            count: number;
+        };
         Objective: {
             name: string;
             description: string;
@@ -1293,6 +1392,17 @@ export interface components {
             people: components["schemas"]["PersonProfile"][];
             next_cursor: null | string;
         };
+        PersonQuality: {
+            user_id: string;
+            labels: number;
+            first_label_at: string;
+            last_label_at: string;
+            agreement: null | components["schemas"]["LabelScore"];
+            accuracy: null | components["schemas"]["LabelScore"];
+            needs_help: null | components["schemas"]["HelpEvidence"];
+            user_name?: null | string;
+            time_per_task_s?: null | number;
+        };
         PersonTotal: {
             user_id: null | string;
             name: null | string;
@@ -1333,6 +1443,17 @@ export interface components {
             user_name?: null | string;
             team?: null | string;
             archived?: null | boolean;
+        };
+        ProjectAgreement: {
+            projects: components["schemas"]["LabeledProject"][];
+            has_labels: boolean;
+            is_current: boolean;
+            computed_at?: null | string;
+            error?: null | string;
+            imported_gold_labels: number;
+            imported_gold_confirmed: boolean;
+            questions: components["schemas"]["QuestionAgreement"][];
+            not_compared: components["schemas"]["NotComparedCount"][];
         };
         ProjectCounts: {
             late: number;
@@ -1463,6 +1584,29 @@ export interface components {
                 [key: string]: number;
             };
         };
+        QuestionAgreement: {
+            question: string;
+            kind: string;
+            verdict: string;
+            labels: number;
+            tasks_labeled: number;
+            tasks_compared: number;
+            tasks_disputed: number;
+            tasks_with_gold: number;
+            agreement: null | number;
+            alpha: null | number;
+            alpha_low: null | number;
+            alpha_high: null | number;
+            alpha_reason: null | string;
+            consensus_accuracy: null | components["schemas"]["LabelScore"];
+            dawid_skene_accuracy: null | components["schemas"]["LabelScore"];
+            model_agreement: null | components["schemas"]["LabelScore"];
+            model_accuracy: null | components["schemas"]["LabelScore"];
+            classes: components["schemas"]["ClassCount"][];
+            confusions: components["schemas"]["ClassConfusion"][];
+            people: components["schemas"]["PersonQuality"][];
+            review: components["schemas"]["ReviewTask"][];
+        };
         RateList: {
             currency: null | string;
             currency_decimals: number;
@@ -1512,6 +1656,15 @@ export interface components {
         ReportWindow: {
             from: null | string;
             to: null | string;
+        };
+        ReviewTask: {
+            project_id: string;
+            task_id: string;
+            labels: number;
+            agreement: number;
+            certainty: number;
+            is_tied: boolean;
+            choices: components["schemas"]["ClassCount"][];
         };
         RevisionDiff: {
             replay: string;
@@ -1866,6 +2019,7 @@ export interface components {
             hours: number;
             objects: number;
             events: number;
+            labels?: null | number;
         };
         UserStatistics: {
             user_id: string;
@@ -2604,6 +2758,114 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["ImportReport"];
+                };
+            };
+        };
+    };
+    GetAgreementOverview: {
+        parameters: {
+            query?: {
+                project_id?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["AgreementOverview"];
+                };
+            };
+        };
+    };
+    GetAgreement: {
+        parameters: {
+            path: {
+                project_id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ProjectAgreement"];
+                };
+            };
+        };
+    };
+    GetConsensus: {
+        parameters: {
+            query?: {
+                format?: string;
+                bom?: boolean;
+                escape_formulas?: boolean;
+                separator?: string;
+                decimal?: string;
+            };
+            path: {
+                project_id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ConsensusRow"][];
+                    "text/csv": components["schemas"]["ConsensusRow"][];
+                };
+            };
+        };
+    };
+    ChangeLabelSettings: {
+        parameters: {
+            path: {
+                project_id: string;
+            };
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["LabelSettings"];
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["LabelSettings"];
+                };
+            };
+        };
+    };
+    ListLabelSources: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["LabelSourceList"];
+                };
+            };
+        };
+    };
+    TurnLabelsOn: {
+        parameters: {
+            path: {
+                source: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["LabelSource"];
+                };
+            };
+        };
+    };
+    TurnLabelsOff: {
+        parameters: {
+            path: {
+                source: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["LabelSource"];
                 };
             };
         };

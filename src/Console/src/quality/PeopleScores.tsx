@@ -12,7 +12,11 @@ type Person = Schema<'PersonQuality'>;
 const PAGE_SIZE = 10;
 
 const SCORES = [
-  ['accuracy', 'Accuracy on gold', "How well the person's answers match gold, except gold that they wrote. If their own best answers were marked as gold, the rest understate it."],
+  [
+    'accuracy',
+    'Accuracy on gold',
+    "How well the person's answers match gold, except gold that they wrote. If their own best answers were marked as gold, the rest understate it.",
+  ],
   ['agreement', 'Agreement', "How well the person's answers match those of the others on the same tasks."],
 ] as const;
 
