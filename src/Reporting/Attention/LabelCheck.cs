@@ -23,11 +23,12 @@ static class LabelCheck
             where person.LastLabelAt > now.AddDays(-TeamHistoryReader.Days) && !archive.UserIds.Contains(person.UserId)
             orderby evidence.Value - evidence.Baseline
             let project = g.Projects[0]
+            let measure = evidence.Measure == "accuracy" ? "accuracy on gold" : "agreement"
             select new AttentionItem(
                 $"low_{evidence.Measure}",
-                $"{person.UserName ?? person.UserId}'s labels for \"{question.Question}\" in {project.ProjectName ?? project.ProjectId} "
-                    + $"match {(evidence.Measure == "accuracy" ? "gold" : "the others'")} {100 * evidence.Value:F0}% "
-                    + $"on {evidence.Tasks:N0} tasks. The others reach {100 * evidence.Baseline:F0}%.",
+                $"{person.UserName ?? person.UserId}'s {measure} in {project.ProjectName ?? project.ProjectId} is "
+                    + $"{100 * evidence.Value:F0}% on {evidence.Tasks:N0} tasks, against {100 * evidence.Baseline:F0}% for "
+                    + $"the others (question \"{question.Question}\").",
                 Definition,
                 new()
                 {

@@ -47,6 +47,12 @@ public class LabelEventTests
             rows => rows > 0
         );
         await team.TasksCountedAsync();
+        // The server caches for a second whether any tasks exist.
+        await Until.DoneAsync(
+            "the submission is reported",
+            () => team.OkAsync("GET", $"events/stats/ada?{Team.November}"),
+            statistics => (int)statistics["tasks_submitted"]! == 1
+        );
         var before = await ReadReportsAsync(team);
 
         await team.TrackAsync(

@@ -82,6 +82,10 @@ static class LabelAnalysisJob
         {
             return Failed(e.Message);
         }
+        catch (OutOfMemoryException)
+        {
+            return Failed("The processor ran out of memory. Give the role analysis more, or split the project.");
+        }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             return Failed($"The analysis took more than {Timeout.TotalMinutes} minutes. Split the project.");
