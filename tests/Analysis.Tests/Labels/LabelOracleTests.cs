@@ -29,6 +29,15 @@ public sealed class LabelOracleTests
         CompareAsync("dawid_skene", [.. Choices], 1e-6, """{"max_rounds":10}""");
 
     [Fact]
+    public Task Dawid_Skene_on_two_threads_agrees_with_NumPy() =>
+        CompareAsync(
+            "dawid_skene",
+            [GeneratedLabels.Of(_random, 100_000, 12, 5, (4, 9)).Rows],
+            1e-6,
+            """{"max_rounds":10}"""
+        );
+
+    [Fact]
     public Task Matching_agrees_with_SciPy()
     {
         int Number() => _random.Next(1, 9);

@@ -1,3 +1,4 @@
+using System.Numerics.Tensors;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
@@ -17,38 +18,44 @@ sealed class ConfusionModel : IWorkerModel
     const int ClassesMax = 32,
         CellsMax = 2_000_000,
         CachedCellsMax = 65_536,
-        LargeBatchSize = 50_000;
+        LargeBatchSize = 50_000,
+        ParallelVotesMin = 100_000;
 
     /// <summary>Added to every count, so that one vote can't rule out a class.</summary>
     const double CountMin = 1e-10;
 
     readonly Votes _votes;
-    readonly List<TaskBatch> _batches;
+
+    /// <summary>One or two, whatever the number of cores, so that every machine adds in the same order.</summary>
+    readonly Part[] _parts;
 
     /// <summary>The length of a row.</summary>
     readonly int _blocks;
 
-    /// <summary>A row for each worker and given class: its probability, and its expected count in this round.</summary>
-    readonly ArraySegment<double> _confusion,
-        _counts;
+    /// <summary>A row of probabilities for each worker and given class.</summary>
+    readonly ArraySegment<double> _confusion;
 
-    /// <summary>A row for each task of the current batch.</summary>
-    readonly ArraySegment<double> _posteriors;
-
-    readonly double[] _priors,
-        _classCounts;
+    readonly double[] _priors;
 
     public ConfusionModel(Votes votes)
     {
         (_votes, _blocks) = (votes, (votes.AnswerCount + Block.Count - 1) / Block.Count);
-        (_priors, _classCounts) = (new double[_blocks * Block.Count], new double[_blocks * Block.Count]);
-        _confusion = NewRows(votes.WorkerCount * votes.AnswerCount);
-        _counts = NewRows(votes.WorkerCount * votes.AnswerCount);
+        _priors = new double[_blocks * Block.Count];
+        var rows = votes.WorkerCount * votes.AnswerCount;
+        _confusion = NewRows(rows);
         // If the matrices exceed the cache, a pass must be long enough to use each row several times.
-        var batchSize = _counts.Count <= CachedCellsMax ? TaskBatch.SmallSize : LargeBatchSize;
-        _posteriors = NewRows(batchSize);
-        _batches = NewBatches(batchSize);
-        _batches.ForEach(CountShares);
+        var batchSize = _confusion.Count <= CachedCellsMax ? TaskBatch.SmallSize : LargeBatchSize;
+        _parts = new Part[votes.Answers.Length < ParallelVotesMin ? 1 : 2];
+        ForEachPart(i =>
+        {
+            var batches = NewBatches(
+                i * votes.TaskCount / _parts.Length,
+                (i + 1) * votes.TaskCount / _parts.Length,
+                batchSize
+            );
+            _parts[i] = new(batches, NewRows(batchSize), NewRows(rows), NewRows(1));
+            batches.ForEach(batch => CountShares(_parts[i], batch));
+        });
         Maximize();
     }
 
@@ -66,22 +73,36 @@ sealed class ConfusionModel : IWorkerModel
 
     public double RunRound()
     {
-        foreach (var batch in _batches)
+        ForEachPart(i =>
         {
-            batch.Estimate(Blocks(_priors), Blocks(_confusion), Blocks(_posteriors));
-            Count(batch);
-        }
+            foreach (var batch in _parts[i].Batches)
+            {
+                batch.Estimate(Blocks(_priors), Blocks(_confusion), Blocks(_parts[i].Posteriors));
+                Count(_parts[i], batch);
+            }
+        });
         return Maximize();
     }
 
+    public void Estimate((int Class, double Probability)[] tasks, double[] ofVotes) =>
+        ForEachPart(i => Estimate(_parts[i], tasks, ofVotes));
+
+    void ForEachPart(Action<int> run)
+    {
+        if (_parts.Length == 1)
+            run(0);
+        else
+            Parallel.For(0, _parts.Length, run);
+    }
+
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    public void Estimate((int Class, double Probability)[] tasks, double[] ofVotes)
+    void Estimate(Part part, (int Class, double Probability)[] tasks, double[] ofVotes)
     {
         Span<double> posterior = new double[_priors.Length];
-        var posteriors = Blocks(_posteriors);
-        foreach (var batch in _batches)
+        var posteriors = Blocks(part.Posteriors);
+        foreach (var batch in part.Batches)
         {
-            batch.Estimate(Blocks(_priors), Blocks(_confusion), Blocks(_posteriors));
+            batch.Estimate(Blocks(_priors), Blocks(_confusion), Blocks(part.Posteriors));
             for (var i = 0; i < batch.Tasks.Count; i++)
             {
                 for (var block = 0; block < _blocks; block++)
@@ -111,10 +132,10 @@ sealed class ConfusionModel : IWorkerModel
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    List<TaskBatch> NewBatches(int size)
+    List<TaskBatch> NewBatches(int firstTask, int endTask, int size)
     {
         var (batches, openByVotes) = (new List<TaskBatch>(), new TaskBatch?[_votes.WorkerCount + 1]);
-        for (var task = 0; task < _votes.TaskCount; task++)
+        for (var task = firstTask; task < endTask; task++)
         {
             ref var batch = ref openByVotes[_votes.CountOf(task)];
             if (batch is null || batch.Tasks.Count == size)
@@ -127,9 +148,9 @@ sealed class ConfusionModel : IWorkerModel
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    void CountShares(TaskBatch batch)
+    void CountShares(Part part, TaskBatch batch)
     {
-        var shares = _posteriors.AsSpan(0, batch.Tasks.Count * _priors.Length);
+        var shares = part.Posteriors.AsSpan(0, batch.Tasks.Count * _priors.Length);
         shares.Clear();
         var share = 1.0 / _votes.CountOf(batch.Tasks[0]);
         for (var i = 0; i < batch.Tasks.Count; i++)
@@ -138,14 +159,14 @@ sealed class ConfusionModel : IWorkerModel
                 var (block, lane) = Math.DivRem(answer, Block.Count);
                 shares[(((block * batch.Tasks.Count) + i) * Block.Count) + lane] += share;
             }
-        Count(batch);
+        Count(part, batch);
     }
 
-    void Count(TaskBatch batch)
+    void Count(Part part, TaskBatch batch)
     {
-        Span<Block> posteriors = Blocks(_posteriors),
-            counts = Blocks(_counts),
-            classCounts = Blocks(_classCounts);
+        Span<Block> posteriors = Blocks(part.Posteriors),
+            counts = Blocks(part.Counts),
+            classCounts = Blocks(part.ClassCounts);
         for (var block = 0; block < _blocks; block++)
             classCounts[block] += batch.CountBlock(
                 posteriors[(block * batch.Tasks.Count)..],
@@ -157,10 +178,17 @@ sealed class ConfusionModel : IWorkerModel
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     double Maximize()
     {
+        var part = _parts[0];
+        Span<double> classCounts = part.ClassCounts;
+        if (_parts is [_, var second])
+        {
+            MoveTo(part.Counts, second.Counts);
+            MoveTo(classCounts, second.ClassCounts);
+        }
         for (var c = 0; c < _votes.AnswerCount; c++)
-            (_priors[c], _classCounts[c]) = ((_classCounts[c] + CountMin) / _votes.TaskCount, 0);
+            (_priors[c], classCounts[c]) = ((classCounts[c] + CountMin) / _votes.TaskCount, 0);
         Span<Block> confusion = Blocks(_confusion),
-            counts = Blocks(_counts);
+            counts = Blocks(part.Counts);
         var (classes, change) = (_votes.AnswerCount, Block.Zero);
         for (var first = 0; first < counts.Length; first += classes)
         {
@@ -176,4 +204,20 @@ sealed class ConfusionModel : IWorkerModel
         }
         return Math.Max(Math.Max(change[0], change[1]), Math.Max(change[2], change[3]));
     }
+
+    static void MoveTo(Span<double> sums, Span<double> counts)
+    {
+        TensorPrimitives.Add(sums, counts, sums);
+        counts.Clear();
+    }
+
+    /// <summary>The tasks of one thread.</summary>
+    /// <param name="Posteriors">A row for each task of the current batch.</param>
+    /// <param name="Counts">The expected counts in this round, in the layout of the matrices.</param>
+    sealed record Part(
+        List<TaskBatch> Batches,
+        ArraySegment<double> Posteriors,
+        ArraySegment<double> Counts,
+        ArraySegment<double> ClassCounts
+    );
 }
