@@ -93,6 +93,7 @@ public sealed class MergedReportTests(TeamHost host)
         [
             .. from route in (await team.GetAsync("../../openapi/v1.json")).GetProperty("paths").EnumerateObject()
             where Regex.IsMatch(route.Name, "^/api/v1/(stats|users|projects|names|events/(stats|raw-stats|analysis))")
+            where route.Value.TryGetProperty("get", out _)
             let parameters = route.Value.GetProperty("get").GetProperty("parameters").EnumerateArray()
             let names = parameters
                 .Where(p => p.GetProperty("in").ValueEquals("query"))

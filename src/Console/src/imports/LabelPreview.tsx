@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { request, type Schema } from '../api/client';
-import { canCorrect } from '../api/identity';
+import { canManage } from '../api/identity';
 import { changeWork } from '../api/useLiveQuery';
 import { ActionButton } from '../ui/Form';
 import { formatCount } from '../ui/format';
@@ -42,10 +42,10 @@ export function LabelOffer({ source, isRequired, onChange }: LabelOfferProps): V
       <div class="row spread">
         <p>
           {!isRequired && 'This file also has labels. '}
-          {canCorrect() ? 'Turn them on' : 'A lead can turn them on'} for all imports from this source to see how well
-          people agree.
+          {canManage('team') ? 'Turn them on' : 'A lead can turn them on'} for all imports from this source to see how
+          well people agree.
         </p>
-        {canCorrect() && (
+        {canManage('team') && (
           <ActionButton onClick={() => switchLabels(source, true).then(onChange)}>Turn labels on</ActionButton>
         )}
       </div>

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { can, canCorrect, canOperate, canSeeTeam, lacksOperationsApi, me } from '../api/identity';
+import { can, canCorrect, canManage, canOperate, canSeeTeam, lacksOperationsApi, me } from '../api/identity';
 import { useLive } from '../api/useLiveQuery';
 import { useQuery } from '../api/useQuery';
 import { CorrectionHint } from '../imports/CorrectionHint';
@@ -54,7 +54,7 @@ export function SourcesPage(): VNode {
           </p>
         </Card>
       )}
-      {canCorrect() && <LabelSources />}
+      {canManage('team') && <LabelSources />}
       {canSeeTeam() && <IncomingEvents projects={projects} />}
       {can('events') && <SendEvents />}
     </Page>
