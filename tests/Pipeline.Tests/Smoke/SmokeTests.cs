@@ -464,7 +464,10 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare, bool unusual
             async () =>
             {
                 await pipeline.SendAsync(Annotation("ian", "rules"));
-                return await pipeline.Stores.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.switched");
+                // The rules of other tests leave rows too, even if they dropped nothing.
+                return await pipeline.Stores.Database.ValueAsync<long>(
+                    $"SELECT count(*) FROM pipeline.switched WHERE switch_id = {rule} AND events > 0"
+                );
             },
             dropped => dropped > 0
         );
