@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { defineConfig } from 'vite';
+import { messages } from './tools/i18n/plugin.js';
 
 const read = path => readFileSync(new URL(path, import.meta.url), 'utf8');
 
@@ -28,7 +29,7 @@ const chartFont = {
 export default defineConfig(({ command }) => ({
   // Relative links also work behind a proxy that adds a path prefix.
   base: command === 'build' ? './' : '/console/',
-  plugins: [licenses, chartFont],
+  plugins: [licenses, chartFont, messages],
   server: { proxy: { '/api': process.env.INGEST_URL ?? 'http://127.0.0.1:8080' } },
   build: {
     // The Content-Security-Policy allows no data: URLs.

@@ -21,12 +21,7 @@ export function BurnUp({ title, forecast }: { title: string; forecast: Schema<'P
   const expected = (field: 'done_p10' | 'done_p50' | 'done_p90'): Series['values'] =>
     dates.map(date => (date === today ? project.done : (future.get(date)?.[field] ?? null)));
   const series: Series[] = [{ label: 'Done', kind: 'area', values: dates.map(date => done.get(date) ?? null) }];
-  if (future.size > 0)
-    series.push(
-      { label: 'Expected', kind: 'dashed', values: expected('done_p50') },
-      { label: 'Fast', kind: 'line', color: 'accent-fill', values: expected('done_p90') },
-      { label: 'Slow', kind: 'line', color: 'accent-fill', values: expected('done_p10') },
-    );
+  if (future.size > 0) series.push({ label: 'Expected', kind: 'dashed', values: expected('done_p50') });
   if (total) series.push({ label: 'Total', kind: 'dashed', color: 'muted', values: dates.map(() => total) });
 
   return (
@@ -42,7 +37,9 @@ export function BurnUp({ title, forecast }: { title: string; forecast: Schema<'P
         description={`Tasks done since ${formatDate(dates[0])}, now ${formatNumber(project.done)}`}
         dates={dates}
         series={series}
-        band={future.size > 0 ? [2, 3] : undefined}
+        band={
+          future.size > 0 ? { label: 'Likely range', low: expected('done_p10'), high: expected('done_p90') } : undefined
+        }
         marker={due ? { date: due, label: `Deadline ${formatDate(due)}` } : undefined}
       />
     </Card>

@@ -119,7 +119,7 @@ function Main(): VNode {
         </Page>
       ) : entry?.isAllowed() ? (
         <entry.component key={entry.name} />
-      ) : entry?.menu?.section === 'Operations' && lacksOperationsApi() ? (
+      ) : entry?.menu?.section === 'operations' && lacksOperationsApi() ? (
         <Page title={entry.menu.label}>
           <Empty title="The operations API is off">
             <OperationsHint />

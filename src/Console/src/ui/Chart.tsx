@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
+import { t } from '../i18n/messages';
 import { THEME_CHANGED } from '../shell/theme';
 import './chart.css';
 import { formatDate, formatNumber } from './format';
@@ -10,7 +11,7 @@ export interface Series {
   label: string;
   /** One value for each date. Null leaves a gap. */
   values: (number | null)[];
-  kind: 'area' | 'line' | 'dashed' | 'bars';
+  kind: 'area' | 'line' | 'dashed' | 'bars' | 'points';
   /** A color of base.css. The default is the accent. */
   color?: 'accent' | 'accent-fill' | 'muted' | 'faint' | 'bad';
 }
@@ -21,8 +22,8 @@ interface ChartProps {
   /** Ascending dates, such as 2026-12-07. */
   dates: string[];
   series: Series[];
-  /** Shades the area between two series, given by their positions: the upper one first. */
-  band?: [number, number];
+  /** A shaded range, with one entry in the legend. */
+  band?: { label: string; low: Series['values']; high: Series['values'] };
   /** A labeled vertical line, such as a deadline. */
   marker?: { date: string; label: string };
   format?: (value: number) => string;
@@ -43,7 +44,11 @@ export function Chart(props: ChartProps): VNode {
     let plot: uPlot | undefined;
     const draw = (): void => {
       plot?.destroy();
-      const data: uPlot.AlignedData = [props.dates.map(toSeconds), ...props.series.map(series => series.values)];
+      const data: uPlot.AlignedData = [
+        props.dates.map(toSeconds),
+        ...props.series.map(series => series.values),
+        ...(props.band ? [props.band.high, props.band.low] : []),
+      ];
       plot = new uPlot(options(props, element), data, element);
     };
     const observer = new ResizeObserver(() => plot?.setSize({ width: element.clientWidth, height: HEIGHT_PX }));
@@ -89,27 +94,54 @@ function options({ series, band, marker, format = formatNumber }: ChartProps, el
         size: 56,
         space: 48,
         grid: { stroke: color('border'), width: 1 },
-        values: (_, ticks) => ticks.map(tick => formatNumber(tick, ticks.every(Number.isInteger) ? 0 : 1)),
+        values: (_, ticks) =>
+          ticks.map(tick =>
+            formatNumber(tick, [0, 1, 2].find(digits => ticks.every(n => Number(n.toFixed(digits)) === n)) ?? 3),
+          ),
       },
     ],
     series: [
-      { label: 'Day', value: (_, seconds) => (seconds == null ? '' : toLabel(seconds)) },
+      { label: t('Day'), value: (_, seconds) => (seconds == null ? '' : toLabel(seconds)) },
       ...series.map(
         ({ label, kind, color: name }): uPlot.Series => ({
           label,
+          class: `legend-${kind}`,
           stroke: color(name),
           fill: kind === 'bars' ? color(name) : kind === 'area' ? color('accent-fill') : undefined,
-          width: kind === 'bars' ? 0 : kind === 'dashed' ? 1.5 : 2,
+          width: kind === 'bars' || kind === 'points' ? 0 : kind === 'dashed' ? 1.5 : 2,
           dash: kind === 'dashed' ? [5, 4] : undefined,
           paths: kind === 'bars' ? uPlot.paths.bars?.({ size: [0.7, 40], radius: [0.15, 0] }) : undefined,
-          points: { show: false },
+          points:
+            kind === 'points'
+              ? { show: true, size: 12, width: 2, stroke: color('surface'), fill: color(name) }
+              : { show: false, size: 5, fill: color(name), filter: kind === 'bars' ? null : isolatedPoints },
           value: (_, value) => (value == null ? '' : format(value)),
         }),
       ),
+      ...(band ? bandEdges(band, format) : []),
     ],
-    bands: band && [{ series: [band[0] + 1, band[1] + 1], fill: color('accent-fill') }],
+    bands: band && [{ series: [series.length + 1, series.length + 2], fill: color('accent-fill') }],
     hooks: { draw: [plot => marker && drawMarker(plot, marker, color('text'), style.fontFamily)] },
   };
+}
+
+/** A value between two gaps has no line, so it needs a point to be visible. */
+function isolatedPoints(plot: uPlot, index: number): number[] {
+  const values = plot.data[index] as Series['values'];
+  return values.flatMap((value, i) => (value != null && values[i - 1] == null && values[i + 1] == null ? [i] : []));
+}
+
+function bandEdges({ label, low }: NonNullable<ChartProps['band']>, format: (value: number) => string): uPlot.Series[] {
+  const edge = { width: 0, points: { show: false } };
+  return [
+    {
+      ...edge,
+      label,
+      class: 'legend-band',
+      value: (_, high, __, i) => (high == null || i == null ? '' : `${format(low[i] ?? high)} – ${format(high)}`),
+    },
+    { ...edge, class: 'legend-hidden' },
+  ];
 }
 
 function drawMarker(plot: uPlot, marker: { date: string; label: string }, color: string, font: string): void {

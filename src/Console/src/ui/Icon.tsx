@@ -16,6 +16,7 @@ const PATHS = {
   download: 'M8 2.5v8M4.8 7.5L8 10.7l3.2-3.2M2.5 13.5h11',
   folder: 'M2 3.5h4.3L8 5.5h6v7.5H2z',
   gauge: 'M3.4 13a6 6 0 1 1 9.2 0M8 9.5l2.7-3.2',
+  globe: `${circle(8, 8, 6)}M2 8h12M8 2c-3 3-3 9 0 12c3-3 3-9 0-12`,
   inbox: 'M2 9l1.8-5.5h8.4L14 9v4H2zM2 9h3.5l1 1.5h3l1-1.5H14',
   info: `${circle(8, 8, 6)}M8 7.5V11M8 5.2v.1`,
   key: `${circle(5, 11, 2.8)}M7 9l6.5-6.5M11.5 4.5l2 2`,

@@ -1,4 +1,5 @@
 import type { ComponentChildren, VNode } from 'preact';
+import { t } from '../i18n/messages';
 import { Definition, type Meaning } from './Definition';
 import { formatNumber, formatPercent } from './format';
 
@@ -33,13 +34,24 @@ interface ChangeProps {
   format?: (value: number) => string;
 }
 
-/** "↑ 12% from 310". It has no color, because more hours or fewer tasks are neither good nor bad. */
-export function Change({ current, previous, format = formatNumber }: ChangeProps): VNode {
-  if (format(current) === format(previous)) return <>Same as before</>;
+/**
+ * "↑ 12% from 310", or nothing if the previous value is zero. It has no color, because more hours or fewer tasks are
+ * neither good nor bad.
+ */
+export function Change({ current, previous, format = formatNumber }: ChangeProps): VNode | null {
+  if (format(previous) === format(0)) return null;
+  if (format(current) === format(previous)) return <>{t('Same as before')}</>;
   const change = Math.abs(current / previous - 1);
   // "1,400% from 3" and "100% from 2" say less than the two numbers alone.
   const percent = change >= 0.005 && change < 1 ? ` ${formatPercent(change)}` : '';
-  return <>{`${current > previous ? '↑' : '↓'}${percent} from ${format(previous)}`}</>;
+  return (
+    <>
+      {t('{change} from {previous}', {
+        change: (current > previous ? '↑' : '↓') + percent,
+        previous: format(previous),
+      })}
+    </>
+  );
 }
 
 /** A bar for a share between 0 and 1. */

@@ -1,12 +1,14 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { t } from '../i18n/messages';
 import { Card, type CardProps } from './Card';
 import { Definition, type Meaning } from './Definition';
 import { ActionButton } from './Form';
 import { type CellValue, saveCsv } from './files';
-import { formatNumber, NONE } from './format';
+import { compareText, formatNumber, NONE } from './format';
 import { Icon } from './Icon';
 import './table.css';
+import './stackedRows.css';
 
 export interface Column<Row> extends Meaning {
   label: string;
@@ -16,6 +18,8 @@ export interface Column<Row> extends Meaning {
   cell?: (row: Row) => ComponentChildren;
   /** Numbers are aligned right and sorted from high to low first. */
   isNumber?: boolean;
+  /** On a phone, it comes first, beside the row's name. Mark one column that is short. */
+  isAnswer?: boolean;
   /** Long text wraps. Other cells stay on one line. */
   wraps?: boolean;
   /** A last column of buttons, which stays in view while the table scrolls. */
@@ -28,6 +32,8 @@ interface TableProps<Row> extends Omit<CardProps, 'children'> {
   columns: Column<Row>[];
   /** Their order is the default order. */
   rows: Row[];
+  /** Rows that have state, such as an open dialog, need it to keep that state when they move. */
+  rowKey?: (row: Row) => string;
   /** Shown instead of a table without rows. It should say what to do next. */
   empty: ComponentChildren;
   /** The number of rows that are shown at first. */
@@ -38,21 +44,35 @@ interface TableProps<Row> extends Omit<CardProps, 'children'> {
 }
 
 const MORE_ROWS = 100;
-const collator = new Intl.Collator('en', { numeric: true });
+
+/** A table with more columns shows each row as a block on a phone. */
+const PHONE_COLUMNS_MAX = 2;
 
 /** A card with a sortable table that can be downloaded. */
 export function Table<Row>(props: TableProps<Row>): VNode {
   const { title, subtitle, actions, rows, empty, footer, pageSize = 25 } = props;
   const [sort, setSort] = useState<{ label: string; isDescending: boolean }>();
   const [limit, setLimit] = useState(pageSize);
+  const [showsHeader, setShowsHeader] = useState(false);
   const columns = props.columns.filter(column => !column.isDownloadOnly);
   const sortValue = columns.find(column => column.label === sort?.label)?.value;
   const sorted = sortValue ? rows.toSorted((a, b) => compare(sortValue(a), sortValue(b), sort?.isDescending)) : rows;
   const onDownload = props.onDownload ?? (() => downloadRows(title, props.columns, sorted));
   const download = rows.length > 0 && (
-    <ActionButton class="quiet" label={`Download ${title} as CSV`} onClick={onDownload}>
+    <ActionButton class="quiet" label={t('Download {title} as CSV', { title })} onClick={onDownload}>
       <Icon name="download" /> CSV
     </ActionButton>
+  );
+  const isStacked = columns.length > PHONE_COLUMNS_MAX;
+  const headerButton = isStacked && rows.length > 0 && (
+    <button
+      type="button"
+      class="quiet header-button"
+      aria-expanded={showsHeader}
+      onClick={() => setShowsHeader(!showsHeader)}
+    >
+      {t('Sort')}
+    </button>
   );
 
   function header(column: Column<Row>): VNode {
@@ -75,24 +95,18 @@ export function Table<Row>(props: TableProps<Row>): VNode {
   }
 
   return (
-    <Card title={title} subtitle={subtitle} actions={(actions || download) && [actions, download]}>
+    <Card title={title} subtitle={subtitle} actions={(actions || download) && [actions, headerButton, download]}>
       {rows.length === 0 ? (
         empty
       ) : (
-        <div class="table-scroll">
+        <div class="table-scroll" data-stacked={isStacked} data-header={showsHeader}>
           <table aria-label={title}>
             <thead>
               <tr>{columns.map(header)}</tr>
             </thead>
             <tbody>
               {sorted.slice(0, limit).map((row, index) => (
-                <tr key={index}>
-                  {columns.map(column => (
-                    <td key={column.label} class={cellClass(column)} data-label={column.label}>
-                      {column.cell ? column.cell(row) : formatValue(column.value?.(row))}
-                    </td>
-                  ))}
-                </tr>
+                <tr key={props.rowKey?.(row) ?? index}>{columns.map(column => cell(column, row))}</tr>
               ))}
             </tbody>
           </table>
@@ -100,14 +114,24 @@ export function Table<Row>(props: TableProps<Row>): VNode {
       )}
       {rows.length > limit && (
         <div class="row spread">
-          <span class="muted">{`Showing ${formatNumber(limit)} of ${formatNumber(rows.length)}`}</span>
+          <span class="muted">{t('Showing {limit, number} of {count, number}', { limit, count: rows.length })}</span>
           <button type="button" onClick={() => setLimit(limit + MORE_ROWS)}>
-            Show more
+            {t('Show more')}
           </button>
         </div>
       )}
       {footer}
     </Card>
+  );
+}
+
+function cell<Row>(column: Column<Row>, row: Row): VNode {
+  const { label, isAnswer } = column;
+  const content = column.cell ? column.cell(row) : formatValue(column.value?.(row));
+  return (
+    <td key={label} class={cellClass(column)} data-label={label} data-answer={isAnswer} data-empty={content === NONE}>
+      {content}
+    </td>
   );
 }
 
@@ -129,6 +153,6 @@ function formatValue(value: CellValue): string {
 /** Missing values come last in both directions. */
 function compare(a: CellValue, b: CellValue, isDescending = false): number {
   if (a == null || b == null) return Number(a == null) - Number(b == null);
-  const order = typeof a === 'number' && typeof b === 'number' ? a - b : collator.compare(`${a}`, `${b}`);
+  const order = typeof a === 'number' && typeof b === 'number' ? a - b : compareText(`${a}`, `${b}`);
   return isDescending ? -order : order;
 }

@@ -1,0 +1,43 @@
+// Reads the files in locales, and compiles messages.
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import compile from 'icu-minify/compile';
+
+/** @type {() => string[]} */
+export const languages = () => readdirSync('locales').map(file => basename(file, '.json'));
+
+/** @type {(tag: string) => string} */
+export const catalogPath = tag => `locales/${tag}.json`;
+
+/**
+ * @param {string} tag
+ * @returns {Record<'pages' | 'api', Record<string, string>>} The translations by their English text.
+ */
+export function readCatalog(tag) {
+  try {
+    // The decoder drops a byte order mark, and rejects a file that was saved in another encoding.
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(readFileSync(catalogPath(tag)));
+    return { pages: {}, api: {}, ...JSON.parse(text) };
+  } catch (error) {
+    throw new Error(`${catalogPath(tag)} must be JSON in UTF-8. ${error.message}`);
+  }
+}
+
+/**
+ * Short ids keep the English text out of the downloaded catalog.
+ * @type {(text: string) => string}
+ */
+export const messageId = text => createHash('sha256').update(text).digest('base64url').slice(0, 5);
+
+/**
+ * @param {string} text A prefix such as `verb::` tells equal English texts apart, and isn't shown.
+ * @returns {import('icu-minify/format').CompiledMessage}
+ */
+export function compileMessage(text) {
+  try {
+    return compile(text.replace(/^[a-z ]+::/, ''));
+  } catch (error) {
+    throw new Error(`"${text}" is not valid ICU MessageFormat: ${error.message}`);
+  }
+}
