@@ -18,7 +18,7 @@ sealed class PayReader(MemberReader members, PayableTimeReader payableTime, Work
         var payable = await payableTime.ReadAsync(query, cancellationToken);
         // With a low outlier limit, stated time can lie in a window that has no active time.
         var paid = payable.Seconds.Where(p => p.Value[0] > 0).Select(p => p.Key).ToHashSet();
-        var work = await workloads.ReadAsync(query, withCompletions: true, cancellationToken, paid);
+        var work = await workloads.ReadAsync(query, cancellationToken, paid);
         return (
             work.ConvertAll(p => new PersonPay(
                 p.UserId,

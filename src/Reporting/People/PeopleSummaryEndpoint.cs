@@ -12,19 +12,24 @@ sealed record Workload(
     long TasksSubmitted,
     long TasksJudged,
     long TasksReturned,
-    long TasksReviewed
+    long TasksReviewed,
+    long AnnotationsCompleted,
+    double? AnnotationsPerHour
 )
 {
     internal static Workload Of(IEnumerable<PersonWorkload> people)
     {
         var values = people.Select(p => p.Values).ToList();
+        var (seconds, objects) = (values.Sum(v => (long)v.ActiveTimeS!.Value), values.Sum(v => v.AnnotationsCompleted));
         return new(
             values.Count(v => v.ActiveTimeS > 0),
-            values.Sum(v => (long)v.ActiveTimeS!.Value),
+            seconds,
             values.Sum(v => v.TasksSubmitted),
             values.Sum(v => v.TasksJudged),
             values.Sum(v => v.TasksReturned),
-            values.Sum(v => v.TasksReviewed)
+            values.Sum(v => v.TasksReviewed),
+            objects,
+            seconds >= MetricValues.HourlyActiveSecondsMin ? objects / (seconds / 3600.0) : null
         );
     }
 }
@@ -109,10 +114,8 @@ static class PeopleSummaryEndpoint
             previousQuery = query with { Edges = [before.From, before.To] };
         }
 
-        var current = await workloads.ReadAsync(query, withCompletions: false, cancellationToken);
-        var previous = previousQuery is null
-            ? null
-            : await workloads.ReadAsync(previousQuery, withCompletions: false, cancellationToken);
+        var current = await workloads.ReadAsync(query, cancellationToken);
+        var previous = previousQuery is null ? null : await workloads.ReadAsync(previousQuery, cancellationToken);
         var tasks = await metrics.ReadTaskCompletenessAsync(cancellationToken);
         var starts = query.Edges.Take(bucket is null ? 0 : query.Edges.Count - 1).ToList();
         return TypedResults.Json(

@@ -4,7 +4,7 @@ using Pipeline.Sinks.Names;
 
 namespace Pipeline.Reporting.People;
 
-/// <param name="Values">Holds only active time, submissions, reviews and, on request, completions and outliers.</param>
+/// <param name="Values">Holds only active time, submissions, reviews, completions and outliers.</param>
 /// <param name="ActiveSeconds">The active time in each bucket of the query.</param>
 sealed record PersonWorkload(string UserId, string? UserName, MetricValues Values, long[] ActiveSeconds);
 
@@ -18,7 +18,6 @@ sealed class WorkloadReader(NpgsqlDataSource database, MemberReader members, Nam
     /// <returns>The people who worked in the window, in byte order of their ids.</returns>
     public async Task<List<PersonWorkload>> ReadAsync(
         MetricsQuery query,
-        bool withCompletions,
         CancellationToken cancellationToken,
         IReadOnlySet<string>? alsoInclude = null
     )
@@ -30,7 +29,7 @@ sealed class WorkloadReader(NpgsqlDataSource database, MemberReader members, Nam
             Split = query.UserId is null ? MetricsSplit.User : MetricsSplit.None,
             HasSessions = false,
         };
-        var result = await ExecuteAsync(query, withCompletions, cancellationToken);
+        var result = await ExecuteAsync(query, cancellationToken);
         var people = (
             from part in result.Parts.Union(alsoInclude?.Select(id => query.UserId is null ? id : "") ?? [])
             let id = query.UserId ?? part
@@ -58,11 +57,7 @@ sealed class WorkloadReader(NpgsqlDataSource database, MemberReader members, Nam
     static long[] ActiveSeconds(MetricsResult result, string part, int buckets) =>
         [.. Enumerable.Range(0, buckets).Select(i => (long)result.Time!.GetValueOrDefault((part, i)).ActiveSeconds)];
 
-    async Task<MetricsResult> ExecuteAsync(
-        MetricsQuery query,
-        bool withCompletions,
-        CancellationToken cancellationToken
-    )
+    async Task<MetricsResult> ExecuteAsync(MetricsQuery query, CancellationToken cancellationToken)
     {
         await using var batch = database.CreateBatch();
         batch.BatchCommands.Add(MetricsSql.Known(query));
@@ -70,8 +65,7 @@ sealed class WorkloadReader(NpgsqlDataSource database, MemberReader members, Nam
         var wholeWindow = query with { Edges = [query.Edges[0], query.Edges[^1]] };
         foreach (var statement in TaskMetricsSql.Counts(wholeWindow))
             batch.BatchCommands.Add(statement);
-        if (withCompletions)
-            batch.BatchCommands.Add(Completions(wholeWindow));
+        batch.BatchCommands.Add(Completions(wholeWindow));
         return await MetricsReader.ExecuteAsync(batch, query, cancellationToken);
     }
 

@@ -59,17 +59,17 @@ public sealed class SummaryTests
     public async Task People_of_both_periods_are_compared()
     {
         var answer = await GetAsync($"people/summary?{Week}&compare=previous");
-        // Active users, seconds, submitted, judged, returned and reviewed.
+        // Active users, seconds, submitted, judged, returned, reviewed, objects and objects per hour.
         Assert.Equal(
             [
-                "=emil: 1 900 0 0 0 3 | 0 0 0 0 0 0",
-                "dora: 1 360 7 3 1 0 | 1 180 0 0 0 0",
-                "finn: 0 0 0 0 0 0 | 1 90 0 0 0 0",
+                "=emil: 1 900 0 0 0 3 2 8 | 0 0 0 0 0 0 0 ",
+                "dora: 1 360 7 3 1 0 6 60 | 1 180 0 0 0 0 1 20",
+                "finn: 0 0 0 0 0 0 0  | 1 90 0 0 0 0 1 40",
             ],
             People(answer, p => $"{Values(p.GetProperty("current"))} | {Values(p.GetProperty("previous"))}")
         );
-        Assert.Equal("2 1260 7 3 1 3", Values(answer.Json.GetProperty("total")));
-        Assert.Equal("2 270 0 0 0 0", Values(answer.Json.GetProperty("previous_total")));
+        Assert.Equal($"2 1260 7 3 1 3 8 {8 / 0.35}", Values(answer.Json.GetProperty("total")));
+        Assert.Equal($"2 270 0 0 0 0 2 {2 / 0.075}", Values(answer.Json.GetProperty("previous_total")));
         Assert.Equal("2021-03-14T23:00:00Z 2021-03-21T23:00:00Z", Values(answer.Json.GetProperty("previous_window")));
         Assert.Equal(
             ["dora: Dora"],
