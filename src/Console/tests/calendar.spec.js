@@ -19,7 +19,7 @@ test("the team's zone applies to the open tab and to other viewers, unless their
   for (const day of ['Saturday', 'Monday']) await page.getByLabel(day).check();
   await expectAccessible(page);
   await button(page, 'Save').click();
-  await expect(page.getByText('Monday, Saturday')).toBeVisible();
+  await expect(page.getByText('Monday and Saturday')).toBeVisible();
   await page.getByRole('link', { name: 'People' }).click();
   const zone = page.getByLabel('Time zone');
   await expect(zone).toHaveValue('Asia/Shanghai');

@@ -100,7 +100,7 @@ test("a team's first month, from one admin key to a late review in December", as
   await expect(dialog).toContainText('no verdict yet');
   await button(page, 'Close anyway').click();
   await expect(button(page, 'Reopen')).toBeVisible();
-  await expect(headline(page)).toHaveText('615.00 EUR for November 2025');
+  await expect(headline(page)).toHaveText('€615.00 for November 2025');
 
   const [task] = (await api(key, 'GET', 'projects/label-studio:2/tasks')).tasks;
   const review = {
@@ -121,7 +121,7 @@ test("a team's first month, from one admin key to a late review in December", as
   // A back-dated rate and a merge show their effect first.
   await go(page, 'Rates');
   await addRate(page, '18', { person: 'Person 2' });
-  await expect(dialog.last()).toContainText('-4.00 EUR');
+  await expect(dialog.last()).toContainText('-€4.00');
   await button(page, 'Confirm').click();
   await expect(dialog).toHaveCount(0);
   await showMonth(page, '2025-12');
@@ -129,13 +129,13 @@ test("a team's first month, from one admin key to a late review in December", as
   await page.goto(`/console/person?user=${encodeURIComponent(MARKUP)}`);
   await button(page, 'Same person as…').click();
   await setting(page, 'Same person as').selectOption('Ada');
-  await expect(dialog).toContainText('-15.00 EUR');
+  await expect(dialog).toContainText('-€15.00');
 
   await page.goto(/Ada.*(http[^,"\s]+)/.exec(links)[1]);
   await button(page, 'Accept invitation').click();
   await go(page, 'Continue');
   await showMonth(page, '2025-11');
-  await expect(headline(page)).toHaveText('40.00 EUR for November 2025');
+  await expect(headline(page)).toHaveText('€40.00 for November 2025');
   await expectRows(page, 'Work', [{ Project: 'streets', Work: '2 h', Rate: '20.00 per hour' }]);
   const [file] = await Promise.all([page.waitForEvent('download'), button(page, 'Download XLSX').click()]);
   expect(file.suggestedFilename()).toBe('pay-2025-11-Ada.xlsx');
@@ -143,5 +143,5 @@ test("a team's first month, from one admin key to a late review in December", as
   await open(page, key, 'pay?month=2025-11');
   await button(page, 'Reopen').click();
   await button(page, 'Reopen month').click();
-  await expect(headline(page)).toHaveText('611.50 EUR for November 2025');
+  await expect(headline(page)).toHaveText('€611.50 for November 2025');
 });

@@ -17,7 +17,7 @@ import {
 
 const day = daysAgo => new Date(Date.now() - daysAgo * 86_400_000).toISOString().slice(0, 10);
 const hours = seconds => number(seconds / 3600, 1);
-const returned = work => `${number(work.tasks_returned)} of ${number(work.tasks_judged)}`;
+const returned = work => (work.tasks_judged ? `${number(work.tasks_returned)} of ${number(work.tasks_judged)}` : '–');
 const nameOf = person => person.user_name ?? person.user_id;
 
 test('every number equals that of stats/people, for this period and the one before', async ({ page }) => {
@@ -45,11 +45,10 @@ test('every number equals that of stats/people, for this period and the one befo
     ]) {
       const [value, previous] = [format(person[metric]), format(earlier?.[metric] ?? 0)];
       const [shown, note] = row[label].split('\n');
-      expect([shown, note.split(' from ').at(-1)]).toEqual([value, value === previous ? 'Same as before' : previous]);
+      const comparison = value === previous ? 'Same as before' : previous;
+      expect([shown, note?.split(' from ').at(-1)]).toEqual([value, previous === format(0) ? undefined : comparison]);
     }
-    expect(row.Returned).toBe(
-      `${returned(person)}\n${returned(earlier ?? { tasks_returned: 0, tasks_judged: 0 })} before`,
-    );
+    expect(row.Returned).toBe(returned(person) + (earlier?.tasks_judged ? `\n${returned(earlier)} before` : ''));
   }
 
   const sheet = await api(adminKey, 'GET', `stats/timesheet?from=${from}&to=${to}&tz=${tz}&format=json`);
@@ -112,4 +111,19 @@ test('a key that is bound to a project sees its people, and an annotator has no 
   await expect(stat(page, 'Hours')).toHaveText(hours(total.active_time_s));
   await open(page, await createKey('reader', { user_id: 'sim-user-0001' }), 'people');
   await expect(page.getByRole('heading', { level: 1 })).toHaveText('No access');
+});
+
+test('objects and objects per hour equal those of stats/people', async ({ page }) => {
+  const range = `from=${day(14)}&to=${day(1)}`;
+  const { total, people } = await api(adminKey, 'GET', `stats/people?${range}`);
+  await open(page, adminKey, `people?${range}`);
+  const rows = await readTable(page, 'People');
+  for (const [label, format] of [
+    ['Objects', work => number(work.annotations_completed)],
+    ['Objects per hour', work => number(work.annotations_per_hour || null, 1)],
+  ]) {
+    await expect(stat(page, label)).toHaveText(format(total));
+    const shown = people.map(person => rows.find(row => row.Person === nameOf(person))[label].split('\n')[0]);
+    expect(shown).toEqual(people.map(format));
+  }
 });

@@ -6,6 +6,7 @@ import {
   downloadedText,
   expect,
   expectAccessible,
+  loaded,
   MARKUP,
   number,
   open,
@@ -130,7 +131,9 @@ test("a team lead goes from a project's tasks to a task and its people", async (
   // The reviewer has nothing to fix, although the returned task names them.
   await page.getByRole('link', { name: 'Secret Reviewer' }).first().click();
   await expect(page.getByRole('heading', { level: 1 })).toHaveText('Secret Reviewer');
-  await expect(page.getByText('Nothing is waiting')).toBeVisible();
+  await loaded(page);
+  await expect(page.getByText('Returned and open tasks')).toHaveCount(0);
+  await expect(stat(page, 'Tasks to fix')).toHaveCount(0);
 
   await open(page, team.key, 'person?user=unknown&day=2024-13-45');
   await expect(page.getByText('No work yet')).toBeVisible();
@@ -189,12 +192,12 @@ test("a simulated person's numbers equal the API's", async ({ page }) => {
     ])
       expect(await text(label)).toBe(`${hours((await statistics(`period=${period}`)).active_time_s)} h`);
     const month = await statistics('period=last_month');
-    expect(await Promise.all(['Hours', 'Submitted', 'Returned', 'Reviewed'].map(text))).toEqual([
+    expect(await Promise.all(['Hours', 'Submitted', 'Returned'].map(text))).toEqual([
       hours(month.active_time_s),
       number(month.tasks_submitted),
       `${number(month.tasks_returned)} of ${number(month.tasks_judged)} judged`,
-      number(month.tasks_reviewed),
     ]);
+    expect([month.tasks_reviewed, await stat(page, 'Reviewed').count()]).toEqual([0, 0]);
   }).toPass();
   await expect(stat(page, 'Active')).toHaveText(`${hours(busiest.active_time_s)} h`);
   const timeline = await api(adminKey, 'GET', `stats/users/${user}/timeline?to=${day}&${tz}`);

@@ -24,7 +24,7 @@ const shown = work => ({
   Fixed: number(work.tasks_fixed),
   Returned: number(work.tasks_returned),
   Reviewed: number(work.tasks_reviewed),
-  Annotations: number(work.annotations_completed),
+  Objects: number(work.annotations_completed),
 });
 
 test("the menu opens last month's timesheet, and its totals equal those of stats/people", async ({ page }) => {
@@ -105,6 +105,9 @@ test('an annotator sees their own days, whoever the URL names', async ({ page })
   const days = await api(adminKey, 'GET', `stats/timesheet?${range}&user_id=${user_id}&format=json`);
   await open(page, await createKey('reader', { user_id }), `timesheet?${range}&user=sim-user-0002`);
   expect(days.length).toBeGreaterThan(5);
-  expect(await readTable(page, 'Days')).toMatchObject(days.map(shown));
+  // This person reviews nothing, so that column is left out.
+  const rows = await readTable(page, 'Days');
+  expect(rows[0]).not.toHaveProperty('Reviewed');
+  expect(rows.map(row => ({ ...row, Reviewed: '0' }))).toMatchObject(days.map(shown));
   await expectAccessible(page);
 });

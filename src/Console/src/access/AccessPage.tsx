@@ -3,10 +3,11 @@ import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
 import { can } from '../api/identity';
 import { useAsync, useQuery } from '../api/useQuery';
+import { t } from '../i18n/messages';
 import { listProjects } from '../shell/Filters';
 import { Page } from '../shell/Page';
 import { Card } from '../ui/Card';
-import { personName, projectName } from '../ui/format';
+import { compareText, formatList, personName, projectName } from '../ui/format';
 import { Load } from '../ui/Messages';
 import { GrantList } from './GrantList';
 import { InviteClient, InvitePeople, type Option } from './InviteDialogs';
@@ -39,12 +40,12 @@ export function AccessPage(): VNode {
     return (
       <div class="columns">
         <Card
-          title="Annotators"
-          subtitle="They see their own hours, tasks and pay."
+          title={t('Annotators')}
+          subtitle={t('They see their own hours, tasks and pay.')}
           actions={
             can('pay') && (
               <button type="button" onClick={() => setForm('people')}>
-                Invite people
+                {t('Invite people')}
               </button>
             )
           }
@@ -53,25 +54,27 @@ export function AccessPage(): VNode {
             grants={grants.filter(grant => grant.person_id)}
             nameOf={({ person_id }) => people.get(`${person_id}`) ?? `${person_id}`}
             empty={
-              can('pay') ? 'No annotator has a key or an open invitation.' : 'Inviting people needs the scope pay.'
+              can('pay')
+                ? t('No annotator has a key or an open invitation.')
+                : t('Inviting people needs the scope pay.')
             }
             onChange={list.reload}
           />
         </Card>
         <Card
-          title="Clients"
-          subtitle="They see progress, and nothing about people."
+          title={t('Clients')}
+          subtitle={t('They see progress, and nothing about people.')}
           actions={
             <button type="button" onClick={() => setForm('client')}>
-              Invite a client
+              {t('Invite a client')}
             </button>
           }
         >
           <GrantList
             grants={grants.filter(grant => !grant.person_id)}
             nameOf={grant => grant.name}
-            detailOf={grant => grant.project_ids.map(id => projects.get(id) ?? id).join(', ')}
-            empty="No client has a key or an open invitation."
+            detailOf={grant => formatList(grant.project_ids.map(id => projects.get(id) ?? id))}
+            empty={t('No client has a key or an open invitation.')}
             onChange={list.reload}
           />
         </Card>
@@ -88,7 +91,7 @@ export function AccessPage(): VNode {
   }
 
   return (
-    <Page title="Access" subtitle="Invite annotators and clients with a link that works once.">
+    <Page title={t('Access')} subtitle={t('Invite annotators and clients with a link that works once.')}>
       <Load query={directory}>{names => <Load query={list}>{({ grants }) => content(grants, names)}</Load>}</Load>
       {links && <LinksDialog {...links} onClose={() => setLinks(undefined)} />}
     </Page>
@@ -115,6 +118,6 @@ async function loadDirectory(signal: AbortSignal): Promise<Directory> {
 function distinctNames(options: Option[]): Map<string, string> {
   const counts = new Map<string, number>();
   for (const [, name] of options) counts.set(name, (counts.get(name) ?? 0) + 1);
-  const sorted = options.toSorted(([, a], [, b]) => a.localeCompare(b, 'en', { numeric: true }));
+  const sorted = options.toSorted(([, a], [, b]) => compareText(a, b));
   return new Map(sorted.map(([id, name]) => [id, counts.get(name) === 1 ? name : `${name} (${id})`]));
 }

@@ -1,12 +1,13 @@
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
+import { t } from '../i18n/messages';
 import { Field } from '../ui/Form';
 import './access.css';
 
 export function CopyField({ label, value }: { label: string; value: string }): VNode {
   const input = useRef<HTMLInputElement>(null);
   const [isCopied, setIsCopied] = useState(false);
-  const action = isCopied ? 'Copied' : 'Copy';
+  const action = isCopied ? t('Copied') : t('Copy');
 
   function copy(): void {
     input.current?.select();

@@ -1,8 +1,9 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
+import { t } from '../i18n/messages';
 import { Confirm } from '../ui/Confirm';
-import { formatAgo, formatDate } from '../ui/format';
+import { compareText, formatAgo, formatDate } from '../ui/format';
 import { Badge } from '../ui/Messages';
 import './access.css';
 
@@ -24,23 +25,27 @@ export function GrantList({ grants, nameOf, detailOf, empty, onChange }: GrantLi
     <>
       <ul class="grants">
         {grants
-          .toSorted((a, b) => nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true }))
+          .toSorted((a, b) => compareText(nameOf(a), nameOf(b)))
           .map(grant => (
             <li key={grant.id} class="row spread">
               <div>
                 <p class="row">
                   <bdi class="strong">{nameOf(grant)}</bdi>
                   {grant.state === 'invited' ? (
-                    <Badge tone="accent">Invited</Badge>
+                    <Badge tone="accent">{t('Invited')}</Badge>
                   ) : (
-                    <Badge tone="good">Has access</Badge>
+                    <Badge tone="good">{t('Has access')}</Badge>
                   )}
                 </p>
                 {detailOf && <p>{detailOf(grant)}</p>}
                 <p class="muted small">{describe(grant)}</p>
               </div>
-              <button type="button" aria-label={`Revoke access of ${nameOf(grant)}`} onClick={() => setRevoked(grant)}>
-                Revoke
+              <button
+                type="button"
+                aria-label={t('Revoke access of {name}', { name: nameOf(grant) })}
+                onClick={() => setRevoked(grant)}
+              >
+                {t('Revoke')}
               </button>
             </li>
           ))}
@@ -48,17 +53,20 @@ export function GrantList({ grants, nameOf, detailOf, empty, onChange }: GrantLi
       <RevokeOpen invitations={grants.filter(grant => grant.state === 'invited')} onChange={onChange} />
       {revoked && (
         <Confirm
-          title={`Revoke access of ${nameOf(revoked)}?`}
-          label="Revoke"
+          title={t('Revoke access of {name}?', { name: nameOf(revoked) })}
+          label={t('Revoke')}
           onConfirm={() => revoke([revoked]).finally(onChange)}
           onClose={() => setRevoked(undefined)}
         >
           <p>
-            This {revoked.state === 'invited' ? 'link' : 'key'} stops working within seconds. No work is deleted, and
-            you can send a new invitation at any time.
+            {t(
+              'This {state, select, invited {link} other {key}} stops working within seconds. ' +
+                'No work is deleted, and you can send a new invitation at any time.',
+              { state: revoked.state },
+            )}
           </p>
           {grants.some(({ id, person_id }) => id !== revoked.id && person_id && person_id === revoked.person_id) && (
-            <p>This person's other links and keys keep working until you revoke them too.</p>
+            <p>{t("This person's other links and keys keep working until you revoke them too.")}</p>
           )}
         </Confirm>
       )}
@@ -80,17 +88,17 @@ function RevokeOpen({ invitations, onChange }: { invitations: Grant[]; onChange:
     <>
       {invitations.length > 1 && (
         <button type="button" onClick={() => setIsOpen(true)}>
-          Revoke open invitations
+          {t('Revoke open invitations')}
         </button>
       )}
       {isOpen && (
         <Confirm
-          title="Revoke open invitations?"
-          label="Revoke"
+          title={t('Revoke open invitations?')}
+          label={t('Revoke')}
           onConfirm={() => revokeUnused().finally(onChange)}
           onClose={() => setIsOpen(false)}
         >
-          <p>The unused links in this list stop working. Anyone who has accepted theirs keeps access.</p>
+          <p>{t('The unused links in this list stop working. Anyone who has accepted theirs keeps access.')}</p>
         </Confirm>
       )}
     </>
@@ -103,9 +111,9 @@ async function revoke(grants: Grant[]): Promise<void> {
 
 function describe({ state, expires_at, last_used_at, made_at, made_by }: Grant): string {
   return [
-    state === 'active' && (last_used_at ? `Last used ${formatAgo(last_used_at)}` : 'Never used'),
-    expires_at && `Expires on ${formatDate(expires_at)}`,
-    `Created on ${formatDate(made_at)} by ${made_by}`,
+    state === 'active' && (last_used_at ? t('Last used {when}', { when: formatAgo(last_used_at) }) : t('Never used')),
+    expires_at && t('Expires on {date}', { date: formatDate(expires_at) }),
+    t('Created on {date} by {name}', { date: formatDate(made_at), name: made_by }),
   ]
     .filter(Boolean)
     .join(' · ');

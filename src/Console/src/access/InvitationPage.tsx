@@ -2,6 +2,8 @@ import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { request } from '../api/client';
 import { readCompanySession, readCredential, saveCredential } from '../api/credential';
+import { LanguageSwitch } from '../i18n/LanguageSwitch';
+import { rich, t } from '../i18n/messages';
 import { rootUrl } from '../shell/location';
 import { Brand } from '../shell/Navigation';
 import { Form } from '../ui/Form';
@@ -14,7 +16,7 @@ export function InvitationPage(): VNode {
   const home = `${rootUrl}console/`;
 
   useLayoutEffect(() => {
-    document.title = 'Invitation · Pipeline';
+    document.title = `${t('Invitation')} · Pipeline`;
     // Opening another link in this tab changes only the fragment.
     addEventListener('hashchange', () => location.reload());
   }, []);
@@ -22,7 +24,7 @@ export function InvitationPage(): VNode {
   async function accept(values: Record<string, string>): Promise<void> {
     // Replacing that session would leave it open at the identity provider.
     if (readCompanySession())
-      throw new Error('Sign out of your company account in Pipeline first. Then open this link again.');
+      throw new Error(t('Sign out of your company account in Pipeline first. Then open this link again.'));
     const redeemed = await request('post', '/api/v1/access/redemption', { body: { secret: location.hash.slice(1) } });
     setKey(redeemed.key);
     saveCredential(redeemed.key, 'stay' in values);
@@ -34,32 +36,39 @@ export function InvitationPage(): VNode {
       <Brand />
       {key ? (
         <div class="card stack">
-          <h1>You're signed in</h1>
+          <h1>{t("You're signed in")}</h1>
           <p>
-            Save this key like a password. You need it to sign in again or on another device, and it is shown only once.
+            {t(
+              'Save this key like a password. You need it to sign in again or on another device, and it is ' +
+                'shown only once.',
+            )}
           </p>
-          <CopyField label="Your key" value={key} />
+          <CopyField label={t('Your key')} value={key} />
           <a class="button primary" href={home}>
-            Continue
+            {t('Continue')}
           </a>
         </div>
       ) : (
         <div class="card stack">
-          <h1>You're invited</h1>
-          <p>This link signs you in to Pipeline. It works only once.</p>
+          <h1>{t("You're invited")}</h1>
+          <p>{t('This link signs you in to Pipeline. It works only once.')}</p>
           {readCredential() && (
-            <Banner tone="warn">You're already signed in. Accepting replaces that sign-in and uses up the link.</Banner>
+            <Banner tone="warn">
+              {t("You're already signed in. Accepting replaces that sign-in and uses up the link.")}
+            </Banner>
           )}
-          <Form submitLabel="Accept invitation" onSubmit={accept}>
+          <Form submitLabel={t('Accept invitation')} onSubmit={accept}>
             <label class="row">
-              <input name="stay" type="checkbox" defaultChecked /> Stay signed in on this device
+              <input name="stay" type="checkbox" defaultChecked /> {t('Stay signed in on this device')}
             </label>
           </Form>
           <p class="muted">
-            Already accepted? <a href={home}>Open Pipeline</a>
+            {rich('Already accepted? <link>Open Pipeline</link>', { link: text => <a href={home}>{text}</a> })}
           </p>
         </div>
       )}
+      {/* Switching reloads the page, and the key is shown only once. */}
+      {!key && <LanguageSwitch />}
     </main>
   );
 }

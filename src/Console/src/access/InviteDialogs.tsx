@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { request } from '../api/client';
+import { t } from '../i18n/messages';
 import { Checklist } from '../ui/Checklist';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
@@ -18,7 +19,7 @@ export function InvitePeople({ options, onCreated, onClose }: InviteProps): VNod
   const [selected, setSelected] = useState<string[]>([]);
 
   async function invite(): Promise<void> {
-    if (selected.length === 0) throw new Error('Select at least one person.');
+    if (selected.length === 0) throw new Error(t('Select at least one person.'));
     const links: NewLinks = { invitations: [] };
     for (const [user_id, name] of options.filter(([id]) => selected.includes(id)))
       try {
@@ -29,22 +30,24 @@ export function InvitePeople({ options, onCreated, onClose }: InviteProps): VNod
       } catch (error) {
         if (links.invitations.length === 0) throw error;
         // The links that were created can't be read again, so they must still be shown.
-        links.error = new Error(`${name} and the remaining people weren't invited. ${(error as Error).message}`);
+        links.failure = { name, message: (error as Error).message };
         break;
       }
     onCreated(links);
   }
 
   return (
-    <Dialog title="Invite people" onClose={onClose}>
+    <Dialog title={t('Invite people')} onClose={onClose}>
       {options.length === 0 ? (
         <p>
-          Nobody is left to invite. People appear here once their work arrives. For a second link, open the person's
-          page.
+          {t(
+            'Nobody is left to invite. People appear here once their work arrives. ' +
+              "For a second link, open the person's page.",
+          )}
         </p>
       ) : (
-        <Form submitLabel="Create links" onSubmit={invite} onCancel={onClose}>
-          <Checklist label="People without access" options={options} selected={selected} onChange={setSelected} />
+        <Form submitLabel={t('Create links')} onSubmit={invite} onCancel={onClose}>
+          <Checklist label={t('People without access')} options={options} selected={selected} onChange={setSelected} />
         </Form>
       )}
     </Dialog>
@@ -55,21 +58,21 @@ export function InviteClient({ options, onCreated, onClose }: InviteProps): VNod
   const [selected, setSelected] = useState<string[]>([]);
 
   async function invite({ name = '' }: Record<string, string>): Promise<void> {
-    if (selected.length === 0) throw new Error('Select at least one project.');
+    if (selected.length === 0) throw new Error(t('Select at least one project.'));
     const invitation = await request('post', '/api/v1/access/clients', { body: { name, project_ids: selected } });
     onCreated({ invitations: [{ name, ...invitation }] });
   }
 
   return (
-    <Dialog title="Invite a client" onClose={onClose}>
+    <Dialog title={t('Invite a client')} onClose={onClose}>
       {options.length === 0 ? (
-        <p>There is no project to share yet. Connect your tool or import a file first.</p>
+        <p>{t('There is no project to share yet. Connect your tool or import a file first.')}</p>
       ) : (
-        <Form submitLabel="Create link" onSubmit={invite} onCancel={onClose}>
-          <Field label="Client name" hint="For example, their company. The client sees it too.">
+        <Form submitLabel={t('Create link')} onSubmit={invite} onCancel={onClose}>
+          <Field label={t('Client name')} hint={t('For example, their company. The client sees it too.')}>
             <input name="name" maxLength={128} required />
           </Field>
-          <Checklist label="Projects" options={options} selected={selected} onChange={setSelected} />
+          <Checklist label={t('Projects')} options={options} selected={selected} onChange={setSelected} />
         </Form>
       )}
     </Dialog>

@@ -1,50 +1,64 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
+import { apiText } from '../i18n/apiText';
+import { t } from '../i18n/messages';
 import { rootUrl } from '../shell/location';
 import { Dialog } from '../ui/Dialog';
 import { saveCsv } from '../ui/files';
-import { formatDate } from '../ui/format';
+import { formatDate, sentences } from '../ui/format';
 import { Icon } from '../ui/Icon';
-import { Banner, ErrorMessage } from '../ui/Messages';
+import { Banner } from '../ui/Messages';
 import { CopyField } from './CopyField';
 
 export interface NewLinks {
   invitations: (Schema<'Invitation'> & { name: string })[];
   /** Why further links are missing. */
-  error?: Error;
+  failure?: { name: string; message: string };
 }
 
 const link = (secret: string): string => `${rootUrl}console/invitation#${secret}`;
 
-export function LinksDialog({ invitations, error, onClose }: NewLinks & { onClose: () => void }): VNode {
-  const isOne = invitations.length === 1;
+export function LinksDialog({ invitations, failure, onClose }: NewLinks & { onClose: () => void }): VNode {
+  const count = invitations.length;
   const rows = invitations.map(({ name, grant, secret }) => [name, grant.user_id, link(secret), grant.expires_at]);
   return (
-    <Dialog title={isOne ? 'Send this link' : `Send these ${invitations.length} links`} onClose={onClose}>
-      <ErrorMessage error={error} />
+    <Dialog title={t('{count, plural, one {Send this link} other {Send these # links}}', { count })} onClose={onClose}>
+      {failure && (
+        <Banner tone="bad">
+          {sentences(
+            t("{name} and the remaining people weren't invited.", { name: failure.name }),
+            apiText(failure.message),
+          )}
+        </Banner>
+      )}
       <p>
-        {isOne ? 'The' : 'Each'} link works once, expires on {formatDate(invitations[0]?.grant.expires_at)} and isn't
-        shown again. Send it privately, because anyone who has it can sign in.
+        {t(
+          "{count, plural, one {The link} other {Each link}} works once, expires on {date} and isn't shown " +
+            'again. Send it privately, because anyone who has it can sign in.',
+          { count, date: formatDate(invitations[0]?.grant.expires_at) },
+        )}
       </p>
       {['localhost', '127.0.0.1', '[::1]'].includes(rootUrl.hostname) && (
         <Banner tone="warn">
-          {rootUrl.host} works only on this computer. Replace it with an address that others can reach.
+          {t('{host} works only on this computer. Replace it with an address that others can reach.', {
+            host: rootUrl.host,
+          })}
         </Banner>
       )}
-      {!isOne && (
+      {count > 1 && (
         <button
           type="button"
-          onClick={() => saveCsv([['Person', 'User id', 'Link', 'Expires'], ...rows], 'invitations.csv')}
+          onClick={() => saveCsv([[t('Person'), t('User id'), t('Link'), t('Expires')], ...rows], 'invitations.csv')}
         >
-          <Icon name="download" /> Download all as CSV
+          <Icon name="download" /> {t('Download all as CSV')}
         </button>
       )}
       {invitations.map(({ name, secret }) => (
-        <CopyField key={secret} label={`Link for ${name}`} value={link(secret)} />
+        <CopyField key={secret} label={t('Link for {name}', { name })} value={link(secret)} />
       ))}
       <div class="row">
         <button type="button" class="primary" onClick={onClose}>
-          Done
+          {t('button::Done')}
         </button>
       </div>
     </Dialog>

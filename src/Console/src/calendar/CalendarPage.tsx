@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { request, type Schema } from '../api/client';
 import { me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
+import { t } from '../i18n/messages';
 import { currentUrl, navigate } from '../shell/location';
 import { Page } from '../shell/Page';
 import { Load } from '../ui/Messages';
@@ -33,7 +34,7 @@ export function CalendarPage(): VNode {
   };
 
   return (
-    <Page title="Calendar" subtitle="When your team works. Forecasts and “Needs attention” use it.">
+    <Page title={t('Calendar')} subtitle={t('When your team works. Forecasts and “Needs attention” use it.')}>
       <Load query={query}>
         {calendar => (
           <>

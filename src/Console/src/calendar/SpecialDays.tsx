@@ -1,10 +1,11 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Schema } from '../api/client';
+import { t } from '../i18n/messages';
 import { Card } from '../ui/Card';
 import { Dialog } from '../ui/Dialog';
 import { ActionButton, Field, Form } from '../ui/Form';
-import { addDays, formatCount, formatDate, localDate } from '../ui/format';
+import { addDays, formatDate, localDate } from '../ui/format';
 import { Badge, Empty } from '../ui/Messages';
 import type { CalendarProps } from './CalendarPage';
 
@@ -41,11 +42,15 @@ export function SpecialDays({ calendar, save }: CalendarProps): VNode {
             </p>
           </div>
           <div class="row">
-            <button type="button" aria-label={`Edit ${formatDates(entry)}`} onClick={() => setEdited(entry)}>
-              Edit
+            <button
+              type="button"
+              aria-label={t('Edit {name}', { name: formatDates(entry) })}
+              onClick={() => setEdited(entry)}
+            >
+              {t('Edit')}
             </button>
-            <ActionButton label={`Remove ${formatDates(entry)}`} onClick={() => replace(entry.from)}>
-              Remove
+            <ActionButton label={t('Remove {name}', { name: formatDates(entry) })} onClick={() => replace(entry.from)}>
+              {t('Remove')}
             </ActionButton>
           </div>
         </li>
@@ -55,31 +60,31 @@ export function SpecialDays({ calendar, save }: CalendarProps): VNode {
 
   const add = (
     <button type="button" class="primary" onClick={() => setEdited({})}>
-      Add days
+      {t('Add days')}
     </button>
   );
   return (
     <Card
-      title="Days off and extra working days"
-      subtitle="They apply to the whole team, and don't change pay."
+      title={t('Days off and extra working days')}
+      subtitle={t("They apply to the whole team, and don't change pay.")}
       actions={add}
     >
       {current.length > 0 ? (
         list(current)
       ) : (
-        <Empty title="No days off are planned">
-          Add coming and recent holidays, so that forecasts skip them and they raise no alarm.
+        <Empty title={t('No days off are planned')}>
+          {t('Add coming and recent holidays, so that forecasts skip them and they raise no alarm.')}
         </Empty>
       )}
       {earlier.length > 0 && (
         <details>
-          <summary>{formatCount(earlier.length, 'earlier entry', 'earlier entries')}</summary>
+          <summary>{t('{n, plural, one {# earlier entry} other {# earlier entries}}', { n: earlier.length })}</summary>
           {list(earlier.toReversed())}
         </details>
       )}
       {edited && (
-        <Dialog title={edited.from ? 'Edit days' : 'Add days'} onClose={close}>
-          <Form submitLabel="Save" onSubmit={submit} onCancel={close}>
+        <Dialog title={edited.from ? t('Edit days') : t('Add days')} onClose={close}>
+          <Form submitLabel={t('Save')} onSubmit={submit} onCancel={close}>
             <EntryFields {...edited} />
           </Form>
         </Dialog>
@@ -91,21 +96,21 @@ export function SpecialDays({ calendar, save }: CalendarProps): VNode {
 function EntryFields({ from, to, is_working, name }: Partial<Entry>): VNode {
   return (
     <>
-      <Field label="Kind">
+      <Field label={t('Kind')}>
         <select name="kind">
-          <option value="off">Days off</option>
+          <option value="off">{t('Days off')}</option>
           <option value="working" selected={is_working}>
-            Extra working days
+            {t('Extra working days')}
           </option>
         </select>
       </Field>
-      <Field label="First day">
+      <Field label={t('First day')}>
         <input name="from" type="date" {...DATE_LIMITS} defaultValue={from} required />
       </Field>
-      <Field label="Last day" hint="Leave it empty for a single day.">
+      <Field label={t('Last day')} hint={t('Leave it empty for a single day.')}>
         <input name="to" type="date" {...DATE_LIMITS} defaultValue={to === from ? '' : to} />
       </Field>
-      <Field label="Name" hint="Optional, such as New Year.">
+      <Field label={t('Name')} hint={t('Optional, such as New Year.')}>
         <input name="name" maxLength={100} defaultValue={name ?? ''} />
       </Field>
     </>
@@ -118,5 +123,7 @@ function formatDates({ from, to }: Entry): string {
 
 function formatLength({ from, to, is_working }: Entry): string {
   const days = (Date.parse(to) - Date.parse(from)) / 86_400_000 + 1;
-  return is_working ? formatCount(days, 'extra working day') : `${formatCount(days, 'day')} off`;
+  return is_working
+    ? t('{days, plural, one {# extra working day} other {# extra working days}}', { days })
+    : t('{days, plural, one {# day} other {# days}} off', { days });
 }

@@ -1,14 +1,15 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { getDateTimeFormat, t } from '../i18n/messages';
 import { timeZone } from '../shell/selection';
 import { Card, Properties } from '../ui/Card';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
-import { formatCode } from '../ui/format';
+import { DATE_LOCALE, formatList } from '../ui/format';
 import type { CalendarProps } from './CalendarPage';
 
 const WEEK = ['monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday', 'sunday'];
-const NO_ZONE = "Each viewer's own";
+const NO_ZONE = t("Each viewer's own");
 
 export function WorkingWeek({ calendar: { time_zone, working_weekdays }, save }: CalendarProps): VNode {
   const [isOpen, setIsOpen] = useState(false);
@@ -23,23 +24,26 @@ export function WorkingWeek({ calendar: { time_zone, working_weekdays }, save }:
 
   const change = (
     <button type="button" onClick={() => setIsOpen(true)}>
-      Change
+      {t('verb::Change')}
     </button>
   );
   return (
-    <Card title="Working week" actions={change}>
+    <Card title={t('Working week')} actions={change}>
       <Properties
         entries={[
-          ['Time zone', time_zone?.replaceAll('_', ' ') ?? NO_ZONE],
-          ['Working weekdays', working_weekdays?.map(formatCode).join(', ') ?? "Learned from each project's work"],
+          [t('Time zone'), time_zone?.replaceAll('_', ' ') ?? NO_ZONE],
+          [
+            t('Working weekdays'),
+            working_weekdays ? formatList(working_weekdays.map(formatWeekday)) : t("Learned from each project's work"),
+          ],
         ]}
       />
       {isOpen && (
-        <Dialog title="Working week" onClose={close}>
-          <Form submitLabel="Save" onSubmit={submit} onCancel={close}>
+        <Dialog title={t('Working week')} onClose={close}>
+          <Form submitLabel={t('Save')} onSubmit={submit} onCancel={close}>
             <Field
-              label="Time zone"
-              hint="It decides where days and months start, for everyone and for pay. Without it, pay uses UTC."
+              label={t('Time zone')}
+              hint={t('It decides where days and months start, for everyone and for pay. Without it, pay uses UTC.')}
             >
               <select name="zone">
                 <option value="">{NO_ZONE}</option>
@@ -51,15 +55,15 @@ export function WorkingWeek({ calendar: { time_zone, working_weekdays }, save }:
               </select>
             </Field>
             <fieldset class="weekdays">
-              <legend class="strong">Working weekdays</legend>
+              <legend class="strong">{t('Working weekdays')}</legend>
               {WEEK.map(day => (
                 <label key={day}>
                   <input type="checkbox" name={day} defaultChecked={working_weekdays?.includes(day)} />{' '}
-                  {formatCode(day)}
+                  {formatWeekday(day)}
                 </label>
               ))}
               <p class="muted small">
-                Forecasts expect no work on the other days. Select none to learn them from each project's work.
+                {t("Forecasts expect no work on the other days. Select none to learn them from each project's work.")}
               </p>
             </fieldset>
           </Form>
@@ -67,4 +71,10 @@ export function WorkingWeek({ calendar: { time_zone, working_weekdays }, save }:
       )}
     </Card>
   );
+}
+
+function formatWeekday(day: string): string {
+  // 1 January 2024 was a Monday.
+  const date = Date.UTC(2024, 0, 1 + WEEK.indexOf(day));
+  return getDateTimeFormat(DATE_LOCALE, { weekday: 'long', timeZone: 'UTC' }).format(date);
 }

@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
 import { can } from '../api/identity';
+import { rich, t } from '../i18n/messages';
 import { Incomplete } from '../shell/Incomplete';
 import { Confirm } from '../ui/Confirm';
 import { Dialog } from '../ui/Dialog';
@@ -39,29 +40,38 @@ function Close({ statement, nextMonth, onChange }: ClosingProps): VNode {
   return (
     <>
       <button type="button" class="primary" onClick={() => setIsOpen(true)}>
-        Close month
+        {t('Close month')}
       </button>
       {isOpen && (
-        <Dialog title={`Close ${formatMonth(month)}?`} onClose={() => setIsOpen(false)}>
+        <Dialog title={t('Close {month}?', { month: formatMonth(month) })} onClose={() => setIsOpen(false)}>
           <Form
-            submitLabel={confirm ? 'Close anyway' : 'Close month'}
+            submitLabel={confirm ? t('Close anyway') : t('Close month')}
             onSubmit={close}
             onCancel={() => setIsOpen(false)}
           >
             <p>
-              The statement is frozen at <strong>{formatMoney(total, statement)}</strong>, in the time zone{' '}
-              {statement.time_zone}. Later changes appear as adjustments in {formatMonth(addMonths(month, 1))}. Only an
-              admin can reopen the month.
+              {rich(
+                'The statement is frozen at <b>{total}</b>, in the time zone {zone}. ' +
+                  'Later changes appear as adjustments in {next}. Only an admin can reopen the month.',
+                {
+                  total: formatMoney(total, statement),
+                  zone: statement.time_zone,
+                  next: formatMonth(addMonths(month, 1)),
+                  b: text => <strong>{text}</strong>,
+                },
+              )}
             </p>
             {!nextMonth && (
               <p>
-                This is the first month that you close. It fixes the currency, and earlier months can't be closed
-                afterward.
+                {t(
+                  "This is the first month that you close. It fixes the currency, and earlier months can't be " +
+                    'closed afterward.',
+                )}
               </p>
             )}
-            <Incomplete title="This month may be incomplete" reasons={incomplete_reasons} />
+            <Incomplete title={t('This month may be incomplete')} reasons={incomplete_reasons} />
             {unpriced.length > 0 && (
-              <Banner tone="warn">Some work has no rate. It isn't paid until you add one.</Banner>
+              <Banner tone="warn">{t("Some work has no rate. It isn't paid until you add one.")}</Banner>
             )}
           </Form>
         </Dialog>
@@ -77,18 +87,20 @@ function Reopen({ statement: { month }, onChange }: ClosingProps): VNode {
   return (
     <>
       <button type="button" onClick={() => setIsOpen(true)}>
-        Reopen
+        {t('month::Reopen')}
       </button>
       {isOpen && (
         <Confirm
-          title={`Reopen ${formatMonth(month)}?`}
-          label="Reopen month"
+          title={t('Reopen {month}?', { month: formatMonth(month) })}
+          label={t('Reopen month')}
           onConfirm={reopen}
           onClose={() => setIsOpen(false)}
         >
           <p>
-            The frozen statement is discarded and computed again from today's work and rates. If you have paid it
-            already, leave it closed: corrections then appear in the next month.
+            {t(
+              "The frozen statement is discarded and computed again from today's work and rates. " +
+                'If you have paid it already, leave it closed: corrections then appear in the next month.',
+            )}
           </p>
         </Confirm>
       )}

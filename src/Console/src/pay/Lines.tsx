@@ -1,5 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { Schema } from '../api/client';
+import { rich, t } from '../i18n/messages';
 import { formatNumber, projectName } from '../ui/format';
 import { type Column, Table } from '../ui/Table';
 import { type Currency, formatMoney, formatMonth, formatQuantity, formatRate } from './wording';
@@ -16,31 +17,38 @@ interface LinesProps {
 }
 
 export function payeeName(person: { user_id?: string | null; user_name?: string | null }): string {
-  return person.user_name ?? person.user_id ?? 'Erased people';
+  return person.user_name ?? person.user_id ?? t('Erased people');
 }
 
 /** A table of work, adjustments or unpriced work. Without lines, it shows nothing. */
 export function Lines({ lines, currency, isOnePerson, ...table }: LinesProps): VNode | null {
   const isPriced = lines.some(line => line.rate != null);
   const columns: (Column<Line> | false)[] = [
-    { label: 'Person', value: payeeName, isDownloadOnly: isOnePerson },
-    { label: 'User id', value: line => line.user_id, isDownloadOnly: true },
-    { label: 'Project', value: projectName },
+    { label: t('Person'), value: payeeName, isDownloadOnly: isOnePerson },
+    { label: t('User id'), value: line => line.user_id, isDownloadOnly: true },
+    { label: t('Project'), value: projectName },
     lines.some(line => line.corrects_month) && {
-      label: 'For',
+      label: t('month::For'),
       value: line => line.corrects_month,
-      cell: line => (line.corrects_month ? formatMonth(line.corrects_month) : 'This month'),
+      cell: line => (line.corrects_month ? formatMonth(line.corrects_month) : t('This month')),
     },
-    { label: 'Work', isNumber: true, value: line => line.quantity, cell: formatQuantity },
-    { label: 'Unit', value: line => line.unit, isDownloadOnly: true },
+    {
+      label: t('quantity::Work'),
+      isAnswer: !isPriced || undefined,
+      isNumber: true,
+      value: line => line.quantity,
+      cell: formatQuantity,
+    },
+    { label: t('Unit'), value: line => line.unit, isDownloadOnly: true },
     isPriced && {
-      label: 'Rate',
+      label: t('pay::Rate'),
       isNumber: true,
       value: line => line.rate,
       cell: line => formatRate(line.rate ?? 0, line.unit, currency),
     },
     isPriced && {
-      label: 'Amount',
+      label: t('Amount'),
+      isAnswer: true,
       isNumber: true,
       value: line => line.amount,
       cell: line => <strong>{formatNumber(line.amount, currency.currency_decimals)}</strong>,
@@ -54,14 +62,17 @@ export function Lines({ lines, currency, isOnePerson, ...table }: LinesProps): V
 /** What a change would do to closed months, by month and person. */
 export function Effect({ effect }: { effect: Schema<'PayEffect'> }): VNode {
   return effect.adjustments.length === 0 ? (
-    <p>The pay of closed months doesn't change.</p>
+    <p>{t("The pay of closed months doesn't change.")}</p>
   ) : (
     <>
       <p>
-        The pay of closed months changes by <strong>{formatMoney(effect.total, effect)}</strong>. Their statements stay
-        as they are, and the next open month gets these adjustments.
+        {rich(
+          'The pay of closed months changes by <b>{total}</b>. ' +
+            'Their statements stay as they are, and the next open month gets these adjustments.',
+          { total: formatMoney(effect.total, effect), b: text => <strong>{text}</strong> },
+        )}
       </p>
-      <Lines title="New adjustments" lines={effect.adjustments} currency={effect} pageSize={6} />
+      <Lines title={t('New adjustments')} lines={effect.adjustments} currency={effect} pageSize={6} />
     </>
   );
 }

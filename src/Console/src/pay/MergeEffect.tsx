@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useQuery } from '../api/useQuery';
+import { rich, t } from '../i18n/messages';
 import { Banner, Load } from '../ui/Messages';
 import { Effect, payeeName } from './Lines';
 import { formatRate } from './wording';
@@ -15,13 +16,16 @@ export function MergeEffect({ userId, intoId }: { userId: string; intoId: string
         <>
           {list.rates.some(rate => rate.user_id === userId || rate.user_id === intoId) && (
             <Banner tone="warn">
-              <p class="strong">The kept person's rates apply to the work of both.</p>
+              <p class="strong">{t("The kept person's rates apply to the work of both.")}</p>
               {list.rates
                 .filter(rate => rate.amount != null && (rate.user_id === userId || rate.user_id === intoId))
                 .map(rate => (
                   <p key={JSON.stringify(rate)}>
-                    {rate.user_id === intoId ? 'Applies' : 'No longer applies'}:{' '}
-                    {formatRate(rate.amount ?? 0, rate.unit, list)} for <bdi>{payeeName(rate)}</bdi>
+                    {rich('{applies, select, yes {Applies} other {No longer applies}}: {rate} for <name></name>', {
+                      applies: rate.user_id === intoId ? 'yes' : 'no',
+                      rate: formatRate(rate.amount ?? 0, rate.unit, list),
+                      name: () => <bdi>{payeeName(rate)}</bdi>,
+                    })}
                   </p>
                 ))}
             </Banner>

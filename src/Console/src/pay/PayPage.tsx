@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { download, request, type Schema } from '../api/client';
 import { me } from '../api/identity';
 import { useAsync, useQuery } from '../api/useQuery';
+import { rich, t } from '../i18n/messages';
 import { currentUrl, pageUrl, param, setParams } from '../shell/location';
 import { Page } from '../shell/Page';
 import { ActionButton } from '../ui/Form';
@@ -35,20 +36,20 @@ export function PayPage(): VNode {
 
   return (
     <Page
-      title={user_id ? `Pay of ${statement.data?.people[0]?.user_name ?? user_id}` : 'Pay'}
-      subtitle={statement.data ? `Days and months in ${statement.data.time_zone}` : '\u00A0'}
-      parent={user_id ? { label: 'Everyone', href: currentUrl({ user: null }) } : undefined}
+      title={user_id ? t('Pay of {name}', { name: statement.data?.people[0]?.user_name ?? user_id }) : t('Pay')}
+      subtitle={statement.data ? t('Days and months in {zone}', { zone: statement.data.time_zone }) : '\u00A0'}
+      parent={user_id ? { label: t('Everyone'), href: currentUrl({ user: null }) } : undefined}
       controls={
         statement.data?.currency !== null && (
           <>
             <MonthSelect month={month} thisMonth={thisMonth} months={months.data} />
             {!isOwn && (
               <a class="button" href={pageUrl('rates')}>
-                Rates
+                {t('Rates')}
               </a>
             )}
             <ActionButton onClick={() => download(route, inputFor('xlsx'), `${fileName}.xlsx`)}>
-              <Icon name="download" /> Download XLSX
+              <Icon name="download" /> {t('Download XLSX')}
             </ActionButton>
             {statement.data && months.data && !user_id && (
               <Closing key={month} statement={statement.data} nextMonth={next} onChange={reload} />
@@ -60,8 +61,10 @@ export function PayPage(): VNode {
       <ErrorMessage error={months.error} onRetry={months.reload} />
       {next && next < month && (
         <p>
-          Months are closed in order. <a href={currentUrl({ month: next })}>{formatMonth(next)}</a> is next, and has the
-          adjustments.
+          {rich('Months are closed in order. <link>{month}</link> is next, and has the adjustments.', {
+            month: formatMonth(next),
+            link: text => <a href={currentUrl({ month: next })}>{text}</a>,
+          })}
         </p>
       )}
       <Load query={statement}>
@@ -69,8 +72,12 @@ export function PayPage(): VNode {
           data.currency ? (
             <StatementView statement={data} isOnePerson={isOwn || !!user_id} />
           ) : (
-            <Empty title="No rates yet">
-              <a href={pageUrl('rates')}>Set rates</a> to get a statement for each month.
+            <Empty title={t('No rates yet')}>
+              {isOwn
+                ? t('Your pay appears here once your team lead sets rates.')
+                : rich('<link>Set rates</link> to get a statement for each month.', {
+                    link: text => <a href={pageUrl('rates')}>{text}</a>,
+                  })}
             </Empty>
           )
         }
@@ -92,10 +99,10 @@ function MonthSelect({
   const recent = Array.from({ length: MONTHS_LISTED }, (_, age) => addMonths(thisMonth, -age));
   const options = [...new Set([month, months?.next_month ?? month, ...closed, ...recent])].sort().reverse();
   return (
-    <select aria-label="Month" value={month} onChange={event => setParams({ month: event.currentTarget.value })}>
+    <select aria-label={t('Month')} value={month} onChange={event => setParams({ month: event.currentTarget.value })}>
       {options.map(option => (
         <option key={option} value={option}>
-          {formatMonth(option) + (closed.includes(option) ? ' (closed)' : '')}
+          {closed.includes(option) ? t('{month} (closed)', { month: formatMonth(option) }) : formatMonth(option)}
         </option>
       ))}
     </select>

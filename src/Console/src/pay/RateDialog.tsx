@@ -1,6 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { ApiError, request, type Schema } from '../api/client';
+import { t } from '../i18n/messages';
 import { PersonAndProjectFields } from '../shell/IdFields';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
@@ -26,21 +27,26 @@ export function SetRateDialog({
       body: unit ? { amount: Number(amount), unit } : { amount: null },
     });
   return (
-    <RateChange title="Set a rate" label="Save" send={save} onClose={onClose}>
+    <RateChange title={t('Set a rate')} label={t('Save')} send={save} onClose={onClose}>
       <PersonAndProjectFields initial={initial} isOptional />
-      <Field label="From" hint="Earlier work keeps its rate. A rate with the same first day is replaced.">
+      <Field
+        label={t('rate::From')}
+        hint={t('Earlier work keeps its rate. A rate with the same first day is replaced.')}
+      >
         <input name="start_date" type="date" required min="2000-01-01" defaultValue={initial.start_date} />
       </Field>
-      <Field label="Pay">
+      <Field label={t('verb::Pay')}>
         <select value={unit} onChange={event => setUnit(event.currentTarget.value)}>
-          {Object.entries(UNITS).map(([value, name]) => (
-            <option key={value} value={value}>{`Per ${name}`}</option>
+          {Object.entries(UNITS).map(([value, { label }]) => (
+            <option key={value} value={value}>
+              {label}
+            </option>
           ))}
-          <option value="">End the earlier rate</option>
+          <option value="">{t('End the earlier rate')}</option>
         </select>
       </Field>
       {unit && (
-        <Field label={`Amount in ${currency}`}>
+        <Field label={t('Amount in {currency}', { currency })}>
           <input name="amount" type="number" required min={0} step="any" defaultValue={`${initial.amount ?? ''}`} />
         </Field>
       )}
@@ -57,8 +63,10 @@ export function RemoveRateDialog({ rate, onClose }: DialogProps & { rate: Rate }
   const remove = (_: Values, confirm: boolean): Promise<unknown> =>
     request('delete', '/api/v1/pay/rates', { query: { ...query, confirm } });
   return (
-    <RateChange title="Remove this rate?" label="Remove rate" send={remove} onClose={onClose}>
-      <p>All work is paid as if the rate had never been set. To end it on a certain day, choose Change instead.</p>
+    <RateChange title={t('Remove this rate?')} label={t('Remove rate')} send={remove} onClose={onClose}>
+      <p>
+        {t('All work is paid as if the rate had never been set. To end it on a certain day, choose Change instead.')}
+      </p>
     </RateChange>
   );
 }
@@ -92,9 +100,9 @@ function RateChange({ title, label, send, onClose, children }: RateChangeProps):
         </Form>
       </Dialog>
       {pending && (
-        <Dialog title="This applies to a closed month" isWide onClose={() => setPending(undefined)}>
+        <Dialog title={t('This applies to a closed month')} isWide onClose={() => setPending(undefined)}>
           <Form
-            submitLabel="Confirm"
+            submitLabel={t('Confirm')}
             onSubmit={() => send(pending.values, true).then(onClose)}
             onCancel={() => setPending(undefined)}
           >

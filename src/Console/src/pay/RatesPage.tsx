@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
 import { canManage } from '../api/identity';
 import { useQuery } from '../api/useQuery';
+import { t } from '../i18n/messages';
 import { pageUrl } from '../shell/location';
 import { Page } from '../shell/Page';
 import { Card } from '../ui/Card';
@@ -24,12 +25,12 @@ export function RatesPage(): VNode {
   const rates = useQuery('/api/v1/pay/rates', {});
   const subtitle = rates.data && (
     <>
-      Rates and months start at midnight in {rates.data.time_zone}.{' '}
-      {canManage('team') && <a href={pageUrl('calendar')}>Change the time zone</a>}
+      {t('Rates and months start at midnight in {zone}.', { zone: rates.data.time_zone })}{' '}
+      {canManage('team') && <a href={pageUrl('calendar')}>{t('Change the time zone')}</a>}
     </>
   );
   return (
-    <Page title="Rates" subtitle={subtitle} parent={{ label: 'Pay', href: pageUrl('pay') }}>
+    <Page title={t('Rates')} subtitle={subtitle} parent={{ label: t('Pay'), href: pageUrl('pay') }}>
       <Load query={rates}>
         {list => (
           <>
@@ -47,12 +48,12 @@ function CurrencyForm({ list, onChange }: ListProps): VNode {
     request('put', '/api/v1/pay/currency', { body: { currency } }).then(onChange);
   return (
     <Card
-      title="Currency"
-      subtitle="All rates have one currency. You can change it until you close a month. Amounts aren't converted."
+      title={t('Currency')}
+      subtitle={t("All rates have one currency. You can change it until you close a month. Amounts aren't converted.")}
     >
       <div class="row">
-        <Form submitLabel="Save currency" onSubmit={save}>
-          <Field label="Currency code" hint="Such as EUR, USD or CNY">
+        <Form submitLabel={t('Save currency')} onSubmit={save}>
+          <Field label={t('Currency code')} hint={t('Such as EUR, USD or CNY')}>
             <input name="currency" required maxLength={3} autocomplete="off" defaultValue={list.currency ?? ''} />
           </Field>
         </Form>
@@ -66,33 +67,39 @@ function RateTable({ list, onChange }: ListProps): VNode {
   // A team that has closed nothing yet usually starts by paying the last month.
   const start_date = `${list.next_month ?? addMonths(localDate(Date.now()).slice(0, 7), -1)}-01`;
   const columns: Column<Rate>[] = [
-    { label: 'Person', value: rate => rate.user_name ?? rate.user_id ?? 'Everyone' },
-    { label: 'User id', value: rate => rate.user_id, isDownloadOnly: true },
-    { label: 'Project', value: rate => rate.project_name ?? rate.project_id ?? 'All projects' },
-    { label: 'From', value: rate => rate.start_date, cell: rate => formatDate(rate.start_date, { year: 'numeric' }) },
-    { label: 'Unit', value: rate => rate.unit, isDownloadOnly: true },
+    { label: t('Person'), value: rate => rate.user_name ?? rate.user_id ?? t('Everyone') },
+    { label: t('User id'), value: rate => rate.user_id, isDownloadOnly: true },
+    { label: t('Project'), value: rate => rate.project_name ?? rate.project_id ?? t('All projects') },
     {
-      label: 'Rate',
+      label: t('rate::From'),
+      value: rate => rate.start_date,
+      cell: rate => formatDate(rate.start_date, { year: 'numeric' }),
+    },
+    { label: t('Unit'), value: rate => rate.unit, isDownloadOnly: true },
+    {
+      label: t('pay::Rate'),
+      isAnswer: true,
       value: rate => rate.amount,
       cell: rate => (
         <>
-          {rate.amount == null ? 'Ends' : formatRate(rate.amount, rate.unit, list)}{' '}
-          {rate.merged_into && <Badge>Unused while merged</Badge>}
-          {!rate.has_work && <Badge tone="warn">Matches no work yet</Badge>}
+          {rate.amount == null ? t('rate::Ends') : formatRate(rate.amount, rate.unit, list)}{' '}
+          {rate.merged_into && <Badge>{t('Unused while merged')}</Badge>}
+          {!rate.has_work && <Badge tone="warn">{t('Matches no work yet')}</Badge>}
         </>
       ),
     },
     {
-      label: 'Actions',
+      label: t('Actions'),
+      isActions: true,
       cell: rate => (
         <>
           {!rate.merged_into && (
-            <button type="button" class="quiet" onClick={() => setDialog({ set: { ...rate, start_date: undefined } })}>
-              Change
+            <button type="button" onClick={() => setDialog({ set: { ...rate, start_date: undefined } })}>
+              {t('verb::Change')}
             </button>
           )}
-          <button type="button" class="quiet" onClick={() => setDialog({ remove: rate })}>
-            Remove
+          <button type="button" onClick={() => setDialog({ remove: rate })}>
+            {t('Remove')}
           </button>
         </>
       ),
@@ -107,16 +114,20 @@ function RateTable({ list, onChange }: ListProps): VNode {
   return (
     <>
       <Table
-        title={`Rates in ${list.currency}`}
-        subtitle="The most specific rate applies: a person's in a project, then the person's, the project's, and everyone's."
+        title={t('Rates in {currency}', { currency: list.currency ?? '' })}
+        subtitle={t(
+          "The most specific rate applies: a person's in a project, then the person's, the project's, and " +
+            "everyone's.",
+        )}
         actions={
           <button type="button" class="primary" onClick={() => setDialog({ set: { start_date } })}>
-            Add rate
+            {t('Add rate')}
           </button>
         }
         columns={columns}
         rows={list.rates}
-        empty={<Empty title="No rates yet">Start with a rate for everyone. Then add the exceptions.</Empty>}
+        rowKey={rate => JSON.stringify([rate.user_id, rate.project_id, rate.start_date])}
+        empty={<Empty title={t('No rates yet')}>{t('Start with a rate for everyone. Then add the exceptions.')}</Empty>}
       />
       {dialog.set && <SetRateDialog initial={dialog.set} currency={list.currency ?? ''} onClose={close} />}
       {dialog.remove && <RemoveRateDialog rate={dialog.remove} onClose={close} />}

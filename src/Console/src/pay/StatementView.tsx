@@ -1,10 +1,11 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
 import { canManage, me } from '../api/identity';
+import { t } from '../i18n/messages';
 import { Incomplete } from '../shell/Incomplete';
 import { currentUrl, pageUrl } from '../shell/location';
 import { timeZone } from '../shell/selection';
-import { formatCount, formatDate, formatNumber } from '../ui/format';
+import { formatDate, formatNumber, sentences } from '../ui/format';
 import { Badge, Banner, Empty } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 import { Lines, payeeName } from './Lines';
@@ -20,47 +21,64 @@ export function StatementView({ statement, isOnePerson }: { statement: Statement
   const shared = { currency: statement, isOnePerson };
   return (
     <>
-      <Banner tone={closed_at ? 'good' : 'accent'} title={`${formatMoney(total, statement)} for ${formatMonth(month)}`}>
-        {closed_at
-          ? `Closed on ${formatDate(closed_at)}. This statement no longer changes.`
-          : 'The month is open, so this can still change.'}
-        {adjustments.length > 0 &&
-          ` It includes ${formatMoney(+adjusted.toFixed(3) || 0, statement)} for earlier months.`}
+      <Banner
+        tone={closed_at ? 'good' : 'accent'}
+        title={t('{total} for {month}', { total: formatMoney(total, statement), month: formatMonth(month) })}
+      >
+        {sentences(
+          closed_at
+            ? t('Closed on {date}. This statement no longer changes.', { date: formatDate(closed_at) })
+            : t('The month is open, so this can still change.'),
+          adjustments.length > 0 &&
+            t('It includes {amount} for earlier months.', {
+              amount: formatMoney(+adjusted.toFixed(3) || 0, statement),
+            }),
+        )}
       </Banner>
-      <Incomplete title="This month may be incomplete" reasons={statement.incomplete_reasons} />
+      <Incomplete title={t('This month may be incomplete')} reasons={statement.incomplete_reasons} />
       {!closed_at && !me.time_zone && timeZone() !== 'UTC' && canManage('team') && (
         <Banner tone="warn">
-          This month is cut at midnight UTC, so its hours can differ from your timesheet.{' '}
-          <a href={pageUrl('calendar')}>Set the team's time zone</a>
+          {t('This month is cut at midnight UTC, so its hours can differ from your timesheet.')}{' '}
+          <a href={pageUrl('calendar')}>{t("Set the team's time zone")}</a>
         </Banner>
       )}
       {negative > 0 && (
         <Banner tone="warn">
-          {isOnePerson
-            ? 'The total is negative'
-            : `${formatCount(negative, 'person has', 'people have')} a negative total`}
-          , because an earlier month paid too much. It isn't carried forward to the next month.
+          {sentences(
+            isOnePerson
+              ? t('The total is negative, because an earlier month paid too much.')
+              : t(
+                  '{n, plural, one {# person has} other {# people have}} a negative total, because an earlier ' +
+                    'month paid too much.',
+                  { n: negative },
+                ),
+            t("It isn't carried forward to the next month."),
+          )}
         </Banner>
       )}
       <Lines
-        title="Work without a rate"
-        subtitle={<>It isn't in the total. {canManage('pay') && <a href={pageUrl('rates')}>Add a rate</a>}</>}
+        title={t('Work without a rate')}
+        subtitle={
+          <>
+            {t("It isn't in the total.")} {canManage('pay') && <a href={pageUrl('rates')}>{t('Add a rate')}</a>}
+          </>
+        }
         lines={unpriced}
         pageSize={5}
         {...shared}
       />
       {!isOnePerson && people.length > 0 && (
-        <Table title="Totals by person" columns={personColumns(statement)} rows={people} empty={null} />
+        <Table title={t('Totals by person')} columns={personColumns(statement)} rows={people} empty={null} />
       )}
       <Lines
-        title="Adjustments"
-        subtitle="Work, reviews or rates that changed after their month was closed."
+        title={t('Adjustments')}
+        subtitle={t('Work, reviews or rates that changed after their month was closed.')}
         lines={adjustments}
         {...shared}
       />
-      <Lines title="Work" lines={lines.filter(line => !line.corrects_month)} {...shared} />
+      <Lines title={t('statement::Work')} lines={lines.filter(line => !line.corrects_month)} {...shared} />
       {lines.length + unpriced.length === 0 && (
-        <Empty title="Nothing to pay in this month">Choose another month.</Empty>
+        <Empty title={t('Nothing to pay in this month')}>{t('Choose another month.')}</Empty>
       )}
     </>
   );
@@ -69,7 +87,7 @@ export function StatementView({ statement, isOnePerson }: { statement: Statement
 function personColumns({ currency_decimals, people }: Statement): Column<Schema<'StatementPerson'>>[] {
   return [
     {
-      label: 'Person',
+      label: t('Person'),
       wraps: true,
       value: payeeName,
       cell: person =>
@@ -81,21 +99,22 @@ function personColumns({ currency_decimals, people }: Statement): Column<Schema<
           payeeName(person)
         ),
     },
-    { label: 'User id', value: person => person.user_id, isDownloadOnly: true },
+    { label: t('User id'), value: person => person.user_id, isDownloadOnly: true },
     {
-      label: 'Adjustments',
+      label: t('Adjustments'),
       isNumber: true,
       isDownloadOnly: people.every(person => person.adjustments === 0),
       value: person => person.adjustments,
       cell: person => formatNumber(person.adjustments || null, currency_decimals),
     },
     {
-      label: 'Total',
+      label: t('Total'),
+      isAnswer: true,
       isNumber: true,
       value: person => person.total,
       cell: person => (
         <>
-          {person.is_negative && <Badge tone="warn">Overpaid</Badge>}{' '}
+          {person.is_negative && <Badge tone="warn">{t('Overpaid')}</Badge>}{' '}
           <strong>{formatNumber(person.total, currency_decimals)}</strong>
         </>
       ),

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { t } from '../i18n/messages';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import { personName } from '../ui/format';
@@ -22,9 +23,9 @@ export function EditDialog({ person, onSaved, onClose }: EditProps): VNode {
   }
 
   return (
-    <Dialog title={`Edit ${personName(person)}`} onClose={onClose}>
-      <Form submitLabel="Save" onSubmit={save} onCancel={onClose}>
-        <Field label="Name" hint="Without a name, lists show the id.">
+    <Dialog title={t('Edit {name}', { name: personName(person) })} onClose={onClose}>
+      <Form submitLabel={t('Save')} onSubmit={save} onCancel={onClose}>
+        <Field label={t('person::Name')} hint={t('Without a name, lists show the id.')}>
           <input
             name="name"
             maxLength={200}
@@ -33,7 +34,7 @@ export function EditDialog({ person, onSaved, onClose }: EditProps): VNode {
             placeholder={person.user_id}
           />
         </Field>
-        <Field label="Team or vendor" hint="You can filter People and Timesheet by it.">
+        <Field label={t('Team or vendor')} hint={t('You can filter People and Timesheet by it.')}>
           <input name="team" maxLength={128} list="teams" defaultValue={person.team ?? ''} />
         </Field>
         <datalist id="teams">

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import type { Schema } from '../api/client';
+import { t } from '../i18n/messages';
 import { PersonLink } from '../shell/links';
 import { pageUrl } from '../shell/location';
 import { Card } from '../ui/Card';
@@ -13,10 +14,13 @@ import { NoPeople } from './search';
 
 export const HEATMAP_DAYS_MAX = 92;
 
-const TITLE = 'Hours by day';
+const TITLE = t('Hours by day');
 const PAGE_SIZE = 25;
 const LEVELS = 5;
+/** This many dates fit side by side on a phone. */
+const TICKS_MAX = 5;
 const MONTH_ONLY = { day: undefined, year: undefined };
+const WEEKDAY_ONLY = { ...MONTH_ONLY, month: undefined, weekday: 'narrow' } as const;
 const MOVES: Record<string, [rows: number, columns: number]> = {
   ArrowUp: [-1, 0],
   ArrowDown: [1, 0],
@@ -26,49 +30,64 @@ const MOVES: Record<string, [rows: number, columns: number]> = {
 
 export function Heatmap({ dates, people }: { dates: string[]; people: Schema<'PersonComparison'>[] }): VNode {
   const [limit, setLimit] = useState(PAGE_SIZE);
-  const scroller = useRef<HTMLDivElement>(null);
-  // Where not all days fit, the latest matter most.
-  useLayoutEffect(() => scroller.current?.scrollTo(scroller.current.scrollWidth, 0), []);
   if (dates.length === 0 || people.length === 0)
     return (
       <Card title={TITLE}>
         {dates.length > 0 ? (
           <NoPeople isSearch />
         ) : (
-          <Empty title="This period is too long">Choose at most {HEATMAP_DAYS_MAX} days to see each day.</Empty>
+          <Empty title={t('This period is too long')}>
+            {t('Choose at most {n, number} days to see each day.', { n: HEATMAP_DAYS_MAX })}
+          </Empty>
         )}
       </Card>
     );
 
   const shown = people.slice(0, limit);
   const longest = Math.max(1, ...shown.map(p => Math.max(...p.active_time_by_date_s)));
-  const days = dates.map(date => ({
+  const firstMonday = dates.findIndex(isMonday);
+  const daysPerTick = 7 * Math.ceil(dates.length / 7 / TICKS_MAX);
+  const days = dates.map((date, index) => ({
     date,
     label: formatDate(date, { weekday: 'short' }),
-    class: new Date(date).getUTCDay() === 1 ? 'week-start' : undefined,
+    class: index > 0 && isMonday(date) ? 'week-start' : undefined,
+    // A date near the end would stick out of the card.
+    hasTick: index % daysPerTick === firstMonday && index <= dates.length * (1 - 1 / TICKS_MAX),
   }));
 
   function save(): void {
     const rows = people.map(p => [personName(p), p.user_id, ...p.active_time_by_date_s.map(s => s / 3600)]);
-    saveCsv([['Person', 'User id', ...dates], ...rows], 'hours-by-day.csv');
+    saveCsv([[t('Person'), t('User id'), ...dates], ...rows], 'hours-by-day.csv');
   }
 
   const download = (
-    <button type="button" class="quiet" aria-label={`Download ${TITLE} as CSV`} onClick={save}>
+    <button type="button" class="quiet" aria-label={t('Download {title} as CSV', { title: TITLE })} onClick={save}>
       <Icon name="download" /> CSV
     </button>
   );
   return (
-    <Card title={TITLE} subtitle="Select a day to see its timeline. Arrow keys move between days." actions={download}>
-      <div class="heatmap" ref={scroller}>
+    <Card
+      title={TITLE}
+      subtitle={t('Select a day to see its timeline. Arrow keys move between days.')}
+      actions={download}
+    >
+      <div class="heatmap">
         <table aria-label={TITLE} onKeyDown={moveFocus}>
           <thead>
             <tr>
-              <th scope="col">Person</th>
+              <th scope="col">{t('Person')}</th>
               {days.map(day => (
                 <th key={day.date} scope="col" class={day.class} title={day.label}>
-                  <div>{day.date.endsWith('-01') ? formatDate(day.date, MONTH_ONLY) : day.label[0]}</div>
-                  {Number(day.date.slice(8))}
+                  <span class="visually-hidden">{day.label}</span>
+                  <div class="heat-day" aria-hidden="true">
+                    <div>{formatDate(day.date, day.date.endsWith('-01') ? MONTH_ONLY : WEEKDAY_ONLY)}</div>
+                    {Number(day.date.slice(8))}
+                  </div>
+                  {day.hasTick && (
+                    <div class="heat-tick" aria-hidden="true">
+                      {formatDate(day.date, { year: undefined })}
+                    </div>
+                  )}
                 </th>
               ))}
             </tr>
@@ -81,7 +100,11 @@ export function Heatmap({ dates, people }: { dates: string[]; people: Schema<'Pe
                 </th>
                 {days.map((day, index) => {
                   const seconds = person.active_time_by_date_s[index] ?? 0;
-                  const label = `${personName(person)}, ${day.label}: ${formatHours(seconds, 2)} h`;
+                  const label = t('{name}, {day}: {hours} h', {
+                    name: personName(person),
+                    day: day.label,
+                    hours: formatHours(seconds, 2),
+                  });
                   return (
                     <td key={day.date} class={day.class}>
                       <a
@@ -103,18 +126,18 @@ export function Heatmap({ dates, people }: { dates: string[]; people: Schema<'Pe
       </div>
       <div class="row spread muted">
         <div class="heat-legend small">
-          0 h
+          {t('{n} h', { n: formatNumber(0) })}
           {Array.from({ length: LEVELS + 1 }, (_, level) => (
             <span key={level} class="heat" data-level={level} />
           ))}
-          {`${formatHours(longest)} h`}
+          {t('{n} h', { n: formatHours(longest) })}
           <Definition label={TITLE} metric="active_time_s" />
         </div>
         {people.length > limit && (
           <div class="row">
-            {`Showing ${formatNumber(limit)} of ${formatNumber(people.length)}`}
+            {t('Showing {limit, number} of {count, number}', { limit, count: people.length })}
             <button type="button" onClick={() => setLimit(limit + PAGE_SIZE)}>
-              Show more
+              {t('Show more')}
             </button>
           </div>
         )}
@@ -123,10 +146,14 @@ export function Heatmap({ dates, people }: { dates: string[]; people: Schema<'Pe
   );
 }
 
+function isMonday(date: string): boolean {
+  return new Date(date).getUTCDay() === 1;
+}
+
 /** Only the names are tab stops, because hundreds of days would be in the way. */
 function moveFocus(event: KeyboardEvent): void {
   const move = MOVES[event.key];
-  const cell = (event.target as Element).closest<HTMLTableCellElement>('td, th');
+  const cell = (event.target as Element).closest<HTMLTableCellElement>('tr > *');
   if (!move || !cell || event.altKey) return;
   event.preventDefault();
   const row = cell.closest('table')?.rows[(cell.parentElement as HTMLTableRowElement).rowIndex + move[0]];

@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Schema } from '../api/client';
 import { useAsync, useQuery } from '../api/useQuery';
+import { t } from '../i18n/messages';
 import { PersonLink } from '../shell/links';
 import { pageUrl } from '../shell/location';
 import { Page } from '../shell/Page';
@@ -30,36 +31,41 @@ export function ManagePeoplePage(): VNode {
     </button>
   );
   const pairColumns: Column<Schema<'MergeSuggestion'>>[] = [
-    { label: 'Person', wraps: true, value: pair => nameAndId(pair.person) },
-    { label: 'May be', wraps: true, value: pair => nameAndId(pair.into) },
+    { label: t('Person'), wraps: true, value: pair => nameAndId(pair.person) },
+    { label: t('May be'), wraps: true, value: pair => nameAndId(pair.into) },
     {
-      label: 'Actions',
+      label: t('Actions'),
       isActions: true,
       cell: ({ person, into }) =>
-        opener('Review', person, <MergeDialog person={person} suggested={into} onMerged={reload} onClose={close} />),
+        opener(
+          t('suggestion::Review'),
+          person,
+          <MergeDialog person={person} suggested={into} onMerged={reload} onClose={close} />,
+        ),
     },
   ];
   const columns: Column<Profile>[] = [
-    { label: 'Person', value: personName, cell: p => <PersonLink id={p.user_id} name={p.user_name} /> },
-    { label: 'Team', value: p => p.team },
-    { label: 'Ids', wraps: true, value: p => [p, ...p.merged_ids].map(id => id.user_id).join(', ') },
-    { label: 'Status', value: p => (p.archived ? 'Archived' : 'Current') },
+    { label: t('Person'), value: personName, cell: p => <PersonLink id={p.user_id} name={p.user_name} /> },
+    { label: t('Team'), value: p => p.team },
+    { label: t('Ids'), wraps: true, value: p => [p, ...p.merged_ids].map(id => id.user_id).join(', ') },
+    { label: t('Status'), isAnswer: true, value: p => (p.archived ? t('Archived') : t('person::Current')) },
     {
-      label: 'Actions',
+      label: t('Actions'),
       isActions: true,
-      cell: p => opener('Edit', p, <EditDialog person={p} onSaved={reload} onClose={close} />),
+      cell: p => opener(t('Edit'), p, <EditDialog person={p} onSaved={reload} onClose={close} />),
     },
   ];
   return (
-    <Page title="Manage people" parent={{ label: 'People', href: pageUrl('people') }}>
+    <Page title={t('Manage people')} parent={{ label: t('People'), href: pageUrl('people') }}>
       <Load query={similar}>
         {({ suggestions }) =>
           suggestions.length > 0 && (
             <Table
-              title="Similar names"
-              subtitle="Merge those who are one person with two ids."
+              title={t('Similar names')}
+              subtitle={t('Merge those who are one person with two ids.')}
               columns={pairColumns}
               rows={suggestions}
+              rowKey={pair => JSON.stringify([pair.person.user_id, pair.into.user_id])}
               pageSize={5}
               empty={null}
             />
@@ -69,12 +75,15 @@ export function ManagePeoplePage(): VNode {
       <Load query={people}>
         {all => (
           <Table
-            title="Everyone"
-            subtitle="Choose a person to merge or archive them."
+            title={t('Everyone')}
+            subtitle={t('Choose a person to merge or archive them.')}
             actions={all.length > 0 && <PersonSearch />}
             columns={columns}
             rows={matchingPeople(all)}
-            empty={<Empty title="No people found">People appear here when their first work is stored.</Empty>}
+            rowKey={p => p.user_id}
+            empty={
+              <Empty title={t('No people found')}>{t('People appear here when their first work is stored.')}</Empty>
+            }
           />
         )}
       </Load>

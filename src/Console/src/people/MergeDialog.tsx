@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { request } from '../api/client';
 import { canManage } from '../api/identity';
 import { useAsync, useQuery } from '../api/useQuery';
+import { t } from '../i18n/messages';
 import { MergeEffect } from '../pay/MergeEffect';
 import { Properties } from '../ui/Card';
 import { Dialog } from '../ui/Dialog';
@@ -33,8 +34,8 @@ export function MergeDialog({ person, suggested, onMerged, onClose }: MergeProps
   }
 
   return (
-    <Dialog title={`Merge ${personName(person)}`} isWide onClose={onClose}>
-      <Form submitLabel="Merge" onSubmit={merge} onCancel={onClose}>
+    <Dialog title={t('Merge {name}', { name: personName(person) })} isWide onClose={onClose}>
+      <Form submitLabel={t('Merge')} onSubmit={merge} onCancel={onClose}>
         {!suggested && <OtherPerson person={person} selected={other} onSelect={setOther} />}
         {merged && kept && <Preview merged={merged} kept={kept} onSwap={() => setIsSwapped(!isSwapped)} />}
       </Form>
@@ -67,18 +68,18 @@ function OtherPerson({ person, selected, onSelect }: OtherPersonProps): VNode {
     );
   return (
     <>
-      <Field label="Same person as">
+      <Field label={t('Same person as')}>
         <select
           required
           value={selected?.user_id ?? ''}
           onChange={e => onSelect(others.find(p => p.user_id === e.currentTarget.value))}
         >
-          <option value="">Choose a person</option>
+          <option value="">{t('Choose a person')}</option>
           {group(
-            'Similar names',
+            t('Similar names'),
             others.filter(p => similarIds?.includes(p.user_id)),
           )}
-          {group('Everyone', others)}
+          {group(t('Everyone'), others)}
         </select>
       </Field>
       <ErrorMessage error={everyone.error} onRetry={everyone.reload} />
@@ -93,20 +94,22 @@ function Preview({ merged, kept, onSwap }: { merged: Profile; kept: Profile; onS
     <>
       <Properties
         entries={[
-          ['Keep the name, team and rates of', describe(kept)],
-          ['Add the work of', describe(merged)],
+          [t('Keep the name, team and rates of'), describe(kept)],
+          [t('Add the work of'), describe(merged)],
         ]}
       />
       <div>
         <button type="button" onClick={onSwap}>
-          Keep the other one
+          {t('Keep the other one')}
         </button>
       </div>
       {canManage('pay') && <MergeEffect userId={merged.user_id} intoId={kept.user_id} />}
-      {kept.archived && <Banner tone="warn">The kept person is archived, and will stay archived.</Banner>}
+      {kept.archived && <Banner tone="warn">{t('The kept person is archived, and will stay archived.')}</Banner>}
       <p class="muted">
-        Overlapping time counts once. A key or an erasure for either id covers both. You can undo the merge on the
-        person's page.
+        {t(
+          'Overlapping time counts once. A key or an erasure for either id covers both. ' +
+            "You can undo the merge on the person's page.",
+        )}
       </p>
     </>
   );

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
+import { t } from '../i18n/messages';
 import { param, setParams } from '../shell/location';
 
 export function useTeams(): string[] {
@@ -15,8 +16,8 @@ export function TeamFilter(): VNode | null {
   const teams = new Set([...useTeams(), ...(selected ? [selected] : [])]);
   if (teams.size === 0) return null;
   return (
-    <select aria-label="Team" value={selected ?? ''} onChange={e => setParams({ team: e.currentTarget.value })}>
-      <option value="">All teams</option>
+    <select aria-label={t('Team')} value={selected ?? ''} onChange={e => setParams({ team: e.currentTarget.value })}>
+      <option value="">{t('All teams')}</option>
       {[...teams].map(team => (
         <option key={team} value={team}>
           {team}

@@ -1,5 +1,6 @@
 // The search for a person, shared by the People and Timesheet pages. Its text lives in the URL.
 import type { VNode } from 'preact';
+import { t } from '../i18n/messages';
 import { currentUrl, navigate, param } from '../shell/location';
 import { Empty } from '../ui/Messages';
 
@@ -7,8 +8,8 @@ export function PersonSearch(): VNode {
   return (
     <input
       type="search"
-      aria-label="Find a person"
-      placeholder="Find a person"
+      aria-label={t('Find a person')}
+      placeholder={t('Find a person')}
       value={param('name') ?? ''}
       onInput={e => navigate(currentUrl({ name: e.currentTarget.value }), { replace: true })}
     />
@@ -26,10 +27,12 @@ export function matchingPeople<Person extends { user_id: string; user_name?: str
 
 export function NoPeople({ isSearch }: { isSearch: boolean }): VNode {
   return isSearch ? (
-    <Empty title="Nobody with this name worked in this period">Check the spelling, or choose another period.</Empty>
+    <Empty title={t('Nobody with this name worked in this period')}>
+      {t('Check the spelling, or choose another period.')}
+    </Empty>
   ) : (
-    <Empty title="No work in this period">
-      Choose another period or project. Work appears here once a tool sends its events or a file is imported.
+    <Empty title={t('No work in this period')}>
+      {t('Choose another period or project. Work appears here once a tool sends its events or a file is imported.')}
     </Empty>
   );
 }

@@ -1,13 +1,12 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
 import { useQuery } from '../api/useQuery';
+import { rich, t } from '../i18n/messages';
 import { pageUrl, param, setParams } from '../shell/location';
 import { rangeParams, selectedProject, timeZone } from '../shell/selection';
 import { Card } from '../ui/Card';
 import {
   addDays,
-  formatCode,
-  formatCount,
   formatDate,
   formatDuration,
   formatHourCount,
@@ -26,14 +25,17 @@ type Interval = Schema<'TimelineInterval'>;
 const HOUR_MS = 3_600_000;
 const STEPS_MAX = 5;
 
+const kindOf = ({ kind }: Interval): string => (kind === 'pause' ? t('time::Pause') : t('time::Active'));
+
 const COLUMNS: Column<Interval>[] = [
-  { label: 'From', value: i => i.start, cell: i => formatTime(i.start, true) },
-  { label: 'To', value: i => i.end, cell: i => formatTime(i.end, true) },
-  { label: 'Counted as', value: i => formatCode(i.kind) },
+  { label: t('time::From'), value: i => i.start, cell: i => formatTime(i.start, true) },
+  { label: t('time::To'), value: i => i.end, cell: i => formatTime(i.end, true) },
+  { label: t('Counted as'), value: kindOf },
   {
-    label: 'Minutes',
-    definition: 'The length of the interval. Time is measured in steps of 10 seconds.',
+    label: t('Minutes'),
+    definition: t('The length of the interval. Time is measured in steps of 10 seconds.'),
     isNumber: true,
+    isAnswer: true,
     value: i => i.duration_s / 60,
     cell: i => formatNumber(i.duration_s / 60, 1),
   },
@@ -56,26 +58,31 @@ export function DayTimeline({ userId, lastEventAt, refreshMs }: DayProps): VNode
   return (
     <div class="person-card">
       <Card
-        title={day === today ? 'Today' : formatDate(day, { weekday: 'long', month: 'long' })}
+        title={day === today ? t('Today') : formatDate(day, { weekday: 'long', month: 'long' })}
         subtitle={
           <>
-            Active time and pauses ·{' '}
-            <a href={pageUrl('timesheet', { user: userId, ...rangeParams(day, day) })}>Is work missing?</a>
+            {timeline.data?.known_times?.intervals.length !== 0 && `${t('Active time and pauses')} · `}
+            <a href={pageUrl('timesheet', { user: userId, ...rangeParams(day, day) })}>{t('Is work missing?')}</a>
           </>
         }
         actions={
           <>
-            <button type="button" aria-label="Previous day" onClick={() => show(addDays(day, -1))}>
+            <button type="button" aria-label={t('Previous day')} onClick={() => show(addDays(day, -1))}>
               <Icon name="back" />
             </button>
             <input
               type="date"
-              aria-label="Day"
+              aria-label={t('Day')}
               value={day}
               max={today}
               onChange={({ currentTarget: { value } }) => validDate(value) && show(value)}
             />
-            <button type="button" aria-label="Next day" disabled={day >= today} onClick={() => show(addDays(day, 1))}>
+            <button
+              type="button"
+              aria-label={t('Next day')}
+              disabled={day >= today}
+              onClick={() => show(addDays(day, 1))}
+            >
               <Icon name="next" />
             </button>
           </>
@@ -94,8 +101,12 @@ function Day({ timeline }: { timeline: Schema<'UserTimeline'> }): VNode {
   return (
     <>
       <Banner tone="neutral">
-        <strong>{time_unknown_s ? formatHourCount(time_unknown_s / 3600) : 'Work'} without a time of day.</strong> This
-        was imported or entered with only a date, so its start, end and pauses are unknown.
+        <p class="strong">
+          {time_unknown_s
+            ? t('{hours} without a time of day.', { hours: formatHourCount(time_unknown_s / 3600) })
+            : t('Work without a time of day.')}
+        </p>
+        {t('This was imported or entered with only a date, so its start, end and pauses are unknown.')}
       </Banner>
       {known_times.intervals.length > 0 && <MeasuredDay timeline={{ ...timeline, ...known_times }} />}
     </>
@@ -105,7 +116,8 @@ function Day({ timeline }: { timeline: Schema<'UserTimeline'> }): VNode {
 function MeasuredDay({ timeline }: { timeline: Schema<'UserTimeline'> }): VNode {
   const { intervals, gap_s } = timeline;
   const [first, last] = [intervals[0], intervals.at(-1)];
-  if (!first || !last) return <Empty title="No active time on this day">Choose another day with the arrows.</Empty>;
+  if (!first || !last)
+    return <Empty title={t('No active time on this day')}>{t('Choose another day with the arrows.')}</Empty>;
 
   // Hours are counted from the day's start, because some zones are offset by 30 or 45 minutes.
   const midnight = Date.parse(timeline.window.from ?? first.start);
@@ -116,36 +128,42 @@ function MeasuredDay({ timeline }: { timeline: Schema<'UserTimeline'> }): VNode 
   const ticks = Array.from({ length: steps + 1 }, (_, i) => midnight + (firstHour + i * step) * HOUR_MS);
   const percent = (hours: number): string => `${(100 * hours) / (steps * step)}%`;
   const range = ({ start, end }: { start: string; end: string }): string => `${formatTime(start)} – ${formatTime(end)}`;
-  const rule = `A gap of more than ${gap_s} seconds between actions is a pause. Shorter gaps count as active time.`;
+  const rule = t(
+    'A gap of more than {seconds, number} seconds between actions is a pause. ' + 'Shorter gaps count as active time.',
+    { seconds: gap_s },
+  );
 
   return (
     <>
       <Stats>
-        <Stat label="Active" metric="active_time_s" value={`${formatHours(timeline.active_time_s)} h`} />
         <Stat
-          label="Pauses"
-          definition={rule}
-          value={
-            <>
-              {formatHours(timeline.pause_time_s)} h
-              <span class="muted small"> in {formatCount(timeline.pauses, 'pause')}</span>
-            </>
-          }
+          label={t('time::Active')}
+          metric="active_time_s"
+          value={t('{n} h', { n: formatHours(timeline.active_time_s) })}
         />
         <Stat
-          label="First and last activity"
-          definition="The start of the day's first active interval and the end of its last one."
+          label={t('Pauses')}
+          definition={rule}
+          value={rich('{hours} h<small> in {count, plural, one {# pause} other {# pauses}}</small>', {
+            hours: formatHours(timeline.pause_time_s),
+            count: timeline.pauses,
+            small: text => <span class="muted small">{text}</span>,
+          })}
+        />
+        <Stat
+          label={t('First and last activity')}
+          definition={t("The start of the day's first active interval and the end of its last one.")}
           value={range({ start: first.start, end: last.end })}
         />
       </Stats>
-      <div role="img" aria-label="Timeline of the day. The list below has the same intervals.">
+      <div role="img" aria-label={t('Timeline of the day. The list below has the same intervals.')}>
         <div class="day-track">
           {intervals.map(interval => (
             <span
               key={interval.start}
               class={`day-${interval.kind}`}
               style={{ left: percent(hourOf(interval.start) - firstHour), width: percent(interval.duration_s / 3600) }}
-              title={`${formatCode(interval.kind)} ${range(interval)} (${formatDuration(interval.duration_s)})`}
+              title={`${kindOf(interval)} ${range(interval)} (${formatDuration(interval.duration_s)})`}
             />
           ))}
         </div>
@@ -156,11 +174,11 @@ function MeasuredDay({ timeline }: { timeline: Schema<'UserTimeline'> }): VNode 
         </div>
       </div>
       <p class="day-legend muted small">
-        <span class="day-active" /> Active <span class="day-pause" /> Pause. {rule}
+        <span class="day-active" /> {t('time::Active')} <span class="day-pause" /> {t('time::Pause')} · {rule}
       </p>
       <details>
-        <summary>Show every interval</summary>
-        <Table title="Intervals" columns={COLUMNS} rows={intervals} empty={null} />
+        <summary>{t('Show every interval')}</summary>
+        <Table title={t('Intervals')} columns={COLUMNS} rows={intervals} empty={null} />
       </details>
     </>
   );

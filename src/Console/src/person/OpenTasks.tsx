@@ -1,44 +1,59 @@
 import type { VNode } from 'preact';
 import { download, type Schema } from '../api/client';
 import { canSeeTeam } from '../api/identity';
+import { t } from '../i18n/messages';
 import { PersonLink, ProjectLink, TaskLink } from '../shell/links';
 import { selectedProject } from '../shell/selection';
 import { StateBadge, waitingColumn } from '../tasks/taskParts';
-import { projectName } from '../ui/format';
+import { NONE, projectName } from '../ui/format';
 import { Empty } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 
 export function OpenTasks({ list }: { list: Schema<'OpenTaskList'> }): VNode {
   const { tasks, user_id } = list;
   const columns: Column<Schema<'OpenTask'>>[] = [
-    { label: 'Task', value: t => t.task_id, cell: t => <TaskLink projectId={t.project_id} id={t.task_id} /> },
     {
-      label: 'State',
-      value: t => t.state,
-      cell: t => <StateBadge state={t.state === 'in_work' && t.returned_at ? 'in_rework' : t.state} />,
+      label: t('Task'),
+      value: task => task.task_id,
+      cell: task => <TaskLink projectId={task.project_id} id={task.task_id} />,
     },
-    { label: 'Project', value: projectName, cell: t => <ProjectLink id={t.project_id} name={t.project_name} /> },
     {
-      label: 'Returned by',
-      value: t => t.returned_by_name ?? t.returned_by,
-      cell: t => <PersonLink id={t.returned_by} name={t.returned_by_name} />,
-      isDownloadOnly: !canSeeTeam(),
+      label: t('State'),
+      isAnswer: true,
+      value: task => task.state,
+      cell: task => <StateBadge state={task.state === 'in_work' && task.returned_at ? 'in_rework' : task.state} />,
     },
-    { label: 'Comment', value: t => t.comment, wraps: true, isDownloadOnly: !tasks.some(t => t.comment) },
+    {
+      label: t('Project'),
+      value: projectName,
+      cell: task => <ProjectLink id={task.project_id} name={task.project_name} />,
+    },
+    {
+      label: t('Returned by'),
+      value: task => task.returned_by_name ?? task.returned_by,
+      cell: task => (task.returned_by ? <PersonLink id={task.returned_by} name={task.returned_by_name} /> : NONE),
+      isDownloadOnly: !canSeeTeam() || !tasks.some(task => task.returned_by),
+    },
+    {
+      label: t('Comment'),
+      value: task => task.comment,
+      wraps: true,
+      isDownloadOnly: !tasks.some(task => task.comment),
+    },
     waitingColumn(),
   ];
   const query = { project_id: selectedProject(), format: 'csv', bom: true };
   return (
     <Table
-      title="Returned and open tasks"
+      title={t('Returned and open tasks')}
       columns={columns}
       rows={tasks}
       pageSize={5}
       onDownload={() => download('/api/v1/users/{user_id}/open-tasks', { path: { user_id }, query }, 'open-tasks.csv')}
-      empty={<Empty title="Nothing is waiting">Pick the next task in the annotation tool.</Empty>}
+      empty={<Empty title={t('Nothing is waiting')}>{t('Pick the next task in the annotation tool.')}</Empty>}
       footer={
         tasks.length < list.returned + list.in_work + list.to_do && (
-          <p class="muted">There are more tasks. The CSV file has all of them.</p>
+          <p class="muted">{t('There are more tasks. The CSV file has all of them.')}</p>
         )
       }
     />

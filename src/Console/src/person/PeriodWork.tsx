@@ -1,75 +1,84 @@
-import type { VNode } from 'preact';
+import type { ComponentChildren, VNode } from 'preact';
+import { TrendChart } from '../analyses/TrendChart';
 import type { Schema } from '../api/client';
 import { useQuery } from '../api/useQuery';
+import { rich, t } from '../i18n/messages';
+import { formatPeriods, isSupplied } from '../people/periods';
 import { pageUrl } from '../shell/location';
 import { PERIODS, selectedProject, selectedWindow } from '../shell/selection';
 import { Card } from '../ui/Card';
-import { Chart } from '../ui/Chart';
-import { formatHours, formatNumber, formatWindow, localDate } from '../ui/format';
+import { formatHours, formatNumber, localDate, NONE } from '../ui/format';
 import { Empty, Load } from '../ui/Messages';
 import { Change, Stat, Stats } from '../ui/Stat';
 
 const METRICS = [
-  ['Hours', 'active_time_s', formatHours],
-  ['Submitted', 'tasks_submitted', formatNumber],
-  ['Returned', 'tasks_returned', formatNumber],
-  ['Reviewed', 'tasks_reviewed', formatNumber],
+  [t('Hours'), 'active_time_s', formatHours],
+  [t('Submitted'), 'tasks_submitted', formatNumber],
+  [t('Returned'), 'tasks_returned', formatNumber],
+  [t('Reviewed'), 'tasks_reviewed', formatNumber],
 ] as const;
 
 /** The selected period beside the previous one, and its hours by day. */
 export function PeriodWork({ summary }: { summary: Schema<'UserSummary'> }): VNode {
-  const { user_id, current, previous, previous_window } = summary;
+  const { user_id, current, previous } = summary;
   const selected = selectedWindow();
   const query = { ...selected, project_id: selectedProject(), bucket: 'day' };
   const days = useQuery('/api/v1/events/stats/{user_id}', { path: { user_id }, query });
-  const comparison = previous_window ? `, compared with ${formatWindow(previous_window)}` : '';
+  const metrics = METRICS.filter(([, metric]) =>
+    isSupplied(metric === 'tasks_returned' ? 'tasks_judged' : metric, current, previous),
+  );
   return (
     <div class="person-card">
       <Card
-        title={PERIODS[selected.period ?? ''] ?? 'Selected period'}
-        subtitle={formatWindow(summary.window) + comparison}
+        title={PERIODS[selected.period ?? ''] ?? t('Selected period')}
+        subtitle={formatPeriods(summary, previous)}
         actions={
           <a class="button" href={pageUrl('timesheet', { user: user_id, period: selected.period })}>
-            Open timesheet
+            {t('Open timesheet')}
           </a>
         }
       >
-        <Stats>
-          {METRICS.map(([label, metric, format]) => (
-            <Stat
-              key={metric}
-              label={label}
-              metric={metric}
-              value={
-                <>
-                  {format(current[metric])}
-                  {metric === 'tasks_returned' && (
-                    <span class="muted small"> of {formatNumber(current.tasks_judged)} judged</span>
-                  )}
-                </>
-              }
-              note={
-                previous && <Change current={current[metric] ?? 0} previous={previous[metric] ?? 0} format={format} />
-              }
-            />
-          ))}
-        </Stats>
+        {metrics.length > 0 && (
+          <Stats>
+            {metrics.map(([label, metric, format]) => (
+              <Stat
+                key={metric}
+                label={label}
+                metric={metric}
+                value={metric === 'tasks_returned' ? returned(current) : format(current[metric])}
+                note={
+                  previous && <Change current={current[metric] ?? 0} previous={previous[metric] ?? 0} format={format} />
+                }
+              />
+            ))}
+          </Stats>
+        )}
         {current.active_time_s ? (
           <Load query={days}>{({ series }) => series && series.length > 1 && <HoursChart days={series} />}</Load>
         ) : (
-          <Empty title="No active time in this period">Choose another period at the top of the page.</Empty>
+          <Empty title={t('No active time in this period')}>{t('Choose another period at the top of the page.')}</Empty>
         )}
       </Card>
     </div>
   );
 }
 
+function returned({ tasks_returned, tasks_judged }: Schema<'MetricValues'>): ComponentChildren {
+  if (!tasks_judged) return NONE;
+  return rich('{returned, number}<small> of {judged, number} judged</small>', {
+    returned: tasks_returned,
+    judged: tasks_judged,
+    small: text => <span class="muted small">{text}</span>,
+  });
+}
+
 function HoursChart({ days }: { days: Schema<'BucketStatistics'>[] }): VNode {
   return (
-    <Chart
-      description="Hours by day. The timesheet has each day's payable hours as a table."
+    <TrendChart
+      measure="total"
+      description={t("Hours by day. The timesheet has each day's payable hours as a table.")}
       dates={days.map(day => localDate(day.start))}
-      series={[{ label: 'Hours by day', kind: 'bars', values: days.map(day => (day.active_time_s ?? 0) / 3600) }]}
+      series={{ label: t('Hours by day'), kind: 'bars', values: days.map(day => (day.active_time_s ?? 0) / 3600) }}
       format={hours => formatNumber(hours, 2)}
     />
   );

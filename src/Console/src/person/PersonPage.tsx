@@ -1,35 +1,39 @@
-import type { VNode } from 'preact';
+import { Fragment, type VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { PersonAccess } from '../access/PersonAccess';
 import type { Schema } from '../api/client';
-import { canManage, canSeeTeam, me } from '../api/identity';
+import { canManage, canManageAccess, canSeeTeam, me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
+import { rich, t } from '../i18n/messages';
 import { Filters } from '../shell/Filters';
+import { lazy } from '../shell/lazy';
 import { pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import { periodParams, selectedProject, selectedWindow } from '../shell/selection';
-import { formatDateTime, formatHours, formatLatest, formatNumber } from '../ui/format';
+import { formatDateTime, formatLatest } from '../ui/format';
 import { Banner, Empty, Load } from '../ui/Messages';
-import { Stat, Stats } from '../ui/Stat';
 import { DayTimeline } from './DayTimeline';
 import { OpenTasks } from './OpenTasks';
 import { PeriodWork } from './PeriodWork';
-import { ProfileCard } from './ProfileCard';
+import { getsReviews, RecentWork } from './RecentWork';
 import './person.css';
 
 const REFRESH_MS = 20_000;
+
+const Efficiency = lazy(async () => (await import('../efficiency/Efficiency')).Efficiency);
+const PersonAccess = lazy(async () => (await import('../access/PersonAccess')).PersonAccess);
+const ProfileCard = lazy(async () => (await import('./ProfileCard')).ProfileCard);
 
 export function PersonPage(): VNode {
   const userId = param('user') ?? me.user_id;
   const isMe = userId === me.user_id;
   if (userId && (isMe || canSeeTeam())) return <Person key={userId} userId={userId} isMe={isMe} />;
   return (
-    <Page title="Person">
+    <Page title={t('Person')}>
       {userId ? (
-        <Empty title="Your key shows only your own work">Choose My work from the menu.</Empty>
+        <Empty title={t('Your key shows only your own work')}>{t('Choose My work from the menu.')}</Empty>
       ) : (
-        <Empty title="No person is selected">
-          Choose someone under <a href={pageUrl('people')}>People</a>.
+        <Empty title={t('No person is selected')}>
+          {rich('Choose someone under <link>People</link>.', { link: text => <a href={pageUrl('people')}>{text}</a> })}
         </Empty>
       )}
     </Page>
@@ -51,41 +55,44 @@ function Person({ userId, isMe }: { userId: string; isMe: boolean }): VNode {
     tasks.reload();
     setChanges(changes + 1);
   };
-  const openTasks = <Load query={tasks}>{list => <OpenTasks list={list} />}</Load>;
 
   function content(data: Schema<'UserSummary'>): VNode {
+    const openTasks = (
+      <Load query={tasks}>{list => (list.tasks.length > 0 || getsReviews(data)) && <OpenTasks list={list} />}</Load>
+    );
     if (!data.last_event_at)
       return (
         <>
-          <Empty title={project_id ? 'No work in this project yet' : 'No work yet'}>
-            Hours appear a few seconds after the annotation tool sends events for the user id <bdi>{userId}</bdi>. If
-            work is missing, check the id and the project, or{' '}
-            <a href={pageUrl('timesheet', { user: userId, ...periodParams('last_7_days') })}>
-              see whether it is waiting to be stored
-            </a>
-            .
+          <Empty title={project_id ? t('No work in this project yet') : t('No work yet')}>
+            {rich(
+              'Hours appear a few seconds after the annotation tool sends events for the user id <id></id>. ' +
+                'If work is missing, check the id and the project, or <link>see whether it is waiting to be ' +
+                'stored</link>.',
+              {
+                id: () => <bdi>{userId}</bdi>,
+                link: text => (
+                  <a href={pageUrl('timesheet', { user: userId, ...periodParams('last_7_days') })}>{text}</a>
+                ),
+              },
+            )}
           </Empty>
-          {tasks.data?.tasks.length !== 0 && openTasks}
+          {openTasks}
         </>
       );
     const day = <DayTimeline key={changes} userId={userId} refreshMs={REFRESH_MS} lastEventAt={data.last_event_at} />;
-    const period = <PeriodWork summary={data} />;
+    const period = (
+      <Fragment key={`period-${changes}`}>
+        <PeriodWork summary={data} />
+        <Efficiency userId={userId} />
+      </Fragment>
+    );
     return (
       <>
-        <Stats>
-          <Hours label="Today" values={data.today} />
-          <Hours label="This week" values={data.this_week} />
-          <Hours label="This month" values={data.this_month} />
-          <Stat
-            label="Tasks to fix"
-            definition="Tasks that a reviewer returned and that nobody has resumed yet."
-            value={formatNumber(tasks.data?.returned)}
-            note={tasks.data && `${formatNumber(tasks.data.in_work)} in work · ${formatNumber(tasks.data.to_do)} to do`}
-          />
-        </Stats>
         {data.tasks_complete_to && (
           <Banner tone="warn">
-            Task numbers are still being computed. They are complete up to {formatDateTime(data.tasks_complete_to)}.
+            {t('Task numbers are still being computed. They are complete up to {time}.', {
+              time: formatDateTime(data.tasks_complete_to),
+            })}
           </Banner>
         )}
         {/* A link to a day is about that day. Otherwise, annotators come for their tasks and leads for the period. */}
@@ -99,33 +106,22 @@ function Person({ userId, isMe }: { userId: string; isMe: boolean }): VNode {
 
   return (
     <Page
-      title={isMe ? 'My work' : summary.data ? name : 'Person'}
-      parent={isMe ? undefined : { label: 'People', href: pageUrl('people') }}
+      title={isMe ? t('My work') : summary.data ? name : t('Person')}
+      parent={isMe ? undefined : { label: t('People'), href: pageUrl('people') }}
       subtitle={
         lastEventAt && (
           <span title={isTimeUnknown ? undefined : formatDateTime(lastEventAt)}>
-            {isMe && <bdi>{`${name} · `}</bdi>}Last event {formatLatest(lastEventAt, isTimeUnknown)}
+            {isMe && <bdi>{`${name} · `}</bdi>}
+            {t('Last event {when}', { when: formatLatest(lastEventAt, isTimeUnknown) })}
           </span>
         )
       }
       controls={<Filters />}
     >
+      {summary.data?.last_event_at && <RecentWork summary={summary.data} tasks={tasks.data} />}
       {canManage('team') && <ProfileCard userId={userId} onChange={reload} />}
       <Load query={summary}>{content}</Load>
-      {summary.data && <PersonAccess key={`access-${changes}`} userId={userId} name={name} />}
+      {summary.data && canManageAccess() && <PersonAccess key={`access-${changes}`} userId={userId} name={name} />}
     </Page>
-  );
-}
-
-function Hours({ label, values }: { label: string; values: Schema<'MetricValues'> }): VNode {
-  const reviewed = values.tasks_reviewed ? ` · ${formatNumber(values.tasks_reviewed)} reviewed` : '';
-  return (
-    <Stat
-      label={label}
-      definition="Hours of active time, and the tasks submitted and reviewed. Weeks start on Monday."
-      metric="active_time_s"
-      value={`${formatHours(values.active_time_s)} h`}
-      note={`${formatNumber(values.tasks_submitted)} submitted${reviewed}`}
-    />
   );
 }

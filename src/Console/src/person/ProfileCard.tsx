@@ -2,14 +2,17 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, request, type Schema } from '../api/client';
 import { useQuery } from '../api/useQuery';
+import { rich, t } from '../i18n/messages';
 import { EditDialog } from '../people/EditDialog';
-import { MergeDialog } from '../people/MergeDialog';
 import { changeProfile, nameAndId } from '../people/profiles';
+import { lazy } from '../shell/lazy';
 import { currentUrl, navigate } from '../shell/location';
 import { Card } from '../ui/Card';
 import { Confirm } from '../ui/Confirm';
 import { ActionButton } from '../ui/Form';
 import { Badge, Load } from '../ui/Messages';
+
+const MergeDialog = lazy(async () => (await import('../people/MergeDialog')).MergeDialog);
 
 /** A person's team and ids, for a lead who may change them. */
 export function ProfileCard({ userId, onChange }: { userId: string; onChange: () => void }): VNode | null {
@@ -32,10 +35,11 @@ export function ProfileCard({ userId, onChange }: { userId: string; onChange: ()
     const undo = (): Promise<void> =>
       request('delete', '/api/v1/team/merges/{user_id}', { path: { user_id: id.user_id } }).then(reload);
     setDialog(
-      <Confirm title="Undo the merge?" label="Undo merge" onConfirm={undo} onClose={close}>
+      <Confirm title={t('Undo the merge?')} label={t('Undo merge')} onConfirm={undo} onClose={close}>
         <p>
-          <bdi class="strong">{nameAndId(id)}</bdi> becomes a separate person again, with their own work, name, team and
-          rates.
+          {rich('<name></name> becomes a separate person again, with their own work, name, team and rates.', {
+            name: () => <bdi class="strong">{nameAndId(id)}</bdi>,
+          })}
         </p>
       </Confirm>,
     );
@@ -46,11 +50,11 @@ export function ProfileCard({ userId, onChange }: { userId: string; onChange: ()
     <Load query={profile}>
       {person => (
         <Card
-          title="Profile"
+          title={t('Profile')}
           subtitle={
             <>
-              Id <bdi>{person.user_id}</bdi> · <bdi>{person.team ?? 'No team'}</bdi>{' '}
-              {person.archived && <Badge tone="warn">Archived</Badge>}
+              {rich('Id <id></id>', { id: () => <bdi>{person.user_id}</bdi> })} ·{' '}
+              <bdi>{person.team ?? t('No team')}</bdi> {person.archived && <Badge tone="warn">{t('Archived')}</Badge>}
             </>
           }
           actions={
@@ -59,16 +63,16 @@ export function ProfileCard({ userId, onChange }: { userId: string; onChange: ()
                 type="button"
                 onClick={() => setDialog(<EditDialog person={person} onSaved={reload} onClose={close} />)}
               >
-                Edit
+                {t('Edit')}
               </button>
               <button
                 type="button"
                 onClick={() => setDialog(<MergeDialog person={person} onMerged={reload} onClose={close} />)}
               >
-                Same person as…
+                {t('Same person as…')}
               </button>
               <ActionButton onClick={() => changeProfile(person, { archived: !person.archived }).then(profile.reload)}>
-                {person.archived ? 'Restore' : 'Archive'}
+                {person.archived ? t('Restore') : t('Archive')}
               </ActionButton>
             </>
           }
@@ -76,10 +80,14 @@ export function ProfileCard({ userId, onChange }: { userId: string; onChange: ()
           {person.merged_ids.map(id => (
             <div key={id.user_id} class="row spread">
               <span>
-                Includes the work of <bdi class="strong">{nameAndId(id)}</bdi>
+                {rich('Includes the work of <name></name>', { name: () => <bdi class="strong">{nameAndId(id)}</bdi> })}
               </span>
-              <button type="button" aria-label={`Undo merge of ${id.user_id}`} onClick={() => confirmUndo(id)}>
-                Undo merge
+              <button
+                type="button"
+                aria-label={t('Undo merge of {id}', { id: id.user_id })}
+                onClick={() => confirmUndo(id)}
+              >
+                {t('Undo merge')}
               </button>
             </div>
           ))}

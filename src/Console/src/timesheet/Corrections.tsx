@@ -3,11 +3,13 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Schema } from '../api/client';
 import { useLiveQuery } from '../api/useLiveQuery';
+import { apiText } from '../i18n/apiText';
+import { rich, t } from '../i18n/messages';
 import { DAY, HOURS, OBJECTS, PROJECT, rowButton } from '../imports/columns';
 import { EntryDialog, ReasonField, saveEntry } from '../imports/EntryDialog';
 import { UncountedWork } from '../imports/UncountedWork';
 import { Confirm } from '../ui/Confirm';
-import { formatCount, formatDate, formatHourCount, localDate } from '../ui/format';
+import { formatDate, formatHourCount, localDate } from '../ui/format';
 import { Load } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 
@@ -23,9 +25,15 @@ export interface WorkFilter {
 type Entry = Schema<'ImportEntry'>;
 
 const originOf = ({ reason, where, file, source }: Entry): string =>
-  reason ? `Entry: ${reason}` : `${where} of ${file ?? source}`;
+  reason ? t('Entry: {reason}', { reason }) : t('{where} of {file}', { where: apiText(where), file: file ?? source });
 
-const COLUMNS: Column<Entry>[] = [DAY, HOURS, OBJECTS, PROJECT, { label: 'From', wraps: true, value: originOf }];
+const columnsFor = (entries: Entry[]): Column<Entry>[] => [
+  DAY,
+  { ...HOURS, isAnswer: true },
+  { ...OBJECTS, isDownloadOnly: !entries.some(entry => entry.objects) },
+  PROJECT,
+  { label: t('origin::From'), wraps: true, value: originOf },
+];
 
 export function AddEntry({ filter }: { filter: WorkFilter }): VNode {
   const [isOpen, setIsOpen] = useState(false);
@@ -33,11 +41,11 @@ export function AddEntry({ filter }: { filter: WorkFilter }): VNode {
   return (
     <>
       <button type="button" onClick={() => setIsOpen(true)}>
-        Add entry
+        {t('Add entry')}
       </button>
       {isOpen && (
-        <EntryDialog title="Add an entry" initial={{ ...filter, date }} onClose={() => setIsOpen(false)}>
-          <p class="muted">For work that no tool or file has, such as training. It adds to the day's hours.</p>
+        <EntryDialog title={t('Add an entry')} initial={{ ...filter, date }} onClose={() => setIsOpen(false)}>
+          <p class="muted">{t("For work that no tool or file has, such as training. It adds to the day's hours.")}</p>
         </EntryDialog>
       )}
     </>
@@ -64,22 +72,32 @@ export function Entries({ filter }: { filter: WorkFilter }): VNode {
   function buttons(entry: Entry): VNode[] {
     const { id: replaces, user_id, project_id, date } = entry;
     const origin = originOf(entry);
-    const work = `${formatHourCount(entry.hours)} and ${formatCount(entry.objects, 'object')} on ${formatDate(date)}`;
+    const work = { hours: formatHourCount(entry.hours), objects: entry.objects, date: formatDate(date) };
     const remove = ({ reason = '' }): Promise<unknown> =>
       saveEntry({ user_id, project_id, date, hours: 0, reason, replaces });
     return [
-      rowButton('Correct', origin, () =>
+      rowButton(t('verb::Correct'), origin, () =>
         setDialog(
-          <EntryDialog title={`Correct ${origin}`} initial={{ ...entry, replaces }} onClose={close}>
-            <p class="muted">This entry replaces the row, with its {work}. Any task status stays.</p>
+          <EntryDialog title={t('Correct {origin}', { origin })} initial={{ ...entry, replaces }} onClose={close}>
+            <p class="muted">
+              {t(
+                'This entry replaces the row, with its {hours} and {objects, plural, one {# object} other {# ' +
+                  'objects}} on {date}. Any task status stays.',
+                work,
+              )}
+            </p>
           </EntryDialog>,
         ),
       ),
-      rowButton('Remove', origin, () =>
+      rowButton(t('Remove'), origin, () =>
         setDialog(
-          <Confirm title={`Remove ${origin}?`} label="Remove" onConfirm={remove} onClose={close}>
+          <Confirm title={t('Remove {origin}?', { origin })} label={t('Remove')} onConfirm={remove} onClose={close}>
             <p>
-              This takes back <strong>{work}</strong>. The day's other work stays.
+              {rich(
+                'This takes back <b>{hours} and {objects, plural, one {# object} other {# objects}} on {date}</b>. ' +
+                  "The day's other work stays.",
+                { ...work, b: text => <strong>{text}</strong> },
+              )}
             </p>
             <ReasonField />
           </Confirm>,
@@ -94,10 +112,11 @@ export function Entries({ filter }: { filter: WorkFilter }): VNode {
         {({ entries, is_truncated }) =>
           entries.length > 0 && (
             <Table
-              title="Imported rows and entries"
-              subtitle={is_truncated && 'There is more. Choose a shorter period to see it all.'}
-              columns={[...COLUMNS, { label: 'Actions', isActions: true, cell: buttons }]}
+              title={t('Imported rows and entries')}
+              subtitle={is_truncated && t('There is more. Choose a shorter period to see it all.')}
+              columns={[...columnsFor(entries), { label: t('Actions'), isActions: true, cell: buttons }]}
               rows={entries}
+              rowKey={entry => entry.id}
               pageSize={31}
               empty={null}
             />

@@ -1,5 +1,6 @@
 import type { TargetedEvent, VNode } from 'preact';
 import { canManage } from '../api/identity';
+import { t } from '../i18n/messages';
 import { UNITS, type Unit } from '../pay/wording';
 import { currentUrl, navigate, pageUrl, param } from '../shell/location';
 import './timesheet.css';
@@ -24,7 +25,7 @@ export function PayForm(): VNode {
   return (
     <div class="row pay-form">
       <label class="row">
-        Rate
+        {t('pay::Rate')}
         <input
           name="rate"
           type="number"
@@ -35,16 +36,16 @@ export function PayForm(): VNode {
           onInput={apply}
         />
       </label>
-      <select name="pay_by" aria-label="Pay by" value={selectedPay().pay_by} onChange={apply}>
-        {Object.entries(UNITS).map(([value, label]) => (
+      <select name="pay_by" aria-label={t('Pay by')} value={selectedPay().pay_by} onChange={apply}>
+        {Object.entries(UNITS).map(([value, { label }]) => (
           <option key={value} value={value}>
-            {`per ${label}`}
+            {label}
           </option>
         ))}
       </select>
       {canManage('pay') && (
         <span class="muted">
-          An estimate for everyone shown. <a href={pageUrl('pay')}>Use stored rates</a>
+          {t('An estimate for everyone shown.')} <a href={pageUrl('pay')}>{t('Use stored rates')}</a>
         </span>
       )}
     </div>

@@ -1,0 +1,58 @@
+import type { VNode } from 'preact';
+import type { Schema } from '../api/client';
+import { t } from '../i18n/messages';
+import { isSupplied } from '../people/periods';
+import { formatHours, formatNumber } from '../ui/format';
+import { Stat, Stats } from '../ui/Stat';
+
+type Summary = Schema<'UserSummary'>;
+
+const PERIODS = [
+  [t('Today'), 'today'],
+  [t('This week'), 'this_week'],
+  [t('This month'), 'this_month'],
+] as const;
+
+/** Whether this person's submissions get verdicts, so that "nothing to fix" is worth saying. */
+export function getsReviews({ this_week, this_month, current, previous }: Summary): boolean {
+  return isSupplied('tasks_judged', this_week, this_month, current, previous);
+}
+
+/** The page's headline numbers, which don't depend on the selected period. */
+export function RecentWork({ summary, tasks }: { summary: Summary; tasks?: Schema<'OpenTaskList'> }): VNode {
+  return (
+    <Stats>
+      {PERIODS.map(([label, period]) => (
+        <Stat
+          key={period}
+          label={label}
+          definition={t('Hours of active time, and the work done in them. Weeks start on Monday.')}
+          metric="active_time_s"
+          value={t('{n} h', { n: formatHours(summary[period].active_time_s) })}
+          note={formatOutput(summary[period])}
+        />
+      ))}
+      {(getsReviews(summary) || !!tasks?.returned) && (
+        <Stat
+          label={t('Tasks to fix')}
+          definition={t('Tasks that a reviewer returned and that nobody has resumed yet.')}
+          value={formatNumber(tasks?.returned)}
+          note={
+            tasks &&
+            t('{started, number} in work · {waiting, number} to do', { started: tasks.in_work, waiting: tasks.to_do })
+          }
+        />
+      )}
+    </Stats>
+  );
+}
+
+function formatOutput({ annotations_completed, tasks_submitted, tasks_reviewed }: Schema<'MetricValues'>): string {
+  return [
+    annotations_completed && t('{n, plural, one {# object} other {# objects}}', { n: annotations_completed }),
+    tasks_submitted && t('{n, number} submitted', { n: tasks_submitted }),
+    tasks_reviewed && t('{n, number} reviewed', { n: tasks_reviewed }),
+  ]
+    .filter(Boolean)
+    .join(' · ');
+}
