@@ -214,7 +214,8 @@ test('the template holds no work, and its columns are recognized in the chosen e
     ['gb18030', '张伟'],
   ]) {
     await setting(page, 'Encoding').selectOption(encoding);
-    await expectRows(page, 'Work by person', [{ Person, Hours: '7.50', Objects: '0' }]);
+    await expectRows(page, 'Work by person', [{ Person, Hours: '7.50' }]);
+    await expect(page.getByRole('columnheader', { name: 'Objects', exact: true })).toHaveCount(0);
   }
 });
 

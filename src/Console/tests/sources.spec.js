@@ -9,6 +9,7 @@ import {
   dryRun,
   expect,
   expectAccessible,
+  expectRows,
   MARKUP,
   open,
   QUOTED,
@@ -17,6 +18,9 @@ import {
   stat,
   test,
 } from './support.js';
+
+const choose = (page, text) =>
+  page.locator('[type=file]').setInputFiles({ name: 'hours.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });
 
 test('an admin connects Label Studio, replaces a revoked token and removes the connector', async ({ page }) => {
   const { tenant, key } = await createTenant();
@@ -41,6 +45,7 @@ test('an admin connects Label Studio, replaces a revoked token and removes the c
     await expect(table).toContainText('Up to date');
     expect(await readTable(page, 'Connectors')).toMatchObject([{ Projects: '1', Tasks: '6', 'To do': '2' }]);
     expect(await connectors()).toMatchObject([{ name: 'label-studio', counts: { projects: 1, tasks: 6, to_do: 2 } }]);
+    await expect(page.getByRole('link', { name: 'See the project' })).toHaveAttribute('href', /project=label-studio/);
 
     tool.token = 'a.new.token';
     await open(page, await createKey('operator', { tenant }), 'sources');
@@ -92,9 +97,10 @@ test('a team lead corrects how a table is read, and exactly the previewed bytes 
   await expect(page.getByRole('table', { name: 'First rows' })).toContainText('2024-04-03 00:30:00 in Europe/Berlin');
 
   expect(await readTable(page, 'Work by person')).toEqual([
-    { Person: MARKUP, Hours: '2.00', Objects: '20', Submitted: '0' },
-    { Person: 'Zoë', Hours: '0.25', Objects: '35', Submitted: '0' },
+    { Person: MARKUP, Hours: '2.00', Objects: '20' },
+    { Person: 'Zoë', Hours: '0.25', Objects: '35' },
   ]);
+  await expect(page.getByText('2.25 hours and 55 objects in total')).toBeVisible();
   expect((await readTable(page, 'What counts')).at(-1).Part).toContain('(row 4)');
   expect(await downloadedText(page, button(page, 'Download Work by person as CSV'))).toContain('Zoë,Zoë,0.25,35,0');
   await expectAccessible(page);
@@ -154,9 +160,59 @@ test("a producer drops a tool's export, which isn't read as a table", async ({ p
   await expect(page.getByText('This file has no new work.')).toBeVisible();
 });
 
+test('a new lead sees no empty tables or event counts, and an import leads to its work', async ({ page }) => {
+  const { tenant, key } = await createTenant();
+  const headings = page.getByRole('main').getByRole('heading', { level: 2 });
+  async function importDay(project, day) {
+    await choose(page, `Person,Project,Date,Hours\nada,${project},${day},2\n`);
+    await button(page, 'Import').click();
+    await expect(page.getByRole('link', { name: project })).toBeVisible();
+  }
+  await open(page, await createKey('lead', { tenant }), 'sources?period=today&tz=UTC');
+  await expect(headings).toHaveText(['Import a file', 'Labels', 'Send events']);
+  await expect(page.locator('.code')).toBeHidden();
+
+  await importDay('streets', '2024-03-30');
+  await page.getByRole('link', { name: 'See the work' }).click();
+  await expect(page.getByRole('heading', { level: 1 })).toHaveText('streets');
+  await expect(page).toHaveURL(/from=2024-03-01&to=2024-03-30/);
+
+  await page.goBack();
+  await importDay('parks', new Date(Date.now() - 2 * 86_400_000).toISOString().slice(0, 10));
+  await expect(page.getByRole('link', { name: 'See the work' })).toHaveAttribute('href', /projects\?tz=UTC$/);
+  expect(await api(key, 'GET', 'stats/quality?period=last_7_days')).toMatchObject({ late_share: 1 });
+  await page.reload();
+  await expect(page.getByText('Events in the last 7 days')).toBeVisible();
+  await expect(headings).toHaveText(['Import a file', 'Imports', 'Latest work by project', 'Labels', 'Send events']);
+  await expect(page.getByRole('main')).not.toContainText('100%');
+});
+
+test.describe('in Chinese on a phone', () => {
+  test.use({ locale: 'zh-CN', viewport: { width: 375, height: 740 } });
+
+  test('the preview offers the setting that the API suggests, and nothing scrolls sideways', async ({ page }) => {
+    const { key } = await createTenant();
+    await open(page, key, 'sources');
+    await choose(page, '姓名,日期,工时,标注数量,备注\n张伟,2024-03-04,7.5,40,month\n李娜,某天,2,5,\n');
+    await setting(page, '所有行的项目').fill('街景');
+    await expect(setting(page, '月份')).toHaveCount(0);
+    await page.keyboard.press('Enter');
+    await expectRows(page, '计入明细', [
+      { 工时: '9.50' },
+      { 工时: '7.50' },
+      { 部分: expect.stringContaining('第 3 行') },
+    ]);
+    const overflows = elements => elements.some(element => element.scrollWidth > element.clientWidth);
+    expect(await page.locator('dialog, .table-scroll').evaluateAll(overflows)).toBe(false);
+    await button(page, '导入').click();
+    await expect(page.getByText('已从 hours.csv 导入 1 行、1 人、7.5 小时。')).toBeVisible();
+  });
+});
+
 test('a reader sees what arrived, and what was rejected or not understood', async ({ page }) => {
   const { tenant, key } = await createTenant();
   await open(page, key, 'sources');
+  await page.getByText('Show an example').click();
   const example = JSON.parse(/-d '(.*)'/s.exec(await page.locator('.code').textContent())[1]).events[0];
   const unknown = { ...example, project_id: MARKUP, data: { ...example.data, type: 'doodle' } };
   const events = [example, unknown, { ...example, user_id: undefined }];
@@ -169,10 +225,11 @@ test('a reader sees what arrived, and what was rejected or not understood', asyn
 
   await open(page, await createKey('reader', { tenant }), 'sources');
   await expect(page.getByRole('heading', { name: /Connectors|Import/ })).toHaveCount(0);
+  await page.getByText('Events in the last 7 days').click();
   await expect(stat(page, 'Stored')).toHaveText('2');
-  await expect(stat(page, 'Dropped by senders')).toHaveText('7');
   expect(await readTable(page, 'Problems')).toEqual([
     { Problem: 'Event rejected', Cause: 'Missing field', Count: '1' },
+    { Problem: 'Event dropped', Cause: expect.any(String), Count: '7' },
     { Problem: 'Unknown word', Cause: `“doodle” as data.type in ${MARKUP}`, Count: '1' },
   ]);
   expect((await readTable(page, 'Latest work by project')).map(row => row.Project).sort()).toEqual([MARKUP, 'streets']);

@@ -1,39 +1,51 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
-import { formatCode, formatCount, formatDateTime, formatNumber } from '../ui/format';
-import { Badge } from '../ui/Messages';
+import { t } from '../i18n/messages';
+import { formatCode, formatDateTime, formatList, formatNumber } from '../ui/format';
+import { Badge, type Tone } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 import { DAY, HOURS, OBJECTS, PERSON, PROJECT } from './columns';
-import { describeWork, importName } from './describe';
+import { describePlace, describeWork, importName } from './describe';
 
 type ImportChanges = Schema<'ImportChanges'>;
 
+const KINDS: Record<string, [label: string, tone: Tone]> = {
+  new: [t('row::New'), 'good'],
+  changed: [t('row::Changed'), 'warn'],
+  missing: [t('row::Missing'), 'bad'],
+};
+
 const COLUMNS: Column<Schema<'RowChange'>>[] = [
-  {
-    label: 'Change',
-    value: row => row.change,
-    cell: ({ change }) => (
-      <Badge tone={change === 'new' ? 'good' : change === 'missing' ? 'bad' : 'warn'}>{formatCode(change)}</Badge>
-    ),
-  },
   PERSON,
-  { label: 'Hours before', isDownloadOnly: true, value: row => row.hours_before },
+  {
+    label: t('row::Change'),
+    value: row => row.change,
+    cell: ({ change }) => <Badge tone={KINDS[change]?.[1]}>{KINDS[change]?.[0] ?? formatCode(change)}</Badge>,
+  },
+  { label: t('Hours before'), isDownloadOnly: true, value: row => row.hours_before },
   { ...HOURS, cell: row => formatChange(row.hours_before, row.hours, 2) },
   DAY,
-  { label: 'Objects before', isDownloadOnly: true, value: row => row.objects_before },
+  { label: t('Objects before'), isDownloadOnly: true, value: row => row.objects_before },
   { ...OBJECTS, cell: row => formatChange(row.objects_before, row.objects, 0) },
   PROJECT,
-  { label: 'Where', value: row => (row.change === 'missing' ? `Was ${row.where}` : formatCode(row.where)) },
+  {
+    label: t('Where'),
+    value: row =>
+      row.change === 'missing' ? t('was {place}', { place: describePlace(row.where) }) : describePlace(row.where),
+  },
 ];
 
 /** How a file differs from what was imported before. */
 export function Changes({ changes }: { changes: ImportChanges }): VNode {
-  const kinds = ['changed', 'missing', 'new', 'unchanged'] as const;
-  const counts = kinds.map(kind => `${formatNumber(changes[`${kind}_rows`])} ${kind}`);
+  const { changed_rows: changed, missing_rows: missing, new_rows: added, unchanged_rows: same } = changes;
   return (
     <Table
-      title="Changes"
-      subtitle={`Rows: ${counts.join(', ')}`}
+      title={t('Changes')}
+      subtitle={t(
+        'Rows: {changed, number} changed, {missing, number} missing, {added, number} new, {same, number} ' +
+          'unchanged',
+        { changed, missing, added, same },
+      )}
       columns={COLUMNS}
       rows={changes.rows}
       pageSize={5}
@@ -48,15 +60,21 @@ export function ReplaceEffect({
 }: {
   changes: ImportChanges;
 }): VNode {
-  const imports = replaces.map(
-    old => `${importName(old)} of ${formatDateTime(old.imported_at)} (${describeWork(old.totals)})`,
+  const imports = replaces.map(old =>
+    t('{name} of {time} ({work})', {
+      name: importName(old),
+      time: formatDateTime(old.imported_at),
+      work: describeWork(old.totals),
+    }),
   );
   // A tool's export has no rows to compare.
-  const lost = missing_rows ? formatCount(missing_rows, 'row') : !changed_rows && !!missing_events && 'Some work';
+  const lost = missing_rows
+    ? t('{n, plural, one {# row} other {# rows}} that this file lacks will no longer count.', { n: missing_rows })
+    : !changed_rows && !!missing_events && t('Some work that this file lacks will no longer count.');
   return (
     <p class="replace-effect">
-      {lost && <strong>{lost} that this file lacks will no longer count.</strong>} Replace takes back{' '}
-      {imports.join(' and ')}, and imports this file instead.
+      {lost && <strong>{lost}</strong>}{' '}
+      {t('Replace takes back {imports}, and imports this file instead.', { imports: formatList(imports) })}
     </p>
   );
 }

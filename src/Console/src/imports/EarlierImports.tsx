@@ -3,14 +3,16 @@ import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
 import { changeWork } from '../api/useLiveQuery';
 import { useQuery } from '../api/useQuery';
+import { rich, t } from '../i18n/messages';
 import { timeZone } from '../shell/selection';
 import { Confirm } from '../ui/Confirm';
 import { Dialog } from '../ui/Dialog';
 import { Field } from '../ui/Form';
-import { addDays, formatCount, formatDate, formatHourCount, localDate } from '../ui/format';
+import { addDays, formatDate, localDate } from '../ui/format';
 import { Banner, Empty, Load } from '../ui/Messages';
 import { Table } from '../ui/Table';
 import { DAY, HOURS, OBJECTS, PERSON, rowButton } from './columns';
+import { describeSum } from './describe';
 
 type Day = Schema<'EarlierDay'>;
 type Selection = { source?: string; user_id?: string; from: string; to: string };
@@ -41,7 +43,7 @@ export function EarlierImports({ onClose }: { onClose: () => void }): VNode {
       </option>
     ));
   const dayButton = (day: Day): VNode =>
-    rowButton('Take back', `${day.user_id} on ${formatDate(day.date)}`, () =>
+    rowButton(t('Take back'), t('{person} on {date}', { person: day.user_id, date: formatDate(day.date) }), () =>
       setChosen({ selection: { source, user_id: day.user_id, from: day.date, to: day.date }, days: [day] }),
     );
 
@@ -55,55 +57,58 @@ export function EarlierImports({ onClose }: { onClose: () => void }): VNode {
   }
 
   return (
-    <Dialog title="Earlier imports" isWide onClose={onClose}>
+    <Dialog title={t('Earlier imports')} isWide onClose={onClose}>
       <p class="muted">
-        This work belongs to no listed import. It came from a webhook or a connector, or was imported with Pipeline 0.2
-        or earlier. Days end at midnight, so a night shift is in two of them.
+        {t(
+          'This work belongs to no listed import. It came from a webhook or a connector, or was imported ' +
+            'with Pipeline 0.2 or earlier. Days end at midnight, so a night shift is in two of them.',
+        )}
       </p>
-      <div class="row">
-        <Field label="First day">
+      <div class="import-fields">
+        <Field label={t('First day')}>
           <input type="date" {...control('from')} />
         </Field>
-        <Field label="Last day">
+        <Field label={t('Last day')}>
           <input type="date" {...control('to')} />
         </Field>
-        <Field label="Source">
+        <Field label={t('Source')}>
           <select {...control('source')}>{options([source, ...all.map(day => day.source)])}</select>
         </Field>
-        <Field label="Person">
+        <Field label={t('Person')}>
           <select {...control('user_id')}>
-            <option value="">Everyone</option>
+            <option value="">{t('Everyone')}</option>
             {options([filter.user_id, ...ofSource.map(day => day.user_id)])}
           </select>
         </Field>
       </div>
       {isPending && (
-        <Banner tone="warn">This continues in the background. The work is listed until it is taken back.</Banner>
+        <Banner tone="warn">{t('This continues in the background. The work is listed until it is taken back.')}</Banner>
       )}
       <Load query={list}>
         {({ is_truncated }) => (
           <Table
-            title="Work by day"
-            subtitle={is_truncated && 'There is more. Choose a shorter period to see it all.'}
+            title={t('Work by day')}
+            subtitle={is_truncated && t('There is more. Choose a shorter period to see it all.')}
             actions={
               days.length > 1 &&
               !is_truncated && (
                 <button type="button" onClick={() => setChosen({ selection: { ...filter, source }, days })}>
-                  Take back all
+                  {t('Take back all')}
                 </button>
               )
             }
-            columns={[PERSON, DAY, HOURS, OBJECTS, { label: 'Actions', isActions: true, cell: dayButton }]}
+            columns={[PERSON, DAY, HOURS, OBJECTS, { label: t('Actions'), isActions: true, cell: dayButton }]}
             rows={days}
+            rowKey={day => `${day.date} ${day.user_id}`}
             pageSize={10}
-            empty={<Empty title="No such work in this period">Choose the days on which it was done.</Empty>}
+            empty={<Empty title={t('No such work in this period')}>{t('Choose the days on which it was done.')}</Empty>}
           />
         )}
       </Load>
       {chosen && (
         <Confirm
-          title="Take back this work?"
-          label="Take back"
+          title={t('Take back this work?')}
+          label={t('Take back')}
           onConfirm={() => undo(chosen.selection)}
           onClose={() => setChosen(undefined)}
         >
@@ -115,16 +120,21 @@ export function EarlierImports({ onClose }: { onClose: () => void }): VNode {
 }
 
 function Effect({ selection: { source, user_id, from, to }, days }: { selection: Selection; days: Day[] }): VNode {
-  const sum = (name: 'hours' | 'objects'): number => days.reduce((total, day) => total + day[name], 0);
+  const period = from === to ? formatDate(to) : `${formatDate(from)} – ${formatDate(to)}`;
   return (
     <p>
-      This takes back{' '}
-      <strong>
-        {formatHourCount(sum('hours'))} and {formatCount(sum('objects'), 'object')}
-      </strong>{' '}
-      of <bdi>{user_id || 'everyone'}</bdi> {from === to ? 'on' : `from ${formatDate(from)} to`} {formatDate(to)}, in
-      all projects of the source “{source}”. Listed imports and other sources stay. A connector pulls its work again,
-      but a webhook doesn't resend it.
+      {rich(
+        'This takes back <b>{work}</b> of <person></person> ({period}), in all projects of the source ' +
+          '“{source}”. Listed imports and other sources stay. A connector pulls its work again, but a ' +
+          "webhook doesn't resend it.",
+        {
+          work: describeSum(days),
+          period,
+          source: source ?? '',
+          b: text => <strong>{text}</strong>,
+          person: () => <bdi>{user_id || t('everyone')}</bdi>,
+        },
+      )}
     </p>
   );
 }

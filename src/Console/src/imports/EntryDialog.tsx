@@ -1,11 +1,13 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { request, type Schema } from '../api/client';
 import { changeWork } from '../api/useLiveQuery';
+import { t } from '../i18n/messages';
 import { PersonAndProjectFields } from '../shell/IdFields';
 import { timeZone } from '../shell/selection';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import { localDate } from '../ui/format';
+import './imports.css';
 
 type Entry = Schema<'NewEntry'>;
 
@@ -50,17 +52,17 @@ export function EntryDialog({ title, initial, onClose, children }: EntryDialogPr
 
   return (
     <Dialog title={title} onClose={onClose}>
-      <Form submitLabel="Save" onSubmit={save} onCancel={onClose}>
+      <Form submitLabel={t('Save')} onSubmit={save} onCancel={onClose}>
         {children}
         <PersonAndProjectFields initial={initial} />
-        <Field label="Day">
+        <Field label={t('Day')}>
           <input name="date" type="date" required max={localDate(Date.now())} defaultValue={initial.date ?? ''} />
         </Field>
-        <div class="entry-amounts">
-          <Field label="Hours">
+        <div class="import-fields">
+          <Field label={t('Hours')}>
             <input name="hours" type="number" required min={0} step="any" defaultValue={`${initial.hours ?? ''}`} />
           </Field>
-          <Field label="Objects">
+          <Field label={t('Objects')}>
             <input name="objects" type="number" min={0} defaultValue={`${initial.objects ?? ''}`} />
           </Field>
         </div>
@@ -72,7 +74,7 @@ export function EntryDialog({ title, initial, onClose, children }: EntryDialogPr
 
 export function ReasonField(): VNode {
   return (
-    <Field label="Reason" hint="It is shown in the list of imports.">
+    <Field label={t('Reason')} hint={t('It is shown in the list of imports.')}>
       <input name="reason" required maxLength={500} />
     </Field>
   );

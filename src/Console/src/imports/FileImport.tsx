@@ -1,36 +1,48 @@
 import type { VNode } from 'preact';
+import { sentences } from '../ui/format';
+import { lazy } from '../shell/lazy';
+import { t } from '../i18n/messages';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { canSeeTeam } from '../api/identity';
 import { useAction } from '../api/useAction';
 import { changeWork } from '../api/useLiveQuery';
 import { pageUrl, rootUrl } from '../shell/location';
 import { Card } from '../ui/Card';
-import { formatCount } from '../ui/format';
 import { Icon } from '../ui/Icon';
 import { Banner, ErrorMessage } from '../ui/Messages';
 import { describeWork } from './describe';
-import { ImportPreview } from './ImportPreview';
-import { Reconciliation } from './Reconciliation';
 import type { Settings } from './settings';
 import { type ChosenFile, type Report, sendFile } from './usePreview';
 import { reword } from './wording';
 import './imports.css';
 
+const ImportPreview = lazy(async () => (await import('./ImportPreview')).ImportPreview);
+const Reconciliation = lazy(async () => (await import('./Reconciliation')).Reconciliation);
+
 /** The browser holds the whole file in memory. */
 const MEGABYTES_MAX = 500;
 
-/** @param undoneId The import that was undone last, whose result no longer holds. */
-export function FileImport({ undoneId }: { undoneId?: string }): VNode {
+interface FileImportProps {
+  /** The import that was undone last, whose result no longer holds. */
+  undoneId?: string;
+  /** The page that shows the work. */
+  workUrl: string;
+}
+
+export function FileImport({ undoneId, workUrl }: FileImportProps): VNode {
   const [file, setFile] = useState<ChosenFile>();
   const [sent, setSent] = useState<{ file: ChosenFile; settings: Settings; report?: Report }>();
   const [isDragging, setIsDragging] = useState(false);
 
   const choose = useAction(async ([first, second]: File[]) => {
     if (!first) return;
-    if (second) throw new Error('Drop one file at a time.');
+    if (second) throw new Error(t('Drop one file at a time.'));
     if (first.size > MEGABYTES_MAX * 1e6)
       throw new Error(
-        `${first.name} is larger than ${MEGABYTES_MAX} MB. Compress it with gzip, or use pipeline import.`,
+        t('{name} is larger than {limit} MB. Compress it with gzip, or use pipeline import.', {
+          name: first.name,
+          limit: MEGABYTES_MAX,
+        }),
       );
     // The copy makes sure that the previewed bytes are imported, even if the file changes on disk.
     setFile({ name: first.name, body: new Blob([await first.arrayBuffer()]) });
@@ -50,6 +62,7 @@ export function FileImport({ undoneId }: { undoneId?: string }): VNode {
       addEventListener(
         type,
         event => {
+          // Not translated: it is the browser's name for dragged files.
           if (!event.dataTransfer?.types.includes('Files')) return;
           event.preventDefault();
           setIsDragging(type === 'dragover');
@@ -62,19 +75,19 @@ export function FileImport({ undoneId }: { undoneId?: string }): VNode {
 
   return (
     <Card
-      title="Import a file"
-      subtitle="You see how it will be read before anything is stored."
+      title={t('Import a file')}
+      subtitle={t('You see how it will be read before anything is stored.')}
       actions={
         <a class="button quiet" href={`${rootUrl}console/template.xlsx`} download="hours.xlsx">
-          <Icon name="download" /> Download template
+          <Icon name="download" /> {t('Download template')}
         </a>
       }
     >
       <label class={`empty drop-zone${isDragging ? ' dragging' : ''}`} aria-busy={upload.isRunning}>
         <span class="button">
-          <Icon name="upload" /> Choose a file
+          <Icon name="upload" /> {t('Choose a file')}
         </span>
-        <span class="muted">or drop it here: XLSX, CSV, JSON, or an export of Label Studio or CVAT</span>
+        <span class="muted">{t('or drop it here: XLSX, CSV, JSON, or an export of Label Studio or CVAT')}</span>
         <input
           type="file"
           class="visually-hidden"
@@ -86,14 +99,18 @@ export function FileImport({ undoneId }: { undoneId?: string }): VNode {
         />
       </label>
       <ErrorMessage error={choose.error} />
-      {upload.isRunning && <Banner tone="accent">{`Importing ${sent?.file.name}. Stay on this page.`}</Banner>}
+      {sent && upload.isRunning && (
+        <Banner tone="accent">{t('Importing {name}. Stay on this page.', { name: sent.file.name })}</Banner>
+      )}
       {sent && upload.error && (
         <ErrorMessage
           error={new Error(reword(upload.error.message))}
           onRetry={() => upload.run(sent.file, sent.settings)}
         />
       )}
-      {sent?.report && sent.report.import_id !== undoneId && <Result name={sent.file.name} report={sent.report} />}
+      {sent?.report && sent.report.import_id !== undoneId && (
+        <Result name={sent.file.name} report={sent.report} workUrl={workUrl} />
+      )}
       {file && (
         <ImportPreview
           file={file}
@@ -105,28 +122,34 @@ export function FileImport({ undoneId }: { undoneId?: string }): VNode {
   );
 }
 
-function Result({ name, report }: { name: string; report: Report }): VNode {
+function Result({ name, report, workUrl }: { name: string; workUrl: string; report: Report }): VNode {
   const { counted, people, left_out } = report.reconciliation;
   const labels = report.labels?.accepted;
   const needsAttention = left_out.some(work => work.needs_attention);
+  const hasOnlyLabels = !!labels && !report.accepted;
+  const link = canSeeTeam() && (
+    <a class="button primary" href={hasOnlyLabels ? pageUrl('quality', { project: null }) : workUrl}>
+      {hasOnlyLabels ? t('See label quality') : t('See the work')}
+    </a>
+  );
   return (
     <>
-      <Banner tone={needsAttention || !report.import_id ? 'warn' : 'good'}>
-        <strong>{`Imported ${describeWork({ ...counted, people, labels })} from ${name}.`}</strong>
-        {report.refused > 0 && ` ${formatCount(report.refused, 'row was', 'rows were')} rejected.`}{' '}
-        {labels && !report.accepted ? (
-          'The labels appear on the Quality page'
-        ) : (
-          <>
-            The work appears{' '}
-            {canSeeTeam() ? <a href={pageUrl('projects', { project: null })}>in your projects</a> : 'in the statistics'}
-          </>
-        )}{' '}
-        within seconds. {!report.import_id && "It couldn't be added to the list of imports."}
+      <Banner tone={needsAttention || !report.import_id ? 'warn' : 'good'} action={link}>
+        <strong>
+          {t('Imported {work} from {name}.', { work: describeWork({ ...counted, people, labels }), name })}
+        </strong>
+        <p>
+          {sentences(
+            report.refused > 0 &&
+              t('{n, plural, one {# row was} other {# rows were}} rejected.', { n: report.refused }),
+            t('The numbers are updated within seconds.'),
+            !report.import_id && t("The file couldn't be added to the list of imports."),
+          )}
+        </p>
       </Banner>
       {needsAttention && (
         <details>
-          <summary>Show what was left out</summary>
+          <summary>{t('Show what was left out')}</summary>
           <Reconciliation report={report} />
         </details>
       )}

@@ -2,48 +2,57 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
 import { changeWork, useLiveQuery } from '../api/useLiveQuery';
+import { rich, t } from '../i18n/messages';
+import { lazy } from '../shell/lazy';
 import { Confirm } from '../ui/Confirm';
 import { Dialog } from '../ui/Dialog';
-import { formatCode, formatCount, formatDateTime } from '../ui/format';
-import { Badge, Empty, Load, type Tone } from '../ui/Messages';
+import { formatDateTime, sentences } from '../ui/format';
+import { Badge, Load, type Tone } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 import { nameColumn, rowButton } from './columns';
-import { describeWork, importName } from './describe';
-import { EarlierImports } from './EarlierImports';
-import { UncountedWork } from './UncountedWork';
+import { countRows, describeWork, importName } from './describe';
+import { reword } from './wording';
+
+const EarlierImports = lazy(async () => (await import('./EarlierImports')).EarlierImports);
+const UncountedWork = lazy(async () => (await import('./UncountedWork')).UncountedWork);
 
 type Import = Schema<'ListedImport'>;
 
-const TOTALS = ['rows', 'people', 'hours', 'objects'] as const;
+const TOTALS = [
+  ['rows', t('Rows')],
+  ['people', t('count::People')],
+  ['hours', t('Hours')],
+  ['objects', t('Objects')],
+] as const;
 
 const hasTotals = ({ totals }: Import): boolean => !!(totals.rows || totals.labels);
 
 const COLUMNS: Column<Import>[] = [
   {
-    label: 'File',
+    label: t('File'),
     wraps: true,
     value: importName,
     cell: item => (
       <>
         <div class={item.state === 'undone' ? 'undone muted' : 'strong'}>{importName(item)}</div>
         {hasTotals(item) && <div class="muted small">{describeWork(item.totals)}</div>}
-        <div class="small">
-          {stateOf(item)[2]} {item.undo_error}
-        </div>
+        <div class="small">{sentences(stateOf(item)[2], item.undo_error && reword(item.undo_error))}</div>
       </>
     ),
   },
-  ...TOTALS.map(name => ({
-    label: formatCode(name),
-    isDownloadOnly: true,
-    value: (item: Import) => item.totals[name],
-  })),
-  { label: 'State', value: item => item.state, cell: item => <State item={item} /> },
-  { label: 'Imported', value: item => item.imported_at, cell: item => formatDateTime(item.imported_at) },
-  nameColumn('By', item => item.sender),
+  ...TOTALS.map(([name, label]) => ({ label, isDownloadOnly: true, value: (item: Import) => item.totals[name] })),
+  { label: t('State'), isAnswer: true, value: item => item.state, cell: item => <State item={item} /> },
+  { label: t('time::Imported'), value: item => item.imported_at, cell: item => formatDateTime(item.imported_at) },
+  nameColumn(t('import::By'), item => item.sender),
 ];
 
-export function ImportList({ onUndo }: { onUndo: (id: string) => void }): VNode {
+interface ImportListProps {
+  /** Without any work, there is nothing to take back, and an empty list is left out. */
+  hasWork: boolean;
+  onUndo: (id: string) => void;
+}
+
+export function ImportList({ hasWork, onUndo }: ImportListProps): VNode {
   const [cursor, setCursor] = useState<string>();
   const [dialog, setDialog] = useState<VNode>();
   const list = useLiveQuery('/api/v1/imports', { query: { limit: 100, cursor } });
@@ -51,21 +60,27 @@ export function ImportList({ onUndo }: { onUndo: (id: string) => void }): VNode 
   const columns: Column<Import>[] = [
     ...COLUMNS,
     {
-      label: 'Rejected',
+      label: t('rows::Rejected'),
       isNumber: true,
+      isDownloadOnly: !list.data?.imports.some(item => item.rejected_rows),
       value: item => item.rejected_rows,
       cell: item =>
-        item.rejected_rows &&
-        rowButton(formatCount(item.rejected_rows, 'row'), `rejected in ${importName(item)}`, () =>
-          setDialog(<RejectedDialog item={item} onClose={close} />),
+        item.rejected_rows > 0 && (
+          <button
+            type="button"
+            aria-label={t('{rows} rejected in {name}', { rows: countRows(item.rejected_rows), name: importName(item) })}
+            onClick={() => setDialog(<RejectedDialog item={item} onClose={close} />)}
+          >
+            {countRows(item.rejected_rows)}
+          </button>
         ),
     },
     {
-      label: 'Actions',
+      label: t('Actions'),
       isActions: true,
       cell: item =>
         !['undoing', 'undone'].includes(item.state) &&
-        rowButton('Undo', importName(item), () =>
+        rowButton(t('Undo'), importName(item), () =>
           setDialog(<UndoDialog item={item} onUndo={() => onUndo(item.id)} onClose={close} />),
         ),
     },
@@ -73,32 +88,36 @@ export function ImportList({ onUndo }: { onUndo: (id: string) => void }): VNode 
   return (
     <>
       <Load query={list}>
-        {({ imports, next_cursor }) => (
-          <Table
-            title="Imports"
-            actions={
-              <button type="button" class="quiet" onClick={() => setDialog(<EarlierImports onClose={close} />)}>
-                Earlier imports
-              </button>
-            }
-            columns={columns}
-            rows={imports}
-            pageSize={10}
-            empty={<Empty title="No imports yet">Files and entries appear here, and you can undo each.</Empty>}
-            footer={
-              (cursor || next_cursor) && (
-                <div class="row">
-                  <button type="button" disabled={!cursor} onClick={() => setCursor(undefined)}>
-                    Newest
-                  </button>
-                  <button type="button" disabled={!next_cursor} onClick={() => setCursor(next_cursor ?? undefined)}>
-                    Next 100
-                  </button>
-                </div>
-              )
-            }
-          />
-        )}
+        {({ imports, next_cursor }) =>
+          (hasWork || imports.length > 0) && (
+            <Table
+              title={t('Imports')}
+              subtitle={imports.length === 0 && t('Files and entries appear here, and you can undo each.')}
+              actions={
+                <button type="button" class="quiet" onClick={() => setDialog(<EarlierImports onClose={close} />)}>
+                  {t('Earlier imports')}
+                </button>
+              }
+              columns={columns}
+              rows={imports}
+              rowKey={item => item.id}
+              pageSize={5}
+              empty={null}
+              footer={
+                (cursor || next_cursor) && (
+                  <div class="row">
+                    <button type="button" disabled={!cursor} onClick={() => setCursor(undefined)}>
+                      {t('Newest')}
+                    </button>
+                    <button type="button" disabled={!next_cursor} onClick={() => setCursor(next_cursor ?? undefined)}>
+                      {t('Next 100')}
+                    </button>
+                  </div>
+                )
+              }
+            />
+          )
+        }
       </Load>
       {dialog}
     </>
@@ -112,32 +131,49 @@ function State({ item }: { item: Import }): VNode {
 
 function stateOf({ state, undo_error, replaced_by, events_kept }: Import): [tone: Tone, label: string, note?: string] {
   if (state === 'undoing')
-    return ['warn', 'Undoing', 'The undo continues in the background. Until it ends, this work may still count.'];
+    return ['warn', t('Undoing'), t('The undo continues in the background. Until it ends, this work may still count.')];
   if (state === 'undone')
     return [
       'neutral',
-      replaced_by ? 'Replaced' : 'Undone',
-      events_kept ? 'Work that also arrived in another way was kept.' : '',
+      replaced_by ? t('Replaced') : t('Undone'),
+      events_kept ? t('Work that also arrived in another way was kept.') : '',
     ];
-  if (undo_error) return ['bad', 'Undo rejected', "It couldn't be undone, so its work still counts."];
+  if (undo_error) return ['bad', t('Undo rejected'), t("It couldn't be undone, so its work still counts.")];
   if (state === 'unfinished')
-    return ['warn', 'Unfinished', 'Only part of it may count, and work that it replaces may be gone. Import it again.'];
-  return [state === 'imported' ? 'good' : 'accent', formatCode(state)];
+    return [
+      'warn',
+      t('Unfinished'),
+      t('Only part of it may count, and work that it replaces may be gone. Import it again.'),
+    ];
+  return state === 'imported' ? ['good', t('Imported')] : ['accent', t('Importing')];
 }
 
 function UndoDialog({ item, onUndo, onClose }: { item: Import; onUndo: () => void; onClose: () => void }): VNode {
   const undo = (): Promise<unknown> =>
     changeWork(request('delete', '/api/v1/imports/{id}', { path: { id: item.id } })).then(onUndo);
   return (
-    <Confirm title={`Undo ${importName(item)}?`} label="Undo" onConfirm={undo} onClose={onClose}>
+    <Confirm title={t('Undo {name}?', { name: importName(item) })} label={t('Undo')} onConfirm={undo} onClose={onClose}>
       <p>
-        This takes back <strong>{hasTotals(item) ? describeWork(item.totals) : 'what was'}</strong> imported on{' '}
-        {formatDateTime(item.imported_at)}. Timesheets and statistics change, even for a month that you have paid.
+        {rich(
+          'This takes back <b>{work}</b> imported on {time}. Timesheets and statistics change, even for a ' +
+            'month that you have paid.',
+          {
+            work: hasTotals(item) ? describeWork(item.totals) : t('everything'),
+            time: formatDateTime(item.imported_at),
+            b: text => <strong>{text}</strong>,
+          },
+        )}
       </p>
       <p>
         {item.reason
-          ? 'If this entry corrected or removed a row, that row is listed as not counted until you import its file again.'
-          : "Work that another import also has stays, and so do entries made by hand. A file that this one replaced doesn't come back. You can import both files again."}
+          ? t(
+              'If this entry corrected or removed a row, that row is listed as not counted until you import its ' +
+                'file again.',
+            )
+          : t(
+              'Work that another import also has stays, and so do entries made by hand. A file that this one ' +
+                "replaced doesn't come back. You can import both files again.",
+            )}
       </p>
     </Confirm>
   );
@@ -149,7 +185,11 @@ function RejectedDialog({ item, onClose }: { item: Import; onClose: () => void }
     <Dialog title={importName(item)} isWide onClose={onClose}>
       <Load query={details}>
         {({ uncounted }) =>
-          uncounted?.length ? <UncountedWork items={uncounted} /> : <p>No rejected row of this import is still open.</p>
+          uncounted?.length ? (
+            <UncountedWork items={uncounted} />
+          ) : (
+            <p>{t('No rejected row of this import is still open.')}</p>
+          )
         }
       </Load>
     </Dialog>

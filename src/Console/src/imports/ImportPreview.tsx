@@ -1,18 +1,19 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiError, Schema } from '../api/client';
+import type { ApiError } from '../api/client';
 import { canCorrect } from '../api/identity';
+import { apiText } from '../i18n/apiText';
+import { t } from '../i18n/messages';
 import { Dialog } from '../ui/Dialog';
 import { Choice, Field } from '../ui/Form';
-import { formatCount } from '../ui/format';
+import { sentences } from '../ui/format';
 import { Banner, ErrorMessage } from '../ui/Messages';
-import { type Column, Table } from '../ui/Table';
 import { Changes, ReplaceEffect } from './Changes';
 import { CorrectionHint } from './CorrectionHint';
-import { HOURS, nameColumn, OBJECTS } from './columns';
 import { describeWork } from './describe';
 import { ImportSettings } from './ImportSettings';
 import { hasOnlyLabels, hasUnusedLabels, LABELS_OFF, LabelOffer, LabelSummary } from './LabelPreview';
+import { PersonTotals } from './PersonTotals';
 import { Reconciliation } from './Reconciliation';
 import { rememberSettings } from './remembered';
 import { SheetColumns } from './SheetColumns';
@@ -22,14 +23,6 @@ import { reword } from './wording';
 
 /** A dry run only warns about these, but the import would fail. */
 const [MISSING_PROJECT, HELD_ELSEWHERE] = ['missing_project', 'held_elsewhere'];
-
-const TOTALS: Column<Schema<'PersonTotal'>>[] = [
-  nameColumn('Person', t => t.name ?? t.user_id ?? 'All others'),
-  { label: 'User id', isDownloadOnly: true, value: t => t.user_id },
-  { ...HOURS, definition: 'The sum of the durations, including overlaps and work that was imported before.' },
-  OBJECTS,
-  { label: 'Submitted', definition: 'Tasks that the person submitted.', isNumber: true, value: t => t.tasks },
-];
 
 interface ImportPreviewProps {
   file: ChosenFile;
@@ -66,10 +59,10 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
   }
 
   return (
-    <Dialog title={`Import ${file.name}`} isWide onClose={onClose}>
+    <Dialog title={t('Import {name}', { name: file.name })} isWide onClose={onClose}>
       <div class="stack" aria-busy={!report && !error}>
         {lacksProject ? (
-          <Banner tone="warn" title="Enter the project number below." />
+          <Banner tone="warn" title={t('Enter the project number below.')} />
         ) : report ? (
           !hasOnlyLabels(report) && <Headline report={report} zone={settings.time_zone} />
         ) : error?.code === LABELS_OFF ? (
@@ -79,8 +72,8 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
             tone="warn"
             title={
               missing in FIELDS
-                ? `Which column is “${LABELS[missing]}”?`
-                : `Check the setting “${LABELS[missing]}” below.`
+                ? t('Which column is “{name}”?', { name: LABELS[missing] ?? missing })
+                : t('Check the setting “{name}” below.', { name: LABELS[missing] ?? missing })
             }
           >
             {reword(error.message)}
@@ -91,8 +84,8 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
             onRetry={error.status >= 400 && error.status < 500 ? undefined : preview.reload}
           />
         ) : (
-          <Banner tone="neutral" title="Reading the file…">
-            Nothing is stored until you confirm.
+          <Banner tone="neutral" title={t('Reading the file…')}>
+            {t('Nothing is stored until you confirm.')}
           </Banner>
         )}
         {report?.labels && <LabelSummary labels={report.labels} isHeadline={hasOnlyLabels(report)} />}
@@ -111,8 +104,8 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
       </div>
       {!sheet && (advice.join().includes('default_project_id') || 'default_project_id' in settings) && (
         <Field
-          label="Project number"
-          hint="This export doesn't name its project. For /projects/7 in Label Studio, enter 7."
+          label={t('Project number')}
+          hint={t("This export doesn't name its project. For /projects/7 in Label Studio, enter 7.")}
         >
           <input
             onChange={e => setSettings({ ...settings, default_project_id: e.currentTarget.value.trim() || undefined })}
@@ -131,12 +124,10 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
         {...editing}
       />
       {report && !hasOnlyLabels(report) && <Reconciliation report={report} />}
-      {report?.totals[0] && (
-        <Table title="Work by person" columns={TOTALS} rows={report.totals} pageSize={10} empty={null} />
-      )}
+      {report?.totals[0] && <PersonTotals totals={report.totals} />}
       <div class="stack import-buttons">
         {isReplacing && changes && <ReplaceEffect changes={changes} />}
-        {!isReplacing && differs && <p>The earlier rows keep counting, and this file can only add to them.</p>}
+        {!isReplacing && differs && <p>{t('The earlier rows keep counting, and this file can only add to them.')}</p>}
         <div class="row spread">
           <div class="row">
             <button
@@ -145,18 +136,18 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
               disabled={!hasEffect || lacksProject || warns(HELD_ELSEWHERE)}
               onClick={confirm}
             >
-              {isReplacing ? 'Replace' : 'Import'}
+              {isReplacing ? t('Replace') : t('Import')}
             </button>
             <button type="button" onClick={onClose}>
-              Cancel
+              {t('Cancel')}
             </button>
           </div>
           {replace && (
             <Choice
-              label="The earlier import"
+              label={t('The earlier import')}
               options={[
-                [true, 'Replace the earlier import'],
-                [false, 'Keep both'],
+                [true, t('Replace the earlier import')],
+                [false, t('Keep both')],
               ]}
               value={isReplacing}
               onChange={choice => setChoices({ [replace]: choice })}
@@ -177,15 +168,19 @@ function Headline({ report, zone }: { report: Report; zone?: string }): VNode {
       title={describeWork({ ...in_file, people: Math.max(people, report.totals.length) })}
     >
       <strong>
-        {report.accepted === 0
-          ? 'This file has no new work.'
-          : left_out.length > 0
-            ? `${describeWork(counted)} will count.`
-            : 'All of it will count.'}
-        {report.refused > 0 && ` ${formatCount(report.refused, 'row')} will be rejected.`}
-      </strong>
-      {report.format && ` Format: ${report.format}.`}
-      {zone && ` Times without an offset are read in ${zone}.`}
+        {sentences(
+          report.accepted === 0
+            ? t('This file has no new work.')
+            : left_out.length > 0
+              ? t('{work} will count.', { work: describeWork(counted) })
+              : t('All of it will count.'),
+          report.refused > 0 && t('{n, plural, one {# row} other {# rows}} will be rejected.', { n: report.refused }),
+        )}
+      </strong>{' '}
+      {sentences(
+        report.format && t('Format: {format}.', { format: apiText(report.format) }),
+        zone && t('Times without an offset are read in {zone}.', { zone }),
+      )}
     </Banner>
   );
 }

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { t } from '../i18n/messages';
 import { timeZone } from '../shell/selection';
 import { Card } from '../ui/Card';
 import { Field } from '../ui/Form';
@@ -16,16 +17,21 @@ interface ImportSettingsProps {
   isWorkbook: boolean;
   /** The setting that the API asks for. */
   missing?: string;
-  /** The API's errors and warnings. The settings that they mention are shown at once. */
+  /** The API's errors and warnings, before rewording. The settings that they mention are shown at once. */
   advice: string[];
   settings: Settings;
   onChange: (settings: Settings) => void;
 }
 
+/** Names such as month are ordinary words too, so only the API's ways to name a parameter count. */
+function mentions(messages: string, name: string): boolean {
+  return [...messages.matchAll(/\b(\w+)(?:=| must )|\b(?:parameter|set) (\w+)/gi)].some(match => match.includes(name));
+}
+
 export function ImportSettings({ sheet, isWorkbook, missing, advice, settings, onChange }: ImportSettingsProps): VNode {
   const [showsAll, setShowsAll] = useState(false);
   const defaults = sheet?.columns?.filter(({ column, read_as }) => column === null && read_as !== 'start') ?? [];
-  const mentioned = [...advice, ...defaults.map(({ how }) => how)].map(reword).join();
+  const messages = [...advice, ...defaults.map(({ how }) => how)].join('\n');
   const isShown = (name: string): boolean =>
     name === 'sheet' || name === 'encoding'
       ? isWorkbook === (name === 'sheet')
@@ -35,7 +41,7 @@ export function ImportSettings({ sheet, isWorkbook, missing, advice, settings, o
           name === 'date_order' ||
           (name === 'labels_only' && !!sheet.columns?.some(({ read_as }) => read_as?.endsWith(', label'))) ||
           name === missing ||
-          mentioned.includes(`“${OPTIONS[name]}”`));
+          mentions(messages, name));
 
   function control(name: string): VNode {
     const set = (value?: string): void => onChange({ ...settings, [name]: value });
@@ -55,7 +61,7 @@ export function ImportSettings({ sheet, isWorkbook, missing, advice, settings, o
     ) : (
       <input
         aria-invalid={name === missing}
-        placeholder={{ month: 'YYYY-MM', sheet: 'Name or number' }[name]}
+        placeholder={{ month: 'YYYY-MM', sheet: t('Name or number') }[name]}
         defaultValue={settings[name]}
         onChange={e => set(e.currentTarget.value.trim() || undefined)}
       />
@@ -67,20 +73,23 @@ export function ImportSettings({ sheet, isWorkbook, missing, advice, settings, o
       const zones = ['UTC', timeZone(), settings[name] ?? 'UTC', ...Intl.supportedValuesOf('timeZone')];
       return Object.fromEntries(zones.map(zone => [zone, zone.replaceAll('_', ' ')]));
     }
-    if (name !== 'encoding') return CHOICES[name] && { [AUTOMATIC]: 'Automatic', ...CHOICES[name] };
+    if (name !== 'encoding') return CHOICES[name] && { [AUTOMATIC]: t('Automatic'), ...CHOICES[name] };
     // The API knows more encodings than are listed, and may suggest one.
     const other = / encoding=([\w-]+)/.exec(advice.join())?.[1] ?? settings[name] ?? 'utf-8';
-    const detected = sheet?.encoding && !settings[name] ? `: ${sheet.encoding.toUpperCase()}` : '';
-    return { [AUTOMATIC]: `Automatic${detected}`, [other]: other, ...CHOICES[name] };
+    const automatic =
+      sheet?.encoding && !settings[name]
+        ? t('Automatic: {encoding}', { encoding: sheet.encoding.toUpperCase() })
+        : t('Automatic');
+    return { [AUTOMATIC]: automatic, [other]: other, ...CHOICES[name] };
   }
 
   return (
     <Card
-      title="Settings"
+      title={t('Settings')}
       actions={
         sheet && (
           <button type="button" class="quiet" onClick={() => setShowsAll(!showsAll)}>
-            {showsAll ? 'Fewer settings' : 'All settings'}
+            {showsAll ? t('Fewer settings') : t('All settings')}
           </button>
         )
       }
@@ -96,7 +105,9 @@ export function ImportSettings({ sheet, isWorkbook, missing, advice, settings, o
         )}
       </div>
       {defaults.map(({ read_as, how }) => (
-        <p key={read_as} class="muted small">{`${FIELDS[read_as ?? '']}: ${reword(how)}.`}</p>
+        <p key={read_as} class="muted small">
+          {t('{field}: {reading}.', { field: FIELDS[read_as ?? ''] ?? '', reading: reword(how) })}
+        </p>
       ))}
     </Card>
   );

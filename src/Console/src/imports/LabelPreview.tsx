@@ -2,8 +2,9 @@ import type { VNode } from 'preact';
 import { request, type Schema } from '../api/client';
 import { canManage } from '../api/identity';
 import { changeWork } from '../api/useLiveQuery';
+import { t } from '../i18n/messages';
 import { ActionButton } from '../ui/Form';
-import { formatCount } from '../ui/format';
+import { sentences } from '../ui/format';
 import { Banner } from '../ui/Messages';
 import type { Report } from './usePreview';
 
@@ -14,6 +15,7 @@ export function switchLabels(source: string, isOn: boolean): Promise<unknown> {
 }
 
 export function hasOnlyLabels({ format }: Report): boolean {
+  // Not translated: it is the API's name of the format.
   return !!format?.startsWith('Label table');
 }
 
@@ -23,6 +25,7 @@ export function hasUnusedLabels({ labels, format, warnings, columns }: Report): 
     columns?.some(({ read_as }) => read_as === 'task_id') &&
     columns.some(({ column }) => /^(label|answer|class)$/i.test(column ?? ''));
   const isExport = format?.startsWith('Label Studio');
+  // Not translated: it is the API's name of the format.
   return (
     !labels &&
     (isExport ? format === 'Label Studio JSON export' : hasLabelColumns || warnings.some(w => w.reason === LABELS_OFF))
@@ -38,15 +41,18 @@ interface LabelOfferProps {
 
 export function LabelOffer({ source, isRequired, onChange }: LabelOfferProps): VNode {
   return (
-    <Banner tone={isRequired ? 'warn' : 'neutral'} title={isRequired && 'This file has labels, but labels are off.'}>
+    <Banner tone={isRequired ? 'warn' : 'neutral'} title={isRequired && t('This file has labels, but labels are off.')}>
       <div class="row spread">
         <p>
-          {!isRequired && 'This file also has labels. '}
-          {canManage('team') ? 'Turn them on' : 'A lead can turn them on'} for all imports from this source to see how
-          well people agree.
+          {sentences(
+            !isRequired && t('This file also has labels.'),
+            canManage('team')
+              ? t('Turn them on for all imports from this source to see how well people agree.')
+              : t('A lead can turn them on for all imports from this source to see how well people agree.'),
+          )}
         </p>
         {canManage('team') && (
-          <ActionButton onClick={() => switchLabels(source, true).then(onChange)}>Turn labels on</ActionButton>
+          <ActionButton onClick={() => switchLabels(source, true).then(onChange)}>{t('Turn labels on')}</ActionButton>
         )}
       </div>
     </Banner>
@@ -61,15 +67,17 @@ export function LabelSummary({
   isHeadline: boolean;
 }): VNode | null {
   const { accepted, already_known, rejected, erased } = labels;
-  const details = [
-    already_known && `${formatCount(already_known, 'label was', 'labels were')} imported before.`,
-    rejected && `${formatCount(rejected, 'label')} can't be read.`,
-    erased && `${formatCount(erased, 'label')} of erased people will be left out.`,
-  ].filter(Boolean);
-  const summary = accepted ? `${formatCount(accepted, 'label')} will be added.` : 'This file has no new labels.';
-  return isHeadline || accepted || details[0] ? (
+  const details = sentences(
+    !!already_known && t('{n, plural, one {# label was} other {# labels were}} imported before.', { n: already_known }),
+    rejected > 0 && t("{n, plural, one {# label} other {# labels}} can't be read.", { n: rejected }),
+    erased > 0 && t('{n, plural, one {# label} other {# labels}} of erased people will be left out.', { n: erased }),
+  );
+  const summary = accepted
+    ? t('{n, plural, one {# label} other {# labels}} will be added.', { n: accepted })
+    : t('This file has no new labels.');
+  return isHeadline || accepted || details ? (
     <Banner tone={rejected ? 'warn' : accepted ? 'good' : 'neutral'} title={isHeadline && summary}>
-      {isHeadline ? 'Labels add no hours or objects.' : <strong>{summary}</strong>} {details.join(' ')}
+      {isHeadline ? t('Labels add no hours or objects.') : <strong>{summary}</strong>} {details}
     </Banner>
   ) : null;
 }

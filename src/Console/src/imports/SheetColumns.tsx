@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useRef } from 'preact/hooks';
+import { t } from '../i18n/messages';
 import { Card } from '../ui/Card';
 import { FIELDS, type Settings } from './settings';
 import type { Sheet } from './usePreview';
@@ -16,7 +17,7 @@ interface SheetColumnsProps {
 
 const OBVIOUS = /^(text|not used|not read yet|empty)/;
 
-/** The first rows of a table, with a picker above each column. */
+/** The first rows of a table, with a picker above each column. On a phone, `order` groups the cells by column. */
 export function SheetColumns({ sheet, missing, settings, onChange, onReset }: SheetColumnsProps): VNode {
   const { header, sample } = sheet;
   const detectedId = useRef<string | undefined>(undefined);
@@ -30,7 +31,8 @@ export function SheetColumns({ sheet, missing, settings, onChange, onReset }: Sh
     const detected = report?.read_as?.split(', ').filter(field => !(field in settings) && field !== missing) ?? [];
     if (detected.includes('id')) detectedId.current = id;
     const how = report && !OBVIOUS.test(report.how) && reword(report.how);
-    return { id, label: isNamed ? name : `${name} (column ${id})`, fields: [...chosen, ...detected], how };
+    const label = isNamed ? name : t('{name} (column {id})', { name, id });
+    return { id, label, fields: [...chosen, ...detected], how };
   });
 
   // In a sheet with one column per day, one setting says what all those columns hold.
@@ -50,34 +52,34 @@ export function SheetColumns({ sheet, missing, settings, onChange, onReset }: Sh
 
   return (
     <Card
-      title="First rows"
+      title={t('First rows')}
       subtitle={
         onReset
-          ? 'Settings are remembered from your last file with these columns.'
-          : 'Check what each column is used as.'
+          ? t('Settings are remembered from your last file with these columns.')
+          : t('Check what each column is used as.')
       }
       actions={
         onReset && (
           <button type="button" class="quiet" onClick={onReset}>
-            Reset
+            {t('Reset')}
           </button>
         )
       }
     >
       <div class="table-scroll sheet">
-        <table aria-label="First rows">
+        <table aria-label={t('First rows')}>
           <thead>
             <tr>
               {columns.map((column, index) => (
-                <th key={index} scope="col">
+                <th key={index} scope="col" style={{ order: index }}>
                   <select
-                    aria-label={`Use ${column.label} as`}
+                    aria-label={t('Use {column} as', { column: column.label })}
                     class={column.fields[0] && 'used'}
                     disabled={isDay(column.fields[0])}
                     value={column.fields[0] ?? ''}
                     onChange={event => pick(column, event.currentTarget.value)}
                   >
-                    <option value="">Not used</option>
+                    <option value="">{t('Not used')}</option>
                     {Object.entries(FIELDS).map(([value, label]) => (
                       <option key={value} value={value}>
                         {label}
@@ -93,7 +95,7 @@ export function SheetColumns({ sheet, missing, settings, onChange, onReset }: Sh
             {sample?.map((cells, row) => (
               <tr key={row}>
                 {columns.map(({ fields }, index) => (
-                  <td key={index} class={fields[0] ? undefined : 'muted'}>
+                  <td key={index} style={{ order: index }} class={fields[0] ? undefined : 'muted'}>
                     <bdi>{cells[index]}</bdi>
                   </td>
                 ))}
@@ -102,7 +104,9 @@ export function SheetColumns({ sheet, missing, settings, onChange, onReset }: Sh
             {columns.some(({ how }) => how) && (
               <tr class="muted small">
                 {columns.map(({ how }, index) => (
-                  <td key={index}>{how && `First value: ${how}`}</td>
+                  <td key={index} style={{ order: index }}>
+                    {how && t('First value: {reading}', { reading: how })}
+                  </td>
                 ))}
               </tr>
             )}

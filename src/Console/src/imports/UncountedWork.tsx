@@ -2,24 +2,28 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
 import { changeWork } from '../api/useLiveQuery';
+import { t } from '../i18n/messages';
 import { Confirm } from '../ui/Confirm';
-import { formatCode, formatHourCount } from '../ui/format';
+import { formatHourCount, sentences } from '../ui/format';
 import { type Column, Table } from '../ui/Table';
 import { DAY, HOURS, PERSON, rowButton } from './columns';
+import { describePlace } from './describe';
 import { EntryDialog } from './EntryDialog';
+import { reasonName } from './reasons';
 import { reword } from './wording';
 
 type Item = Schema<'UncountedItem'>;
 
-const placeOf = ({ where, file }: Item): string => (file ? `${where} of ${file}` : where);
-const causeOf = ({ detail, reason }: Item): string => (detail ? reword(detail) : formatCode(reason));
+const placeOf = ({ where, file }: Item): string =>
+  file ? t('{place} of {file}', { place: describePlace(where), file }) : describePlace(where);
+const causeOf = ({ detail, reason }: Item): string => (detail ? reword(detail) : reasonName(reason));
 
 const COLUMNS: Column<Item>[] = [
   PERSON,
   DAY,
   HOURS,
-  { label: 'Where', wraps: true, value: placeOf },
-  { label: 'Why', wraps: true, value: causeOf },
+  { label: t('Where'), wraps: true, value: placeOf },
+  { label: t('Why'), wraps: true, value: causeOf },
 ];
 
 /** Rejected rows and hours that don't count, until someone resolves or dismisses them. */
@@ -29,7 +33,11 @@ export function UncountedWork({ items, isTruncated }: { items: Item[]; isTruncat
 
   function resolve(item: Item): void {
     setDialog(
-      <EntryDialog title={`Resolve ${placeOf(item)}`} initial={{ ...item, resolves: item.id }} onClose={close}>
+      <EntryDialog
+        title={t('Resolve {place}', { place: placeOf(item) })}
+        initial={{ ...item, resolves: item.id }}
+        onClose={close}
+      >
         <p class="muted">{causeOf(item)}</p>
       </EntryDialog>,
     );
@@ -43,29 +51,41 @@ export function UncountedWork({ items, isTruncated }: { items: Item[]; isTruncat
           : request('delete', '/api/v1/imports/uncounted/{id}', { path: { id: item.id } }),
       );
     setDialog(
-      <Confirm title={`Dismiss ${placeOf(item)}?`} label="Dismiss" onConfirm={send} onClose={close}>
+      <Confirm
+        title={t('Dismiss {place}?', { place: placeOf(item) })}
+        label={t('Dismiss')}
+        onConfirm={send}
+        onClose={close}
+      >
         <p>
-          This work{!!item.hours && ` (${formatHourCount(item.hours)})`} stays unpaid, and timesheets stop warning about
-          it.
+          {item.hours
+            ? t('This work ({hours}) stays unpaid, and timesheets stop warning about it.', {
+                hours: formatHourCount(item.hours),
+              })
+            : t('This work stays unpaid, and timesheets stop warning about it.')}
         </p>
         <label>
-          <input type="checkbox" name="all" /> Also dismiss the rest of this file, for all people and months
+          <input type="checkbox" name="all" /> {t('Also dismiss the rest of this file, for all people and months')}
         </label>
       </Confirm>,
     );
   }
 
   const buttons = (item: Item): VNode[] => [
-    rowButton('Resolve', placeOf(item), () => resolve(item)),
-    rowButton('Dismiss', placeOf(item), () => dismiss(item)),
+    rowButton(t('Resolve'), placeOf(item), () => resolve(item)),
+    rowButton(t('Dismiss'), placeOf(item), () => dismiss(item)),
   ];
   return (
     <>
       <Table
-        title="Not counted"
-        subtitle={`Resolve a row to enter what should count, or dismiss it.${isTruncated ? ' There is more. Choose a shorter period to see it all.' : ''}`}
-        columns={[...COLUMNS, { label: 'Actions', isActions: true, cell: buttons }]}
+        title={t('Not counted')}
+        subtitle={sentences(
+          t('Resolve a row to enter what should count, or dismiss it.'),
+          isTruncated && t('There is more. Choose a shorter period to see it all.'),
+        )}
+        columns={[...COLUMNS, { label: t('Actions'), isActions: true, cell: buttons }]}
         rows={items}
+        rowKey={item => item.id}
         pageSize={5}
         empty={null}
       />

@@ -1,26 +1,54 @@
 import type { Schema } from '../api/client';
-import { formatCount, formatHourCount } from '../ui/format';
+import { apiText } from '../i18n/apiText';
+import { t } from '../i18n/messages';
+import { DATE_LOCALE, formatHourCount } from '../ui/format';
+
+const PLACE = /^(rows?|lines?|items?) ([\d, -]+)(?: and (\d+) more)?$/;
 
 /** "60 rows, 15 people, 438.7 hours". Work without hours is described by its objects. */
-export function describeWork({
-  rows,
-  people,
-  hours,
-  objects,
-  labels,
-}: Schema<'WorkAmount'> & { people?: number; labels?: number | null }): string {
-  if (labels && !rows) return formatCount(labels, 'label');
-  const amount = hours || !objects ? formatHourCount(hours) : formatCount(objects, 'object');
-  return [
-    formatCount(rows, 'row'),
-    people && formatCount(people, 'person', 'people'),
-    amount,
-    labels && formatCount(labels, 'label'),
-  ]
-    .filter(Boolean)
-    .join(', ');
+export function describeWork(work: Schema<'WorkAmount'> & { people?: number; labels?: number | null }): string {
+  const { rows, people, hours, objects } = work;
+  const labels = work.labels && t('{n, plural, one {# label} other {# labels}}', { n: work.labels });
+  if (labels && !rows) return labels;
+  return joinParts([
+    countRows(rows),
+    people && t('{n, plural, one {# person} other {# people}}', { n: people }),
+    hours || !objects ? formatHourCount(hours) : countObjects(objects),
+    labels,
+  ]);
+}
+
+/** "5 hours and 2 objects". */
+export function describeSum(work: { hours: number; objects: number }[]): string {
+  const sum = (name: 'hours' | 'objects'): number => work.reduce((total, part) => total + part[name], 0);
+  const [hours, objects] = [formatHourCount(sum('hours')), countObjects(sum('objects'))];
+  if (!sum('objects')) return hours;
+  return sum('hours') ? t('{hours} and {objects}', { hours, objects }) : objects;
+}
+
+/** Translates a place in a file, such as "rows 4-5, 7". */
+export function describePlace(where: string): string {
+  const [, unit, numbers = '', more] = PLACE.exec(where) ?? [];
+  if (!unit) return apiText(where);
+  const place = t(
+    '{unit, select, row {row} rows {rows} line {line} lines {lines} item {item} other {items}} {numbers}',
+    { unit, numbers: joinParts(numbers.split(', ')) },
+  );
+  return more ? t('{place} and {more} more', { place, more }) : place;
 }
 
 export function importName({ file, reason, format }: Schema<'ListedImport'>): string {
-  return file ?? (reason ? `Entry: ${reason}` : (format ?? 'Unnamed file'));
+  return file ?? (reason ? t('Entry: {reason}', { reason }) : format ? apiText(format) : t('Unnamed file'));
+}
+
+export function countRows(n: number): string {
+  return t('{n, plural, one {# row} other {# rows}}', { n });
+}
+
+function countObjects(n: number): string {
+  return t('{n, plural, one {# object} other {# objects}}', { n });
+}
+
+function joinParts(parts: (string | 0 | null | undefined)[]): string {
+  return new Intl.ListFormat(DATE_LOCALE, { style: 'narrow' }).format(parts.flatMap(part => part || []));
 }

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { t } from '../i18n/messages';
 import { formatPercent } from '../ui/format';
 import { Progress } from '../ui/Stat';
 import { Table } from '../ui/Table';
@@ -11,15 +12,16 @@ export function Classes({ question: { classes, confusions } }: { question: Quest
   return (
     <div class="columns quality-classes">
       <Table
-        title="Class usage"
+        title={t('Class usage')}
         rows={classes}
         pageSize={PAGE_SIZE}
         empty={null}
         columns={[
-          { label: 'Class', wraps: true, value: row => className(row.class) },
-          { label: 'Uses', isNumber: true, value: row => row.count },
+          { label: t('Class'), wraps: true, value: row => className(row.class) },
+          { label: t('Uses'), isNumber: true, value: row => row.count },
           {
-            label: 'Share',
+            label: t('Share'),
+            isAnswer: true,
             isNumber: true,
             value: row => row.share,
             cell: row => (
@@ -32,17 +34,20 @@ export function Classes({ question: { classes, confusions } }: { question: Quest
       />
       {confusions.length > 0 && (
         <Table
-          title="Confused classes"
+          title={t('Confused classes')}
           rows={confusions}
           pageSize={PAGE_SIZE}
           empty={null}
           columns={[
-            { label: 'Class', wraps: true, value: row => className(row.class) },
-            { label: 'Confused with', wraps: true, value: row => className(row.other_class) },
+            { label: t('Class'), wraps: true, value: row => className(row.class) },
+            { label: t('Confused with'), wraps: true, value: row => className(row.other_class) },
             {
-              label: 'Tasks',
-              definition:
-                'The tasks on which someone used one of the classes where the consensus has the other. A frequent pair may need clearer instructions.',
+              label: t('Tasks'),
+              isAnswer: true,
+              definition: t(
+                'The tasks on which someone used one of the classes where the consensus has the other. A frequent ' +
+                  'pair may need clearer instructions.',
+              ),
               isNumber: true,
               value: row => row.tasks,
             },

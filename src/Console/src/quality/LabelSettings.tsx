@@ -3,12 +3,13 @@ import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
 import { canManage } from '../api/identity';
 import { useAsync } from '../api/useQuery';
+import { rich, t } from '../i18n/messages';
 import { listProjects } from '../shell/Filters';
 import { currentUrl, navigate } from '../shell/location';
 import { Checklist } from '../ui/Checklist';
 import { Dialog } from '../ui/Dialog';
 import { ActionButton, Form } from '../ui/Form';
-import { formatCount, projectName } from '../ui/format';
+import { projectName } from '../ui/format';
 import { Banner, Load } from '../ui/Messages';
 import { type Group, groupId } from './results';
 
@@ -32,14 +33,19 @@ export function ImportedGold({ group, onChange }: SettingsProps): VNode | null {
   if (count === 0 && !isConfirmed) return null;
   const action = canManage('team') && (
     <ActionButton onClick={() => change(groupId(group), { imported_gold_confirmed: !isConfirmed }).then(onChange)}>
-      {isConfirmed ? 'Stop using as gold' : 'Confirm as gold'}
+      {isConfirmed ? t('Stop using as gold') : t('Confirm as gold')}
     </ActionButton>
   );
   return (
     <Banner tone={isConfirmed ? 'neutral' : 'warn'} action={action}>
       {isConfirmed
-        ? 'Imported gold is confirmed, so accuracy is measured against it. This includes later imports.'
-        : `${formatCount(count, 'imported label is', 'imported labels are')} marked as gold, but not used as gold yet. Label Studio sets this mark by default, so a lead must confirm that the answers are correct.`}
+        ? t('Imported gold is confirmed, so accuracy is measured against it. This includes later imports.')
+        : t(
+            '{count, plural, one {# imported label is} other {# imported labels are}} marked as gold, but not ' +
+              'used as gold yet. Label Studio sets this mark by default, so a lead must confirm that the answers ' +
+              'are correct.',
+            { count },
+          )}
     </Banner>
   );
 }
@@ -49,7 +55,7 @@ export function LinkProjects(props: LinkProps): VNode {
   return (
     <>
       <button type="button" onClick={() => setOpen(true)}>
-        {props.group.projects.length > 1 ? 'Change links' : 'Link projects'}
+        {props.group.projects.length > 1 ? t('Change links') : t('Link projects')}
       </button>
       {isOpen && <LinkDialog {...props} onClose={() => setOpen(false)} />}
     </>
@@ -72,19 +78,23 @@ function LinkDialog({ id, group, others, onChange, onClose }: LinkProps & { onCl
   }
 
   return (
-    <Dialog title="Link projects" onClose={onClose}>
+    <Dialog title={t('Link projects')} onClose={onClose}>
       <p>
-        Select the projects that have the same tasks as <bdi>{names.get(id)}</bdi>, such as a copy for each annotator.
-        Their labels are then compared as one project. Hours and pay don't change. To unlink a project, clear its box.
+        {rich(
+          'Select the projects that have the same tasks as <project></project>, such as a copy for each ' +
+            "annotator. Their labels are then compared as one project. Hours and pay don't change. To unlink a " +
+            'project, clear its box.',
+          { project: () => <bdi>{names.get(id)}</bdi> },
+        )}
       </p>
       <Load query={withWork}>
         {() =>
           options.length > 0 ? (
-            <Form submitLabel="Save" onSubmit={save} onCancel={onClose}>
-              <Checklist label="Projects" options={options} selected={selected} onChange={setSelected} />
+            <Form submitLabel={t('Save')} onSubmit={save} onCancel={onClose}>
+              <Checklist label={t('Projects')} options={options} selected={selected} onChange={setSelected} />
             </Form>
           ) : (
-            <p class="muted">There is no other project yet. Import or sync the copies first.</p>
+            <p class="muted">{t('There is no other project yet. Import or sync the copies first.')}</p>
           )
         }
       </Load>

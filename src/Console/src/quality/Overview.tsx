@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { t } from '../i18n/messages';
 import { pageUrl } from '../shell/location';
 import { formatNumber, formatPercent } from '../ui/format';
 import { Badge, type Tone } from '../ui/Messages';
@@ -11,13 +12,13 @@ interface Row {
 }
 
 function verdict({ group, question }: Row): { label: string; tone?: Tone } {
-  if (group.error) return { label: 'Analysis failed', tone: 'bad' };
-  return VERDICTS[question?.verdict ?? ''] ?? { label: group.computed_at ? 'Nothing to compare' : 'Analyzing…' };
+  if (group.error) return { label: t('Analysis failed'), tone: 'bad' };
+  return VERDICTS[question?.verdict ?? ''] ?? { label: group.computed_at ? t('Nothing to compare') : t('Analyzing…') };
 }
 
 const COLUMNS: Column<Row>[] = [
   {
-    label: 'Project',
+    label: t('Project'),
     value: row => groupName(row.group),
     cell: ({ group, question: q }) => (
       <>
@@ -28,9 +29,9 @@ const COLUMNS: Column<Row>[] = [
       </>
     ),
   },
-  { label: 'Question', isDownloadOnly: true, value: row => row.question?.question },
+  { label: t('Question'), isDownloadOnly: true, value: row => row.question?.question },
   {
-    label: 'Verdict',
+    label: t('quality::Verdict'),
     wraps: true,
     value: row => verdict(row).label,
     cell: row => {
@@ -38,27 +39,28 @@ const COLUMNS: Column<Row>[] = [
       return (
         <span class="row">
           <Badge tone={verdict(row).tone}>{verdict(row).label}</Badge>
-          {people > 0 && <Badge tone="accent">{`${formatNumber(people)} may need help`}</Badge>}
+          {people > 0 && <Badge tone="accent">{t('{people, number} may need help', { people })}</Badge>}
         </span>
       );
     },
   },
   {
-    label: 'Agreement',
+    label: t('Agreement'),
+    isAnswer: true,
     definition: MEANINGS.agreement,
     isNumber: true,
     value: row => row.question?.agreement,
     cell: row => formatPercent(row.question?.agreement),
   },
   {
-    label: 'Alpha',
+    label: t('Alpha'),
     definition: MEANINGS.alpha,
     isNumber: true,
     value: row => row.question?.alpha,
     cell: row => formatNumber(row.question?.alpha, 2),
   },
   {
-    label: 'Tasks compared',
+    label: t('Tasks compared'),
     definition: MEANINGS.compared,
     isNumber: true,
     value: row => row.question?.tasks_compared,
@@ -72,14 +74,12 @@ export function Overview({ groups }: { groups: Group[] }): VNode {
     )
     .sort((a, b) => urgency(a.question) - urgency(b.question));
   return (
-    <div class="quality-table">
-      <Table
-        title="Projects with labels"
-        subtitle="One row for each question, the least reliable first."
-        columns={COLUMNS}
-        rows={rows}
-        empty={null}
-      />
-    </div>
+    <Table
+      title={t('Projects with labels')}
+      subtitle={t('One row for each question, the least reliable first.')}
+      columns={COLUMNS}
+      rows={rows}
+      empty={null}
+    />
   );
 }

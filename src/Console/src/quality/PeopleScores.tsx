@@ -1,11 +1,12 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
+import { t } from '../i18n/messages';
 import { matchingPeople, PersonSearch } from '../people/search';
 import { pageUrl, param } from '../shell/location';
-import { formatCount, formatDuration, formatPercent, personName } from '../ui/format';
+import { formatDuration, formatPercent, personName, sentences } from '../ui/format';
 import { Badge, Empty } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
-import { type Group, groupId, type Question, type Score, scoreRange } from './results';
+import { type Group, groupId, MEANINGS, type Question, type Score, scoreRange } from './results';
 
 type Person = Schema<'PersonQuality'>;
 
@@ -14,15 +15,18 @@ const PAGE_SIZE = 10;
 const SCORES = [
   [
     'accuracy',
-    'Accuracy on gold',
-    "How well the person's answers match gold, except gold that they wrote. If their own best answers were marked as gold, the rest understate it.",
+    t('Accuracy on gold'),
+    t(
+      "How well the person's answers match gold, except gold that they wrote. If their own best answers " +
+        'were marked as gold, the rest understate it.',
+    ),
   ],
-  ['agreement', 'Agreement', "How well the person's answers match those of the others on the same tasks."],
+  ['agreement', t('Agreement'), t("How well the person's answers match those of the others on the same tasks.")],
 ] as const;
 
 const TIME: Column<Person> = {
-  label: 'Time per task',
-  definition: "The person's mean annotating time per task in this project. The file has it in seconds.",
+  label: t('Time per task'),
+  definition: t("The person's mean annotating time per task in this project. The file has it in seconds."),
   isNumber: true,
   value: person => person.time_per_task_s,
   cell: person => formatDuration(person.time_per_task_s),
@@ -32,46 +36,46 @@ export function PeopleScores({ group, question: { people } }: { group: Group; qu
   // In linked projects, a person's work can be in any of them.
   const project = group.projects.length === 1 ? groupId(group) : null;
   const columns: Column<Person>[] = [
-    { label: 'Person', value: personName, cell: person => <Name person={person} project={project} /> },
-    { label: 'User id', isDownloadOnly: true, value: person => person.user_id },
-    { label: 'May need help', isDownloadOnly: true, value: person => !!person.needs_help },
+    { label: t('Person'), value: personName, cell: person => <Name person={person} project={project} /> },
+    { label: t('User id'), isDownloadOnly: true, value: person => person.user_id },
+    { label: t('May need help'), isDownloadOnly: true, value: person => !!person.needs_help },
     ...SCORES.filter(([field]) => people.some(person => person[field])).flatMap(scoreColumns),
     ...(people.some(person => person.time_per_task_s != null) ? [TIME] : []),
-    { label: 'Labels', isNumber: true, value: person => person.labels },
+    { label: t('Labels'), isNumber: true, value: person => person.labels },
   ];
   return (
-    <div class="quality-table">
-      <Table
-        title="Who needs help"
-        subtitle={summarize(people)}
-        actions={(people.length > PAGE_SIZE || param('name')) && <PersonSearch />}
-        columns={columns}
-        rows={matchingPeople(people)}
-        pageSize={PAGE_SIZE}
-        empty={<Empty title="Nobody with this name answered this question">Check the spelling.</Empty>}
-      />
-    </div>
+    <Table
+      title={t('Who needs help')}
+      subtitle={summarize(people)}
+      actions={(people.length > PAGE_SIZE || param('name')) && <PersonSearch />}
+      columns={columns}
+      rows={matchingPeople(people)}
+      pageSize={PAGE_SIZE}
+      empty={<Empty title={t('Nobody with this name answered this question')}>{t('Check the spelling.')}</Empty>}
+    />
   );
 }
 
 function summarize(people: Person[]): string {
   const count = people.filter(person => person.needs_help).length;
-  if (count > 0) return `${formatCount(count, 'person scores', 'people score')} clearly below the others.`;
+  if (count > 0)
+    return t('{count, plural, one {# person scores} other {# people score}} clearly below the others.', { count });
   return people.some(person => person.accuracy?.has_enough_data || person.agreement?.has_enough_data)
-    ? 'There is no strong evidence that anyone scores far below the others.'
-    : 'Too little data. A score needs 10 tasks that have gold or that someone else also answered.';
+    ? t('There is no strong evidence that anyone scores far below the others.')
+    : t('Too little data. A score needs 10 tasks that have gold or that someone else also answered.');
 }
 
-function scoreColumns([field, label, definition]: (typeof SCORES)[number]): Column<Person>[] {
+function scoreColumns([field, label, definition]: (typeof SCORES)[number], index: number): Column<Person>[] {
   return [
     {
       label,
-      definition: `${definition} The range is its 95% interval. It needs 10 tasks.`,
+      definition: sentences(definition, MEANINGS.range, t('It needs 10 tasks.')),
+      isAnswer: index === 0 || undefined,
       value: person => (person[field]?.has_enough_data ? person[field].value : null),
       cell: person => <ScoreCell score={person[field]} />,
     },
     ...(['low', 'high', 'tasks'] as const).map(part => ({
-      label: `${label} (${part})`,
+      label: t('{label} ({part, select, low {low} high {high} other {tasks}})', { label, part }),
       isDownloadOnly: true,
       value: (person: Person) => person[field]?.[part],
     })),
@@ -91,8 +95,13 @@ function Name({ person, project }: { person: Person; project: string | null }): 
       )}{' '}
       {help && (
         <>
-          <Badge tone="accent">May need help</Badge>
-          <div class="muted small">{`The others reach ${formatPercent(help.baseline)} ${help.measure}`}</div>
+          <Badge tone="accent">{t('May need help')}</Badge>
+          <div class="muted small">
+            {t('The others reach {share} {measure, select, accuracy {accuracy} other {agreement}}', {
+              share: formatPercent(help.baseline),
+              measure: help.measure,
+            })}
+          </div>
         </>
       )}
     </>
@@ -100,7 +109,7 @@ function Name({ person, project }: { person: Person; project: string | null }): 
 }
 
 function ScoreCell({ score }: { score: Score | null }): VNode {
-  if (!score?.has_enough_data) return <span class="muted">Too little data</span>;
+  if (!score?.has_enough_data) return <span class="muted">{t('Too little data')}</span>;
   const [low, value, high] = [score.low, score.value, score.high].map(share => `${100 * share}%`);
   return (
     <>

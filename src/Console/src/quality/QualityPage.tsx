@@ -1,9 +1,11 @@
 import type { VNode } from 'preact';
 import { canManage, me } from '../api/identity';
+import { apiText } from '../i18n/apiText';
+import { rich, t } from '../i18n/messages';
 import { pageUrl, param, setParams } from '../shell/location';
 import { Page } from '../shell/Page';
 import { selectedProject } from '../shell/selection';
-import { formatAgo, formatNumber } from '../ui/format';
+import { formatAgo, formatList } from '../ui/format';
 import { Banner, Empty, Load } from '../ui/Messages';
 import { Classes } from './Classes';
 import { ImportedGold, LinkProjects } from './LabelSettings';
@@ -21,9 +23,9 @@ export function QualityPage(): VNode {
   const id = selectedProject() ?? (groups.length === 1 ? groups.map(groupId)[0] : undefined);
   if (id) return <ProjectQuality key={id} id={id} groups={groups} onChange={overview.reload} />;
   return (
-    <Page title="Quality">
+    <Page title={t('Quality')}>
       <Load query={overview}>
-        {() => (groups.length > 0 ? <Overview groups={groups} /> : <NoLabels title="No labels yet" />)}
+        {() => (groups.length > 0 ? <Overview groups={groups} /> : <NoLabels title={t('No labels yet')} />)}
       </Load>
     </Page>
   );
@@ -36,14 +38,14 @@ function ProjectQuality({ id, groups, onChange }: { id: string; groups: Group[];
   const others = groups.filter(other => !other.projects.some(project => project.project_id === id));
   const questions = group?.questions ?? [];
   const question = selectedQuestion(questions);
-  const state = group?.is_current ? `Analyzed ${formatAgo(group.computed_at)}` : 'Updating…';
+  const state = group?.is_current ? t('Analyzed {ago}', { ago: formatAgo(group.computed_at) }) : t('Updating…');
   const reload = (): void => {
     result.reload();
     onChange();
   };
   return (
     <Page
-      title="Quality"
+      title={t('Quality')}
       subtitle={
         group && (
           <>
@@ -52,7 +54,7 @@ function ProjectQuality({ id, groups, onChange }: { id: string; groups: Group[];
           </>
         )
       }
-      parent={others.length > 0 ? { label: 'All projects', href: pageUrl('quality', { project: null }) } : undefined}
+      parent={others.length > 0 ? { label: t('All projects'), href: pageUrl('quality', { project: null }) } : undefined}
       controls={
         <>
           {question && questions.length > 1 && <QuestionPicker questions={questions} selected={question} />}
@@ -66,8 +68,9 @@ function ProjectQuality({ id, groups, onChange }: { id: string; groups: Group[];
             {question ? <Trust question={question} /> : <NoResult {...data} />}
             {data.not_compared.length > 0 && (
               <p class="muted">
-                Parts of answers that weren't compared, such as polygons, rotated boxes and free text:{' '}
-                {data.not_compared.map(part => `${formatNumber(part.count)} in “${part.question}”`).join(', ')}.
+                {t("Parts of answers that weren't compared, such as polygons, rotated boxes and free text: {parts}.", {
+                  parts: formatList(data.not_compared.map(part => t('{count, number} in “{question}”', part))),
+                })}
               </p>
             )}
             <ImportedGold group={data} onChange={reload} />
@@ -96,13 +99,17 @@ function QuestionPicker({ questions, selected }: { questions: Question[]; select
   return (
     <select
       class="quality-question"
-      aria-label="Question"
+      aria-label={t('Question')}
       value={questions.indexOf(selected)}
       onChange={e => select(questions[e.currentTarget.selectedIndex])}
     >
       {questions.map((q, index) => (
         <option key={index} value={index}>
-          {`${q.question} (${q.kind}): ${VERDICTS[q.verdict]?.label}`}
+          {t('{question} ({kind, select, spans {spans} boxes {boxes} other {choices}}): {verdict}', {
+            question: q.question,
+            kind: q.kind,
+            verdict: VERDICTS[q.verdict]?.label ?? q.verdict,
+          })}
         </option>
       ))}
     </select>
@@ -110,21 +117,24 @@ function QuestionPicker({ questions, selected }: { questions: Question[]; select
 }
 
 function NoResult({ has_labels, computed_at, error }: Group): VNode {
-  if (!has_labels) return <NoLabels title="This project has no labels yet" />;
+  if (!has_labels) return <NoLabels title={t('This project has no labels yet')} />;
   if (error)
     return (
-      <Banner tone="bad" title="The labels couldn't be analyzed">
-        {error}
+      <Banner tone="bad" title={t("The labels couldn't be analyzed")}>
+        {apiText(error)}
       </Banner>
     );
   return computed_at ? (
-    <Empty title="Nothing to compare yet">
-      Pipeline compares people's choices, text spans and boxes. This project has none so far.
+    <Empty title={t('Nothing to compare yet')}>
+      {t("Pipeline compares people's choices, text spans and boxes. This project has none so far.")}
     </Empty>
   ) : (
-    <Banner tone="accent" title="Analyzing the labels…">
-      This usually takes a few seconds, and the page updates by itself. If it takes minutes, ask your operator whether a
-      processor has the role <code>analysis</code>.
+    <Banner tone="accent" title={t('Analyzing the labels…')}>
+      {rich(
+        'This usually takes a few seconds, and the page updates by itself. If it takes minutes, ask your ' +
+          'operator whether a processor has the role <role></role>.',
+        { role: () => <code>analysis</code> },
+      )}
     </Banner>
   );
 }
@@ -132,9 +142,12 @@ function NoResult({ has_labels, computed_at, error }: Group): VNode {
 function NoLabels({ title }: { title: string }): VNode {
   return (
     <Empty title={title}>
-      This page compares people's answers, to show whether you can trust them and who needs help. Labels are off until a
-      lead turns them on under {me.project_id ? 'Sources' : <a href={pageUrl('sources')}>Sources</a>}. To add earlier
-      work, import your files again. A connector adds it by itself.
+      {rich(
+        "This page compares people's answers, to show whether you can trust them and who needs help. " +
+          'Labels are off until a lead turns them on under <link>Sources</link>. To add earlier work, import ' +
+          'your files again. A connector adds it by itself.',
+        { link: text => (me.project_id ? text : <a href={pageUrl('sources')}>{text}</a>) },
+      )}
     </Empty>
   );
 }

@@ -1,8 +1,9 @@
 import type { VNode } from 'preact';
 import { download, type Schema } from '../api/client';
+import { t } from '../i18n/messages';
 import { TaskLink } from '../shell/links';
 import { ActionButton } from '../ui/Form';
-import { formatCount, formatPercent, projectName } from '../ui/format';
+import { formatPercent, projectName } from '../ui/format';
 import { Icon } from '../ui/Icon';
 import { Badge } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
@@ -13,12 +14,12 @@ type Task = Schema<'ReviewTask'>;
 const answers = (task: Task): string => task.choices.map(c => `${c.count} × ${className(c.class)}`).join(', ');
 
 const ANSWERS: Column<Task> = {
-  label: 'Answers',
+  label: t('Answers'),
   wraps: true,
   value: answers,
   cell: task => (
     <>
-      {answers(task)} {task.is_tied && <Badge>Tie</Badge>}
+      {answers(task)} {task.is_tied && <Badge>{t('Tie')}</Badge>}
     </>
   ),
 };
@@ -32,21 +33,24 @@ export function ReviewList({ group, question }: { group: Group; question: Questi
     projectName(group.projects.find(project => project.project_id === task.project_id) ?? task);
   const columns: Column<Task>[] = [
     {
-      label: 'Task',
+      label: t('Task'),
       value: task => task.task_id,
       cell: task => (
         <>
           {hasWork ? <TaskLink projectId={task.project_id} id={task.task_id} /> : <bdi>{task.task_id}</bdi>}{' '}
-          {group.projects.length > 1 && <bdi class="muted">in {projectOf(task)}</bdi>}
+          {group.projects.length > 1 && (
+            <bdi class="muted">{t('task::in {project}', { project: projectOf(task) })}</bdi>
+          )}
         </>
       ),
     },
-    { label: 'Project', isDownloadOnly: true, value: projectOf },
-    hasChoices ? ANSWERS : { label: 'People', isNumber: true, value: task => task.labels },
+    { label: t('Project'), isDownloadOnly: true, value: projectOf },
+    hasChoices ? ANSWERS : { label: t('count::People'), isNumber: true, value: task => task.labels },
     {
-      label: 'Certainty',
+      label: t('Certainty'),
+      isAnswer: true,
       definition: hasChoices
-        ? "The mean of the majority's share and its probability if reliable people count more (Dawid-Skene)."
+        ? t("The mean of the majority's share and its probability if reliable people count more (Dawid-Skene).")
         : MEANINGS.agreement,
       isNumber: true,
       value: task => task.certainty,
@@ -60,31 +64,32 @@ export function ReviewList({ group, question }: { group: Group; question: Questi
       `consensus-${groupId(group)}.${format}`,
     );
   return (
-    <div class="quality-review">
-      <Table
-        title="Review first"
-        subtitle={
-          review.length > 0 && `The least certain of ${formatCount(tasks_disputed, 'task')} whose answers differ.`
-        }
-        columns={columns}
-        rows={review}
-        pageSize={10}
-        empty={
-          <p class="muted">
-            {tasks_compared > 0 ? 'People agree on every compared task.' : 'Tasks appear here when two answers differ.'}
-          </p>
-        }
-        footer={
-          <div class="row">
-            {(['csv', 'xlsx'] as const).map(format => (
-              <ActionButton key={format} onClick={() => save(format)}>
-                <Icon name="download" /> Consensus {format.toUpperCase()}
-              </ActionButton>
-            ))}
-            <span class="muted">The agreed label for every task and question.</span>
-          </div>
-        }
-      />
-    </div>
+    <Table
+      title={t('Review first')}
+      subtitle={
+        review.length > 0 &&
+        t('The least certain of {n, plural, one {# task} other {# tasks}} whose answers differ.', { n: tasks_disputed })
+      }
+      columns={columns}
+      rows={review}
+      pageSize={10}
+      empty={
+        <p class="muted">
+          {tasks_compared > 0
+            ? t('People agree on every compared task.')
+            : t('Tasks appear here when two answers differ.')}
+        </p>
+      }
+      footer={
+        <div class="row">
+          {(['csv', 'xlsx'] as const).map(format => (
+            <ActionButton key={format} onClick={() => save(format)}>
+              <Icon name="download" /> {t('Consensus {format}', { format: format.toUpperCase() })}
+            </ActionButton>
+          ))}
+          <span class="muted">{t('The agreed label for every task and question.')}</span>
+        </div>
+      }
+    />
   );
 }

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
-import { formatCount, formatNumber, formatPercent, NONE, personName } from '../ui/format';
+import { t } from '../i18n/messages';
+import { formatList, formatNumber, formatPercent, NONE, personName, sentences } from '../ui/format';
 import { Banner, type Tone } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
 import { MEANINGS, type Question, scoreRange, VERDICTS } from './results';
@@ -7,19 +8,26 @@ import { MEANINGS, type Question, scoreRange, VERDICTS } from './results';
 const NAMES_MAX = 3;
 
 const NO_VERDICT: Record<string, { tone: Tone; sentence: string }> = {
-  no_overlap: { tone: 'neutral', sentence: 'No task has answers from two people yet' },
-  one_class: { tone: 'neutral', sentence: 'People agree, but they used only one class' },
+  no_overlap: { tone: 'neutral', sentence: t('No task has answers from two people yet') },
+  one_class: { tone: 'neutral', sentence: t('People agree, but they used only one class') },
 };
 
 const SCORES = [
-  ['consensus_accuracy', 'Consensus on gold', 'How well the consensus matches gold. For choices, it is the majority.'],
+  [
+    'consensus_accuracy',
+    t('Consensus on gold'),
+    t('How well the consensus matches gold. For choices, it is the majority.'),
+  ],
   [
     'dawid_skene_accuracy',
-    'Weighted on gold',
-    'How often the consensus matches gold if reliable people count more (Dawid-Skene). The download has both kinds.',
+    t('Weighted on gold'),
+    t(
+      'How often the consensus matches gold if reliable people count more (Dawid-Skene). The download ' +
+        'has both kinds.',
+    ),
   ],
-  ['model_accuracy', 'Model on gold', "How well the model's latest prediction matches gold."],
-  ['model_agreement', 'Model with people', "How well the model's latest prediction matches people's answers."],
+  ['model_accuracy', t('Model on gold'), t("How well the model's latest prediction matches gold.")],
+  ['model_agreement', t('Model with people'), t("How well the model's latest prediction matches people's answers.")],
 ] as const;
 
 /** Whether the labels can be trusted: one sentence, and the numbers behind it. */
@@ -28,34 +36,43 @@ export function Trust({ question }: { question: Question }): VNode {
   const verdict =
     NO_VERDICT[tasks_compared === 0 ? 'no_overlap' : (question.alpha_reason ?? '')] ?? VERDICTS[question.verdict];
   const names = question.people.filter(person => person.needs_help).map(personName);
-  const who = names.length > NAMES_MAX ? `${names.length} people` : new Intl.ListFormat('en').format(names);
+  const help =
+    names.length > NAMES_MAX
+      ? t('{n, number} people may need help.', { n: names.length })
+      : t('{names} may need help.', { names: formatList(names) });
   return (
     <>
       <Banner tone={verdict?.tone ?? 'neutral'} title={verdict?.sentence}>
-        {explain(question)} {who && <strong>{who} may need help.</strong>}
+        {explain(question)} {names.length > 0 && <strong>{help}</strong>}
       </Banner>
       <Stats>
         {tasks_compared > 0 && (
           <Stat
-            label="Agreement"
+            label={t('Agreement')}
             definition={MEANINGS.agreement}
             value={formatPercent(agreement)}
-            note={question.kind === 'choices' && `Answers differ on ${formatCount(question.tasks_disputed, 'task')}`}
+            note={
+              question.kind === 'choices' &&
+              t('Answers differ on {n, plural, one {# task} other {# tasks}}', { n: question.tasks_disputed })
+            }
           />
         )}
         {alpha !== null && (
           <Stat
-            label="Alpha"
-            definition={`${MEANINGS.alpha} The range is its 95% interval.`}
+            label={t('Alpha')}
+            definition={sentences(MEANINGS.alpha, MEANINGS.range)}
             value={formatNumber(alpha, 2)}
-            note={alpha_low !== null && `Likely ${formatNumber(alpha_low, 2)} to ${formatNumber(alpha_high, 2)}`}
+            note={
+              alpha_low !== null &&
+              t('Likely {low} to {high}', { low: formatNumber(alpha_low, 2), high: formatNumber(alpha_high, 2) })
+            }
           />
         )}
         <Stat
-          label="Tasks compared"
+          label={t('Tasks compared')}
           definition={MEANINGS.compared}
           value={formatNumber(tasks_compared)}
-          note={`Of ${formatNumber(question.tasks_labeled)} labeled`}
+          note={t('Of {n, number} labeled', { n: question.tasks_labeled })}
         />
         {SCORES.map(([field, label, definition]) => {
           const score = question[field];
@@ -64,9 +81,9 @@ export function Trust({ question }: { question: Question }): VNode {
               <Stat
                 key={field}
                 label={label}
-                definition={`${definition} The range is its 95% interval.`}
+                definition={sentences(definition, MEANINGS.range)}
                 value={score.has_enough_data ? formatPercent(score.value) : NONE}
-                note={score.has_enough_data ? scoreRange(score) : 'Too little data'}
+                note={score.has_enough_data ? scoreRange(score) : t('Too little data')}
               />
             )
           );
@@ -78,12 +95,26 @@ export function Trust({ question }: { question: Question }): VNode {
 
 function explain({ question, kind, verdict, agreement, alpha_reason, tasks_compared }: Question): string {
   if (tasks_compared === 0)
-    return 'Agreement needs overlap: give at least 20 tasks to two or more people. If each person works in their own copy of this project, a lead can compare the copies with “Link projects”.';
+    return t(
+      'Agreement needs overlap: give at least 20 tasks to two or more people. If each person works in ' +
+        'their own copy of this project, a lead can compare the copies with “Link projects”.',
+    );
   if (verdict === 'too_little_data' && alpha_reason !== 'one_class')
-    return `Only ${formatCount(tasks_compared, 'task has', 'tasks have')} answers from two or more people. A verdict needs 20.`;
-  const share = formatPercent(agreement);
-  if (kind !== 'choices') return `Two people's ${kind} for “${question}” overlap by ${share} on average.`;
-  const match = `Two people give the same answer to “${question}” ${share} of the time`;
-  if (alpha_reason === 'one_class') return `${match}, which says little until a second class is used.`;
-  return verdict !== 'high' && (agreement ?? 0) >= 0.8 ? `${match}, but chance explains part of that.` : `${match}.`;
+    return t(
+      'Only {n, plural, one {# task has} other {# tasks have}} answers from two or more people. A ' +
+        'verdict needs 20.',
+      { n: tasks_compared },
+    );
+  const values = { question, kind, share: formatPercent(agreement) };
+  if (kind !== 'choices')
+    return t(
+      "Two people's {kind, select, spans {spans} other {boxes}} for “{question}” overlap by {share} on average.",
+      values,
+    );
+  return sentences(
+    t('Two people give the same answer to “{question}” {share} of the time.', values),
+    alpha_reason === 'one_class'
+      ? t('That says little until a second class is used.')
+      : verdict !== 'high' && (agreement ?? 0) >= 0.8 && t('Chance explains part of that.'),
+  );
 }

@@ -2,7 +2,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Input, Result, Route, Schema } from '../api/client';
 import { type Query, useQuery } from '../api/useQuery';
-import { formatCount, formatPercent, projectName } from '../ui/format';
+import { t } from '../i18n/messages';
+import { formatPercent, projectName } from '../ui/format';
 import type { Tone } from '../ui/Messages';
 
 /** The result of one project, or of linked ones. */
@@ -14,22 +15,31 @@ const [PENDING_REFRESH_MS, REFRESH_MS] = [2000, 20_000];
 
 /** The most urgent first. */
 export const VERDICTS: Record<string, { label: string; tone: Tone; sentence: string }> = {
-  low: { label: 'Low agreement', tone: 'bad', sentence: 'People disagree too often to trust a single label' },
+  low: { label: t('Low agreement'), tone: 'bad', sentence: t('People disagree too often to trust a single label') },
   moderate: {
-    label: 'Moderate agreement',
+    label: t('Moderate agreement'),
     tone: 'warn',
-    sentence: 'Use these labels with care: people often disagree',
+    sentence: t('Use these labels with care: people often disagree'),
   },
-  high: { label: 'High agreement', tone: 'good', sentence: 'People agree well enough to trust these labels' },
-  too_little_data: { label: 'Too little data', tone: 'neutral', sentence: 'Too little data to judge these labels' },
+  high: { label: t('High agreement'), tone: 'good', sentence: t('People agree well enough to trust these labels') },
+  too_little_data: {
+    label: t('Too little data'),
+    tone: 'neutral',
+    sentence: t('Too little data to judge these labels'),
+  },
 };
 
 export const MEANINGS = {
-  agreement:
-    'How well two answers to the same task match, on average. Choices must be equal. Spans and boxes score by how much they overlap.',
-  alpha:
-    "Krippendorff's alpha is agreement without the part that guessing would reach: 1 is perfect and 0 is chance. It is high from 0.8, and low below 0.667.",
-  compared: 'The tasks that at least two people have answered.',
+  agreement: t(
+    'How well two answers to the same task match, on average. Choices must be equal. Spans and boxes ' +
+      'score by how much they overlap.',
+  ),
+  alpha: t(
+    "Krippendorff's alpha is agreement without the part that guessing would reach: 1 is perfect and 0 " +
+      'is chance. It is high from 0.8, and low below 0.667.',
+  ),
+  range: t('The range is its 95% interval.'),
+  compared: t('The tasks that at least two people have answered.'),
 };
 
 export const urgency = (question?: Question): number => Object.keys(VERDICTS).indexOf(question?.verdict ?? '');
@@ -37,13 +47,18 @@ export const urgency = (question?: Question): number => Object.keys(VERDICTS).in
 export const groupId = (group: Group): string => group.projects[0]?.project_id ?? '';
 
 export function groupName({ projects: [first, ...linked] }: Group): string {
-  return `${first ? projectName(first) : ''}${linked.length > 0 ? ` + ${linked.length} linked` : ''}`;
+  const name = first ? projectName(first) : '';
+  return linked.length > 0 ? t('{name} + {n, number} linked', { name, n: linked.length }) : name;
 }
 
-export const className = (name: string): string => name || '(no class)';
+export const className = (name: string): string => name || t('(no class)');
 
 export const scoreRange = ({ low, high, tasks }: Score): string =>
-  `${formatPercent(low)} to ${formatPercent(high)} on ${formatCount(tasks, 'task')}`;
+  t('{low} to {high} on {tasks, plural, one {# task} other {# tasks}}', {
+    low: formatPercent(low),
+    high: formatPercent(high),
+    tasks,
+  });
 
 /** A query that refreshes faster while an analysis is pending. */
 export function useResults<P extends Route<'get'>>(

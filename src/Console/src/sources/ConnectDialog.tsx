@@ -1,23 +1,14 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
+import { apiText } from '../i18n/apiText';
+import { t } from '../i18n/messages';
 import { Code } from '../ui/Card';
 import { Dialog } from '../ui/Dialog';
 import { Choice, Field, Form } from '../ui/Form';
-import { formatCount, formatNumber } from '../ui/format';
+import { formatNumber } from '../ui/format';
 import { Banner } from '../ui/Messages';
-
-export const TOOLS: Record<string, { title: string; tokenHint: string }> = {
-  'label-studio': {
-    title: 'Label Studio',
-    tokenHint:
-      'Create one under Account & Settings → Personal Access Token. On Enterprise, use an owner or administrator.',
-  },
-  cvat: {
-    title: 'CVAT',
-    tokenHint: 'Create a read-only one under Profile → Security, or enter NAME:PASSWORD.',
-  },
-};
+import { TOOLS } from './tools';
 
 interface ConnectDialogProps {
   /** The connector to change. Without it, a new one is added. */
@@ -34,7 +25,7 @@ export function ConnectDialog({ connector, others, onClose }: ConnectDialogProps
   async function submit(values: Record<string, string>): Promise<void> {
     const name = connector?.name ?? (values.name?.trim() || kind);
     if (!connector && others.some(other => other.name === name))
-      throw new Error(`A connector named ${name} exists. Enter another name, or edit that connector.`);
+      throw new Error(t('A connector named {name} exists. Enter another name, or edit that connector.', { name }));
     const body = {
       kind,
       url: values.url?.trim(),
@@ -51,11 +42,11 @@ export function ConnectDialog({ connector, others, onClose }: ConnectDialogProps
   }
 
   return (
-    <Dialog title={connector ? `Edit ${connector.name}` : 'Connect a tool'} onClose={onClose}>
+    <Dialog title={connector ? t('Edit {name}', { name: connector.name }) : t('Connect a tool')} onClose={onClose}>
       {!connector && (
         <div>
           <Choice
-            label="Tool"
+            label={t('Tool')}
             options={Object.entries(TOOLS).map(([name, { title }]) => [name, title])}
             value={kind}
             onChange={value => {
@@ -65,31 +56,38 @@ export function ConnectDialog({ connector, others, onClose }: ConnectDialogProps
           />
         </div>
       )}
-      <Form submitLabel={checked ? (connector ? 'Save' : 'Connect') : 'Check'} onSubmit={submit} onCancel={onClose}>
+      <Form
+        submitLabel={checked ? (connector ? t('Save') : t('Connect')) : t('Check')}
+        onSubmit={submit}
+        onCancel={onClose}
+      >
         <div class="stack" onInput={() => setChecked(undefined)}>
-          <Field label="Address" hint="The tool's start page, as Pipeline's server reaches it.">
+          <Field label={t('Address')} hint={t("The tool's start page, as Pipeline's server reaches it.")}>
             <input name="url" type="url" placeholder="https://" defaultValue={connector?.url} required />
           </Field>
-          <Field label="Token" hint={connector ? 'Leave it empty to keep the stored one.' : TOOLS[kind]?.tokenHint}>
+          <Field
+            label={t('Token')}
+            hint={connector ? t('Leave it empty to keep the stored one.') : TOOLS[kind]?.tokenHint}
+          >
             {/* new-password keeps a browser from filling in the key of the console. */}
             <input name="token" type="password" autocomplete="new-password" required={!connector} />
           </Field>
           {kind === 'cvat' && (
-            <Field label="Organization" hint="Its short name, if your projects belong to one.">
+            <Field label={t('Organization')} hint={t('Its short name, if your projects belong to one.')}>
               <input name="organization" defaultValue={connector?.organization ?? ''} />
             </Field>
           )}
-          <Field label="Project numbers">
+          <Field label={t('Project numbers')}>
             <input
               name="projects"
-              placeholder="All projects"
+              placeholder={t('All projects')}
               pattern="[\d, ]*"
-              title="Numbers, such as 3, 7"
+              title={t('Numbers, such as 3, 7')}
               defaultValue={connector?.projects.join(', ')}
             />
           </Field>
           {!connector && (
-            <Field label="Name" hint="Only needed for a second installation of the tool.">
+            <Field label={t('connector::Name')} hint={t('Only needed for a second installation of the tool.')}>
               <input name="name" placeholder={kind} />
             </Field>
           )}
@@ -101,17 +99,28 @@ export function ConnectDialog({ connector, others, onClose }: ConnectDialogProps
 }
 
 function CheckResult({ account, projects, warnings }: Schema<'ConnectorCheck'>): VNode {
-  const lines = projects.map(
-    ({ id, name, tasks, to_do }) =>
-      `${id}: ${name ?? 'No name'}${tasks === null ? '' : `, ${formatCount(tasks, 'task')}, ${formatNumber(to_do)} to do`}`,
-  );
+  const lines = projects.map(({ id, name, tasks, to_do }) => {
+    const project = `${id}: ${name ?? t('No name')}`;
+    return tasks === null
+      ? project
+      : t('{project}, {tasks, plural, one {# task} other {# tasks}}, {left} to do', {
+          project,
+          tasks,
+          left: formatNumber(to_do),
+        });
+  });
   return (
     <>
-      <Banner tone="good">{`Signed in as ${account.name} and found ${formatCount(projects.length, 'project')}. Nothing is saved yet.`}</Banner>
+      <Banner tone="good">
+        {t('Signed in as {name} and found {n, plural, one {# project} other {# projects}}. Nothing is saved yet.', {
+          name: account.name,
+          n: projects.length,
+        })}
+      </Banner>
       {lines.length > 0 && <Code value={lines.join('\n')} />}
       {warnings.map(({ detail }) => (
         <Banner key={detail} tone="warn">
-          {detail}
+          {apiText(detail)}
         </Banner>
       ))}
     </>

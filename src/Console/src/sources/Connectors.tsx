@@ -4,40 +4,46 @@ import { request, type Schema } from '../api/client';
 import { can } from '../api/identity';
 import { useAction } from '../api/useAction';
 import type { Query } from '../api/useQuery';
+import { apiText } from '../i18n/apiText';
+import { t } from '../i18n/messages';
+import { rowButton } from '../imports/columns';
+import { lazy } from '../shell/lazy';
 import { Confirm } from '../ui/Confirm';
-import { formatAgo, formatCode, formatNumber } from '../ui/format';
-import { Badge, Banner, Empty, ErrorMessage, Load, type Tone } from '../ui/Messages';
+import { formatAgo, formatCode, sentences } from '../ui/format';
+import { Badge, Banner, ErrorMessage, Load, type Tone } from '../ui/Messages';
 import { Progress } from '../ui/Stat';
 import { type Column, Table } from '../ui/Table';
-import { ConnectDialog, TOOLS } from './ConnectDialog';
+import { TOOLS } from './tools';
+
+const ConnectDialog = lazy(async () => (await import('./ConnectDialog')).ConnectDialog);
 
 type Connector = Schema<'ConnectorStatus'>;
 
 const STATES: Record<string, [label: string, tone: Tone]> = {
-  ok: ['Up to date', 'good'],
-  waiting: ['Waiting to sync', 'accent'],
-  syncing: ['Syncing', 'accent'],
-  behind: ['Behind', 'warn'],
-  failing: ['Failing', 'bad'],
+  ok: [t('Up to date'), 'good'],
+  waiting: [t('Waiting to sync'), 'accent'],
+  syncing: [t('Syncing'), 'accent'],
+  behind: [t('connector::Behind'), 'warn'],
+  failing: [t('Failing'), 'bad'],
 };
 
 const COLUMNS: Column<Connector>[] = [
   {
-    label: 'Connector',
+    label: t('Connector'),
     value: c => c.name,
     cell: c => (
       <>
         <div class="strong">{c.name}</div>
-        <bdi class="muted small">{`${TOOLS[c.kind]?.title ?? c.kind} at ${c.url}`}</bdi>
+        <bdi class="muted small">{`${TOOLS[c.kind]?.title ?? c.kind} · ${c.url}`}</bdi>
       </>
     ),
   },
-  { label: 'Address', value: c => c.url, isDownloadOnly: true },
-  { label: 'State', value: c => c.state, cell: c => <State connector={c} /> },
-  { label: 'Last sync', value: c => c.last_sync_at, cell: c => formatAgo(c.last_sync_at) },
-  { label: 'Projects', definition: 'Projects that it pulls.', isNumber: true, value: c => c.counts.projects },
-  { label: 'Tasks', definition: 'Their tasks after the last sync.', isNumber: true, value: c => c.counts.tasks },
-  { label: 'To do', definition: 'Tasks that are still to do.', isNumber: true, value: c => c.counts.to_do },
+  { label: t('Address'), value: c => c.url, isDownloadOnly: true },
+  { label: t('State'), isAnswer: true, value: c => c.state, cell: c => <State connector={c} /> },
+  { label: t('Last sync'), value: c => c.last_sync_at, cell: c => formatAgo(c.last_sync_at) },
+  { label: t('Projects'), definition: t('Projects that it pulls.'), isNumber: true, value: c => c.counts.projects },
+  { label: t('Tasks'), definition: t('Their tasks after the last sync.'), isNumber: true, value: c => c.counts.tasks },
+  { label: t('To do'), definition: t('Tasks that are still to do.'), isNumber: true, value: c => c.counts.to_do },
 ];
 
 export function needsAttention(connector: Connector): boolean {
@@ -60,17 +66,13 @@ export function Connectors({ query }: { query: Query<Schema<'ConnectorList'>> })
   }
 
   function buttons(connector: Connector): VNode[] {
-    const button = (label: string, onClick: () => void): VNode => (
-      <button type="button" class="quiet" aria-label={`${label} ${connector.name}`} onClick={onClick}>
-        {label}
-      </button>
-    );
+    const button = (label: string, onClick: () => void): VNode => rowButton(label, connector.name, onClick);
     // The API rejects changes to a connector that is still in the configuration.
     const canEdit = isAdmin && (connector.origin === 'api' || connector.error?.code === 'not_configured');
     return [
-      button('Sync', () => sync.run(connector.name)),
+      button(t('Sync'), () => sync.run(connector.name)),
       ...(canEdit
-        ? [button('Edit', () => setEditing({ connector })), button('Remove', () => setRemoving(connector.name))]
+        ? [button(t('Edit'), () => setEditing({ connector })), button(t('Remove'), () => setRemoving(connector.name))]
         : []),
     ];
   }
@@ -80,22 +82,23 @@ export function Connectors({ query }: { query: Query<Schema<'ConnectorList'>> })
       <Load query={query}>
         {({ connectors }) => (
           <Table
-            title="Connectors"
-            subtitle="A connector pulls the history of Label Studio or CVAT, and then keeps polling."
+            title={t('Connectors')}
+            subtitle={sentences(
+              connectors.length === 0 && t('No tool is connected.'),
+              t('A connector pulls the history of Label Studio or CVAT, and then keeps polling.'),
+              connectors.length === 0 && !isAdmin && t('Ask an admin to connect one.'),
+            )}
             actions={
               isAdmin && (
-                <button type="button" class="primary" onClick={() => setEditing({})}>
-                  Connect a tool
+                <button type="button" onClick={() => setEditing({})}>
+                  {t('Connect a tool')}
                 </button>
               )
             }
-            columns={[...COLUMNS, { label: 'Actions', isNumber: true, cell: buttons }]}
+            columns={[...COLUMNS, { label: t('Actions'), isActions: true, cell: buttons }]}
             rows={connectors}
-            empty={
-              <Empty title="No tool is connected">
-                {isAdmin ? "To connect one, you need the tool's address and a token." : 'Ask an admin to connect one.'}
-              </Empty>
-            }
+            rowKey={connector => connector.name}
+            empty={null}
             footer={[<ErrorMessage key="sync" error={sync.error} />, connectors.map(messages)]}
           />
         )}
@@ -103,12 +106,12 @@ export function Connectors({ query }: { query: Query<Schema<'ConnectorList'>> })
       {editing && <ConnectDialog {...editing} others={query.data?.connectors ?? []} onClose={close} />}
       {removing && (
         <Confirm
-          title={`Remove ${removing}?`}
-          label="Remove"
+          title={t('Remove {name}?', { name: removing })}
+          label={t('Remove')}
           onConfirm={() => request('delete', '/api/v1/connectors/{name}', { path: { name: removing } })}
           onClose={close}
         >
-          <p>Pipeline stops polling this tool and deletes its token. The work that it has pulled stays.</p>
+          <p>{t('Pipeline stops polling this tool and deletes its token. The work that it has pulled stays.')}</p>
         </Confirm>
       )}
     </>
@@ -122,8 +125,12 @@ function State({ connector: { state, progress } }: { connector: Connector }): VN
       <Badge tone={tone}>{label}</Badge>
       {state === 'syncing' && progress && progress.total > 0 && (
         <div class="muted small">
-          <Progress value={progress.done / progress.total} label="Progress of the sync" />
-          {` ${formatCode(progress.phase)} ${formatNumber(progress.done)} of ${formatNumber(progress.total)} ${progress.unit}`}
+          <Progress value={progress.done / progress.total} label={t('Progress of the sync')} />{' '}
+          {t(
+            '{phase, select, storing {Storing} comparing {Comparing} other {Pulling}} {done, number} of ' +
+              '{total, number} {unit, select, days {days} events {events} other {tasks}}',
+            progress,
+          )}
         </div>
       )}
     </>
@@ -133,7 +140,7 @@ function State({ connector: { state, progress } }: { connector: Connector }): VN
 function messages({ name, error, warnings }: Connector): VNode[] {
   return [...(error ? [error] : []), ...warnings].map(message => (
     <Banner key={message.detail} tone={message === error ? 'bad' : 'warn'}>
-      <strong>{name}:</strong> {message.detail}
+      <strong>{name}:</strong> {apiText(message.detail)}
     </Banner>
   ));
 }

@@ -3,15 +3,17 @@ import { useState } from 'preact/hooks';
 import type { Schema } from '../api/client';
 import { useAction } from '../api/useAction';
 import { useLiveQuery } from '../api/useLiveQuery';
+import { t } from '../i18n/messages';
 import { switchLabels } from '../imports/LabelPreview';
 import { Card } from '../ui/Card';
 import { Dialog } from '../ui/Dialog';
 import { Choice, Field, Form } from '../ui/Form';
+import { sentences } from '../ui/format';
 import { ErrorMessage, Load } from '../ui/Messages';
 
 const NAMES = new Map([
   ['label-studio', 'Label Studio'],
-  ['table', 'Spreadsheets'],
+  ['table', t('Spreadsheets')],
 ]);
 
 export function LabelSources(): VNode {
@@ -20,23 +22,23 @@ export function LabelSources(): VNode {
   const close = (): void => setIsAdding(false);
   return (
     <Card
-      title="Labels"
-      subtitle="Import the classes and positions that people chose, to see how well they agree."
+      title={t('Labels')}
+      subtitle={t('Import the classes and positions that people chose, to see how well they agree.')}
       actions={
         <button type="button" class="quiet" onClick={() => setIsAdding(true)}>
-          Another source
+          {t('Another source')}
         </button>
       }
     >
       <Load query={list}>{({ sources }) => sources.map(item => <SourceSwitch key={item.source} {...item} />)}</Load>
       {isAdding && (
-        <Dialog title="Labels of another source" onClose={close}>
+        <Dialog title={t('Labels of another source')} onClose={close}>
           <Form
-            submitLabel="Turn labels on"
+            submitLabel={t('Turn labels on')}
             onSubmit={({ source = '' }) => switchLabels(source, true).then(close)}
             onCancel={close}
           >
-            <Field label="Source" hint="The name after source= in the address of its webhook.">
+            <Field label={t('Source')} hint={t('The name after source= in the address of its webhook.')}>
               <input name="source" required />
             </Field>
           </Form>
@@ -50,23 +52,25 @@ function SourceSwitch({ source, is_on, has_connector }: Schema<'LabelSource'>): 
   const change = useAction((isOn: boolean) => switchLabels(source, isOn));
   const name = NAMES.get(source) ?? source;
   const earlierWork = has_connector
-    ? 'The connector also adds the labels of earlier work.'
-    : 'To add the labels of earlier work, import its files again.';
+    ? t('The connector also adds the labels of earlier work.')
+    : t('To add the labels of earlier work, import its files again.');
   return (
     <>
       <div class="row label-source">
         <Choice
-          label={`Labels of ${name}`}
+          label={t('Labels of {name}', { name })}
           options={[
-            [false, 'Off'],
-            [true, 'On'],
+            [false, t('Off')],
+            [true, t('On')],
           ]}
           value={is_on}
           onChange={change.run}
         />
         <div>
           <p class="strong">{name}</p>
-          <p class="muted small">{is_on ? `New labels are imported. ${earlierWork}` : 'No new labels are imported.'}</p>
+          <p class="muted small">
+            {is_on ? sentences(t('New labels are imported.'), earlierWork) : t('No new labels are imported.')}
+          </p>
         </div>
       </div>
       <ErrorMessage error={change.error} />

@@ -1,8 +1,10 @@
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
+import type { Schema } from '../api/client';
 import { can, canCorrect, canManage, canOperate, canSeeTeam, lacksOperationsApi, me } from '../api/identity';
 import { useLive } from '../api/useLiveQuery';
 import { useQuery } from '../api/useQuery';
+import { t } from '../i18n/messages';
 import { CorrectionHint } from '../imports/CorrectionHint';
 import { FileImport } from '../imports/FileImport';
 import { ImportList } from '../imports/ImportList';
@@ -10,61 +12,93 @@ import { listProjects } from '../shell/Filters';
 import { rootUrl } from '../shell/location';
 import { OperationsHint } from '../shell/Navigation';
 import { Page } from '../shell/Page';
+import { timeZone } from '../shell/selection';
 import { Card, Code } from '../ui/Card';
-import { formatCount, formatLatest } from '../ui/format';
-import { Banner } from '../ui/Messages';
+import { formatLatest } from '../ui/format';
+import { Banner, ErrorMessage, Load } from '../ui/Messages';
 import { Connectors, needsAttention } from './Connectors';
-import { byLatestWork, IncomingEvents } from './IncomingEvents';
+import { EventCounts, EventProblems } from './IncomingEvents';
 import { LabelSources } from './LabelSources';
+import { byLatestWork, LatestWork, type Project, workUrl } from './LatestWork';
+import './sources.css';
 
-const CONNECTORS_REFRESH_MS = 3000;
+const [CONNECTORS_REFRESH_MS, EVENTS_REFRESH_MS] = [3000, 30_000];
 
 export function SourcesPage(): VNode {
   const connectors = useQuery('/api/v1/connectors', canOperate() ? {} : null, CONNECTORS_REFRESH_MS);
-  const projects = useLive(canSeeTeam() ? 'projects' : null, listProjects);
-  const unhealthy = connectors.data?.connectors.filter(needsAttention).length;
-  const latest = projects.data?.toSorted(byLatestWork)[0];
+  const projectList = useLive(canSeeTeam() ? 'projects' : null, listProjects);
+  const query = { period: 'last_7_days', tz: timeZone() };
+  const events = useQuery('/api/v1/stats/quality', canSeeTeam() ? { query } : null, EVENTS_REFRESH_MS);
   const [undoneId, setUndoneId] = useState<string>();
+  const projects = projectList.data?.toSorted(byLatestWork) ?? [];
+  const tools = connectors.data?.connectors ?? [];
+  const unhealthy = tools.filter(needsAttention).length;
+
+  const syncTimes = tools.map(tool => tool.last_sync_at).join('');
+  useEffect(() => {
+    if (syncTimes) projectList.reload();
+  }, [syncTimes]);
 
   return (
-    <Page title="Sources" subtitle="Where Pipeline gets your team's work from">
-      {unhealthy ? (
-        <Banner tone="warn" title={`${formatCount(unhealthy, 'connector needs', 'connectors need')} attention.`} />
-      ) : (
-        projects.data && (
-          <Banner
-            tone="accent"
-            title={
-              latest?.last_activity
-                ? `The latest work was done ${formatLatest(latest.last_activity, latest.last_activity_time_unknown)}.`
-                : 'No work has arrived yet.'
-            }
-          >
-            {!can('events') && "Your key can't add work. An admin can connect a tool or import a file."}
-          </Banner>
-        )
+    <Page title={t('Sources')} subtitle={t("Where Pipeline gets your team's work from")}>
+      {unhealthy > 0 && (
+        <Banner
+          tone="warn"
+          title={t('{n, plural, one {# connector needs} other {# connectors need}} attention.', { n: unhealthy })}
+        />
       )}
-      {can('events') && <FileImport undoneId={undoneId} />}
-      {canCorrect() ? <ImportList onUndo={setUndoneId} /> : <CorrectionHint />}
+      {canSeeTeam() && (
+        <Load query={projectList}>{() => !unhealthy && <Headline projects={projects} tools={tools} />}</Load>
+      )}
+      {can('events') && <FileImport undoneId={undoneId} workUrl={workUrl(projects)} />}
+      {canCorrect() ? <ImportList hasWork={projectList.data?.length !== 0} onUndo={setUndoneId} /> : <CorrectionHint />}
       {canOperate() && <Connectors query={connectors} />}
-      {lacksOperationsApi() && (
-        <Card title="Connectors">
-          <p class="muted">
-            <OperationsHint />
-          </p>
-        </Card>
-      )}
+      <ErrorMessage error={events.error} onRetry={events.reload} />
+      {events.data && <EventProblems quality={events.data} projects={projects} />}
+      {projects.length > 0 && <LatestWork projects={projects} />}
       {canManage('team') && <LabelSources />}
-      {canSeeTeam() && <IncomingEvents projects={projects} />}
+      {lacksOperationsApi() && (
+        <p class="muted">
+          <OperationsHint />
+        </p>
+      )}
       {can('events') && <SendEvents />}
+      {!!events.data?.received && <EventCounts {...events.data} />}
     </Page>
   );
+}
+
+function Headline({ projects, tools }: { projects: Project[]; tools: Schema<'ConnectorStatus'>[] }): VNode {
+  const [latest] = projects;
+  if (latest?.last_activity) {
+    const when = formatLatest(latest.last_activity, latest.last_activity_time_unknown);
+    const link = (
+      <a class="button" href={workUrl(projects)}>
+        {projects.length > 1 ? t('See the projects') : t('See the project')}
+      </a>
+    );
+    return <Banner tone="accent" title={t('The latest work was done {when}.', { when })} action={link} />;
+  }
+  return (
+    <Banner tone="accent" title={t('No work has arrived yet.')}>
+      {nextStep(tools)}
+    </Banner>
+  );
+}
+
+function nextStep(tools: Schema<'ConnectorStatus'>[]): string {
+  if (tools.some(tool => !tool.last_sync_at)) return t('The first sync is under way. This page updates by itself.');
+  if (!can('events')) return t("Your key can't add work. An admin can connect a tool or import a file.");
+  return canOperate() && can('keys')
+    ? t('Import a file, connect Label Studio or CVAT, or send events from your own tool.')
+    : t('Import a file, or ask an admin to connect Label Studio or CVAT.');
 }
 
 const EXAMPLE_TIME = new Date().toISOString();
 
 function SendEvents(): VNode {
   const key = me.requires_key ? `\n  -H "X-API-Key: $PIPELINE_API_KEY" \\` : '';
+  // Not translated: it is a shell command.
   const command = `curl "${rootUrl}api/v1/events/batch" \\${key}
   -H 'Content-Type: application/json' -d '{"events": [{
     "user_id": "ada", "project_id": "streets",
@@ -74,15 +108,18 @@ function SendEvents(): VNode {
       "duration": 5000, "success": true}}]}'`;
   return (
     <Card
-      title="Send events"
-      subtitle="From your own tool, over HTTP or Kafka"
+      title={t('Send events')}
+      subtitle={t('From your own tool, over HTTP or Kafka')}
       actions={
         <a href={`${rootUrl}docs`} target="_blank" rel="noreferrer">
-          API reference
+          {t('API reference')}
         </a>
       }
     >
-      <Code value={command} />
+      <details class="source-details">
+        <summary>{t('Show an example')}</summary>
+        <Code value={command} />
+      </details>
     </Card>
   );
 }
