@@ -43,6 +43,13 @@ export default defineConfig(({ command }) => ({
         assetFileNames: ({ names }) => (names[0].endsWith('.css') ? 'index.css' : '[name][extname]'),
         // A tab that was opened before an upgrade must not load code of the new release.
         chunkFileNames: '[name]-[hash].js',
+        // What most pages share is one download. It must not be loaded before the language, so "base" is apart.
+        codeSplitting: {
+          groups: [
+            { name: 'base', test: /shell\/(location|theme)|i18n\/(language|messages)\.ts|preload-helper/, priority: 1 },
+            { name: 'shell', test: /Console\/src\/(api\/|ui\/(?![Cc]hart)|shell\/(?!start))/ },
+          ],
+        },
       },
     },
   },

@@ -11,6 +11,9 @@ public sealed class SourceTests
     public Task The_sources_pass_the_type_checker() => Npm.RunAsync("types");
 
     [Fact]
+    public Task Every_language_has_every_message() => Npm.RunAsync("messages");
+
+    [Fact]
     public Task The_built_files_match_the_sources_and_the_size_budget() => Npm.RunAsync("check");
 
     [Fact]

@@ -1,5 +1,5 @@
 // This spec gets an empty pipeline with the default settings: no keys and no operations API.
-import { expect, expectAccessible, loaded, test } from './support.js';
+import { chooseFromMenu, expect, expectAccessible, loaded, test } from './support.js';
 
 const SETTING = 'Pipeline__Ingest__Operations=true';
 
@@ -9,14 +9,15 @@ test('every page opens without signing in, and the console names the setting for
   const failures = [];
   page.on('response', response => response.status() >= 400 && failures.push(response.url()));
   const menu = page.getByRole('navigation').locator('a:not([target])');
-  const pages = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources'];
+  const pages = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources', 'Tools', 'Analyses'];
   await page.goto('/');
   await expect(menu).toHaveText(pages);
   for (const name of pages) {
-    await menu.getByText(name).click();
+    await chooseFromMenu(page, name);
     await expect(page.getByRole('heading', { level: 1 })).toHaveText(name);
     await loaded(page);
   }
+  await chooseFromMenu(page, 'Sources');
   await expect(page.getByText('To list, undo or correct imports')).toContainText(SETTING);
   await expect(page.getByRole('button', { name: 'Sign out' })).toHaveCount(0);
   await expect(page.getByRole('navigation')).toContainText(SETTING);

@@ -1,6 +1,6 @@
 import { sign } from 'node:crypto';
 import { createServer, request } from 'node:http';
-import { adminKey, api, createKey, expect, expectAccessible, loaded, open, test } from './support.js';
+import { adminKey, api, chooseFromMenu, createKey, expect, expectAccessible, loaded, open, test } from './support.js';
 
 const menu = page => page.getByRole('navigation').locator('a:not([target])');
 
@@ -53,12 +53,22 @@ test('an annotator signs in with a token, but not with one that has expired', as
   await expect(page.getByRole('alert')).toHaveCount(0);
 });
 
-const WORK = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources'];
+const WORK = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources', 'Tools'];
 const ROLES = [
   ['reader', {}, WORK, 'Projects'],
-  ['reader', { project_id: 'sim-street-pilot-001' }, ['Projects', 'People', 'Quality', 'Timesheet'], 'Projects'],
+  [
+    'reader',
+    { project_id: 'sim-street-pilot-001' },
+    ['Projects', 'People', 'Quality', 'Timesheet', 'Tools'],
+    'Projects',
+  ],
   ['reader', { user_id: 'sim-user-0001' }, ['My work', 'Timesheet'], 'My work'],
-  ['lead', {}, ['Projects', 'People', 'Quality', 'Timesheet', 'Pay', 'Sources', 'Calendar', 'Access'], 'Projects'],
+  [
+    'lead',
+    {},
+    ['Projects', 'People', 'Quality', 'Timesheet', 'Pay', 'Sources', 'Tools', 'Analyses', 'Calendar', 'Access'],
+    'Projects',
+  ],
   ['producer', {}, ['Sources'], 'Sources'],
   ['operator', {}, [...WORK, 'Dead letters', 'Analysis jobs', 'Search'], 'Dead letters'],
   [
@@ -77,12 +87,21 @@ for (const [role, limits, pages, home] of ROLES)
     await expect(menu(page)).toHaveText(pages);
     await expect(page.locator('nav [aria-current=page]')).toHaveText(home);
     for (const name of pages) {
-      await menu(page).getByText(name).click();
+      await chooseFromMenu(page, name);
       await expect(page.locator('nav [aria-current=page]')).toHaveText(name);
       await loaded(page);
     }
     expect(failures).toEqual([]);
   });
+
+test('the menu shows the pages for daily work, and folds the others', async ({ page }) => {
+  const shown = page.getByRole('navigation').locator('a:not([target]), summary').filter({ visible: true });
+  const daily = ['Projects', 'People', 'Quality', 'Timesheet', 'Pay', 'Sources'];
+  await open(page, adminKey, 'calendar');
+  await expect(shown).toHaveText([...daily, 'More', 'Tools', 'Analyses', 'Calendar', 'Access', 'Operations']);
+  await chooseFromMenu(page, 'Quality');
+  await expect(shown).toHaveText([...daily, 'More', 'Operations']);
+});
 
 test('a forbidden or unknown page says so, and a revoked key leads back to signing in', async ({ page }) => {
   const key = await createKey('reader');

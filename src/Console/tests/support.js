@@ -99,6 +99,14 @@ export function expectRows(page, name, rows) {
   return expect.poll(() => readTable(page, name)).toMatchObject(rows);
 }
 
+/** Opens a page through the menu, and unfolds its section first. */
+export async function chooseFromMenu(page, name) {
+  const link = page.getByRole('navigation').locator('a').getByText(name, { exact: true });
+  await link.waitFor({ state: 'attached' });
+  if (!(await link.isVisible())) await link.locator('..').locator('summary').click();
+  await link.click();
+}
+
 export function button(page, name) {
   return page.getByRole('button', { name, exact: true });
 }

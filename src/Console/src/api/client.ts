@@ -1,4 +1,5 @@
 import { loadCompanySignIn } from '../company/settings';
+import { t } from '../i18n/messages';
 import { param, rootUrl } from '../shell/location';
 import { saveFile } from '../ui/files';
 import { type CompanySession, forgetRejectedCredential, readCompanySession, readCredential } from './credential';
@@ -62,7 +63,7 @@ export async function download<P extends Route<'get'>>(route: P, input: Input<'g
 async function send(method: Method, route: string, input: UntypedInput, signal?: AbortSignal): Promise<Response> {
   // A browser resolves these segments even if they are escaped, so the request would reach another route.
   if (Object.values(input.path ?? {}).some(id => id === '.' || id === '..'))
-    throw new ApiError(400, 'invalid_id', "The ids “.” and “..” can't be part of a URL. Use another id.");
+    throw new ApiError(400, 'invalid_id', t("The ids “.” and “..” can't be part of a URL. Use another id."));
   const path = route.slice(1).replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(`${input.path?.[name]}`));
   const url = new URL(path, rootUrl);
   for (const [name, value] of Object.entries(input.query ?? {}))
@@ -113,7 +114,7 @@ async function fetchInSession(
     throw new ApiError(
       403,
       error.code,
-      "Pipeline doesn't accept your company account. Your operator can find the reason in Ingest's log.",
+      t("Pipeline doesn't accept your company account. Your operator can find the reason in Ingest's log."),
     );
   });
 }
@@ -128,11 +129,11 @@ async function fetchWith(url: URL, init: RequestInit, credential: string | null)
     throw new ApiError(
       0,
       'unreachable',
-      "Pipeline isn't responding. Check your connection and that Ingest is running.",
+      t("Pipeline isn't responding. Check your connection and that Ingest is running."),
     );
   });
   if (response.ok) return response;
   const problem = (await response.json().catch(() => null)) ?? {};
-  const message = problem.detail ?? `The request failed with HTTP status ${response.status}.`;
+  const message = problem.detail ?? t('The request failed with HTTP status {status}.', { status: response.status });
   throw new ApiError(response.status, problem.code ?? 'unknown', message, problem);
 }

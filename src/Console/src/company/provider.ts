@@ -1,6 +1,7 @@
 // The requests to the identity provider: OpenID Connect's authorization code flow with PKCE, as a public client.
 import * as oauth from 'oauth4webapi';
 import { ApiError } from '../api/client';
+import { t } from '../i18n/messages';
 import { rootUrl } from '../shell/location';
 import { type CompanySettings, companySettings, REDIRECT_PAGE } from './settings';
 
@@ -103,6 +104,7 @@ async function discover(): Promise<oauth.AuthorizationServer> {
     const server = await oauth.processDiscoveryResponse(issuer, await oauth.discoveryRequest(issuer, options));
     // The Content-Security-Policy would block the request, which looks like an outage.
     if (new URL(server.token_endpoint as string).origin !== issuer.origin)
+      // Not translated: it is for the operator.
       throw new Error(`the token endpoint ${server.token_endpoint} must be on the issuer's host.`);
     return server;
   } catch (error) {
@@ -117,13 +119,14 @@ async function send(url: string, request: RequestInit): Promise<Response> {
   throw new ApiError(
     0,
     'provider_unavailable',
-    `Your company's sign-in service (${issuer.host}) isn't responding. Try again in a moment.`,
+    t("Your company's sign-in service ({host}) isn't responding. Try again in a moment.", { host: issuer.host }),
   );
 }
 
 function endpointUrl(endpoint: string, params: Record<string, string | undefined>): URL {
   const url = new URL(endpoint);
   if (url.protocol !== 'https:' && url.protocol !== issuer.protocol)
+    // Not translated: it is for the operator.
     throw explain(new Error(`${endpoint} must be an HTTPS URL.`));
   for (const [name, value] of Object.entries({ client_id: client.client_id, ...params }))
     if (value) url.searchParams.set(name, value);
@@ -142,7 +145,11 @@ function explain(error: unknown): ApiError {
   if (error instanceof ApiError) return error;
   if (error instanceof oauth.AuthorizationResponseError || error instanceof oauth.ResponseBodyError) {
     const reason = `${error.error_description || error.error}`.slice(0, 500);
-    return new ApiError(0, 'sign_in_denied', `Your company didn't sign you in: ${reason}`);
+    return new ApiError(0, 'sign_in_denied', t("Your company didn't sign you in: {reason}", { reason }));
   }
-  return new ApiError(0, 'sign_in_failed', `Company sign-in failed. Tell your operator: ${(error as Error).message}`);
+  return new ApiError(
+    0,
+    'sign_in_failed',
+    t('Company sign-in failed. Tell your operator: {reason}', { reason: (error as Error).message }),
+  );
 }

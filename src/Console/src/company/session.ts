@@ -1,6 +1,7 @@
 // Starts, refreshes and ends the session of a company account.
 import { ApiError } from '../api/client';
 import { type CompanySession, readCredential, saveCompanySession } from '../api/credential';
+import { t } from '../i18n/messages';
 import { navigate, pageUrl } from '../shell/location';
 import { type Attempt, createAttempt, endSession, redeemCode, refreshTokens, type Tokens } from './provider';
 import { createSession, deleteTokens, readTokens, withLock, writeTokens } from './tokenStore';
@@ -17,7 +18,7 @@ const runningRefreshes = new Map<string, Promise<Tokens | undefined>>();
 
 /** With `forceLogin`, the provider asks for an account even if it remembers one. */
 export async function startSignIn(staySignedIn: boolean, forceLogin: boolean): Promise<void> {
-  if (!isSecureContext) throw new Error('Company sign-in needs HTTPS. Open the console at its https:// address.');
+  if (!isSecureContext) throw new Error(t('Company sign-in needs HTTPS. Open the console at its https:// address.'));
   const { attempt, url } = await createAttempt(forceLogin);
   const pending: Pending = { ...attempt, returnTo: location.href, staySignedIn };
   sessionStorage.setItem(PENDING_KEY, JSON.stringify(pending));
@@ -37,7 +38,7 @@ export async function finishSignIn(): Promise<void> {
   }
   // The redirect after signing out has no state, and the Back button can repeat one that already succeeded.
   if (query.has('state') && !readCredential())
-    throw new ApiError(0, 'sign_in_outdated', 'This sign-in is outdated or started in another tab. Sign in again.');
+    throw new ApiError(0, 'sign_in_outdated', t('This sign-in is outdated or started in another tab. Sign in again.'));
 }
 
 /** Refreshes the token first if it expires soon, or if it is the one that the API has rejected. */
@@ -49,7 +50,7 @@ export async function getAccessToken(session: CompanySession, rejected?: string)
       if (stored.access !== rejected && Date.now() < stored.expiresAt) return stored;
       throw error;
     });
-  if (!tokens) throw new ApiError(401, 'session_ended', 'Your session has ended. Sign in again.');
+  if (!tokens) throw new ApiError(401, 'session_ended', t('Your session has ended. Sign in again.'));
   return tokens.access;
 }
 
@@ -59,7 +60,9 @@ export async function signOut(session: CompanySession): Promise<void> {
     throw new ApiError(
       0,
       'provider_unavailable',
-      "You are signed out of Pipeline, but not of your company account, because its sign-in service isn't responding.",
+      t(
+        "You are signed out of Pipeline, but not of your company account, because its sign-in service isn't responding.",
+      ),
     );
   });
   if (url) location.assign(url);

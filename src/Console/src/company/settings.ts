@@ -1,3 +1,5 @@
+import { t } from '../i18n/messages';
+
 export interface CompanySettings {
   issuer: string;
   client_id: string;
@@ -16,6 +18,6 @@ export const companySettings: CompanySettings | null = JSON.parse(
 /** Only people who use a company account download its code. */
 export function loadCompanySignIn(): Promise<typeof import('./session')> {
   return import('./session').catch(() => {
-    throw new Error("The code for signing in couldn't be downloaded. Reload the page.");
+    throw new Error(t("The code for signing in couldn't be downloaded. Reload the page."));
   });
 }

@@ -12,7 +12,13 @@ import { causeOf, type Group, groupUrl, listFilter } from './selection';
 
 const COLUMNS: Column<Group>[] = [
   { label: 'Cause', value: causeOf, cell: g => <a href={groupUrl(g)}>{causeOf(g)}</a>, wraps: true },
-  { label: 'Records', definition: 'Dead letters of one tenant with this cause.', isNumber: true, value: g => g.count },
+  {
+    label: 'Records',
+    definition: 'Dead letters of one tenant with this cause.',
+    isNumber: true,
+    isAnswer: true,
+    value: g => g.count,
+  },
   { label: 'Tenant', value: g => g.tenant },
   { label: 'Consumer', value: g => g.consumer },
   { label: 'First failed', value: g => g.first, cell: g => formatDateTime(g.first) },

@@ -28,7 +28,7 @@ const COLUMNS: Column<DeadLetter>[] = [
   },
   { label: 'Record', value: recordText, cell: d => <code class="record-preview">{recordText(d).slice(0, 200)}</code> },
   { label: 'Attempts', definition: 'How often the record has failed.', isNumber: true, value: d => d.attempts },
-  { label: 'State', value: stateOf },
+  { label: 'State', value: stateOf, isAnswer: true },
   ...(['truncated', 'message', 'tenant', 'topic', 'topic_id', 'partition', 'offset'] as const).map(label => ({
     label,
     value: (d: DeadLetter) => d[label],

@@ -41,14 +41,8 @@ function Summary({ advice }: { advice: Schema<'Advice'> }): VNode {
   const urgent = advice.forecasts.filter(forecast => forecast.is_urgent);
   return (
     <>
-      <Banner
-        tone={bottleneck || missed ? 'warn' : state === 'ok' ? 'good' : 'neutral'}
-        title={title?.replace(/\.$/, '')}
-      >
+      <Banner tone={bottleneck ? 'warn' : state === 'ok' ? 'good' : 'neutral'} title={title?.replace(/\.$/, '')}>
         {details.join(' ')}
-        {!bottleneck &&
-          missed > 0 &&
-          ` ${formatCount(missed, 'objective was', 'objectives were')} missed in the last hour.`}
         {bottleneck && (
           <>
             {bottleneck.evidence.map(line => (
@@ -58,6 +52,9 @@ function Summary({ advice }: { advice: Schema<'Advice'> }): VNode {
           </>
         )}
       </Banner>
+      {!bottleneck && missed > 0 && (
+        <Banner tone="warn">{formatCount(missed, 'objective was', 'objectives were')} missed in the last hour.</Banner>
+      )}
       {bottleneck && (
         <Card title="What to change">
           <p>{bottleneck.change}</p>

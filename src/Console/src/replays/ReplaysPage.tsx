@@ -20,6 +20,7 @@ const COLUMNS: Column<Replay>[] = [
   },
   {
     label: 'State',
+    isAnswer: true,
     value: replay => describeState(replay)[0],
     cell: replay => <Badge tone={describeState(replay)[1]}>{describeState(replay)[0]}</Badge>,
   },

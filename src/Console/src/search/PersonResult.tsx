@@ -40,6 +40,7 @@ const EVENTS: Column<Entry> = {
   label: 'Events',
   definition: 'The number of events.',
   isNumber: true,
+  isAnswer: true,
   value: e => e.count,
 };
 
@@ -121,7 +122,7 @@ function Trail({ trail, name }: { trail: Schema<'UserTrail'>; name: string }): V
         {isComplete && (
           <p>
             {totals.stored
-              ? `This covers the time ${since}. If a day is missing below, check their tool or connector.`
+              ? `This covers events that occurred or arrived ${since}. If a day is missing below, check their tool or connector.`
               : `No events ${since}. Check the spelling, choose a longer period, or check their tool or connector.`}
           </p>
         )}
@@ -135,7 +136,7 @@ function Trail({ trail, name }: { trail: Schema<'UserTrail'>; name: string }): V
       {stored.length > 0 && (
         <Table
           title="Stored by day"
-          subtitle={`An unexpected day or project suggests a wrong clock or a wrong project id in the tool. ${PLACEHOLDER_TIMES}`}
+          subtitle={`Older days are listed if their events arrived in the period, as after an import. Otherwise, an unexpected day or project suggests a wrong clock or a wrong project id in the tool. ${PLACEHOLDER_TIMES}`}
           columns={[
             { label: 'Day', value: e => e.from && localDate(e.from), cell: dayLink },
             { label: 'Project', value: e => e.project_name ?? e.project_id },

@@ -5,6 +5,9 @@ import { forgetCredential, readCompanySession, readCredential } from '../api/cre
 import { lacksOperationsApi, loadIdentity, me } from '../api/identity';
 import { useAsync } from '../api/useQuery';
 import { companySettings, loadCompanySignIn, REDIRECT_PAGE } from '../company/settings';
+import { API_TEXT_LOADED } from '../i18n/apiText';
+import { needsOtherLanguage } from '../i18n/language';
+import { t } from '../i18n/messages';
 import { Banner, Empty, ErrorMessage } from '../ui/Messages';
 import { currentUrl, followLink, NAVIGATED, navigate, pageName, pageUrl, param } from './location';
 import { Navigation, OperationsHint } from './Navigation';
@@ -23,9 +26,10 @@ interface Session {
 
 export function App(): VNode | null {
   const [, setUrl] = useState(location.href);
+  const [, setHasApiText] = useState(false);
   const [session, setSession] = useState<Session>({
     number: 0,
-    progress: companySettings && pageName() === REDIRECT_PAGE ? 'Signing in…' : undefined,
+    progress: companySettings && pageName() === REDIRECT_PAGE ? t('Signing in…') : undefined,
   });
   const sessionKey = `${session.number} ${param('tenant')}`;
   const identity = useAsync(session.progress ? null : sessionKey, signal => loadIdentity(signal).then(() => true));
@@ -34,6 +38,7 @@ export function App(): VNode | null {
 
   useLayoutEffect(() => {
     for (const type of [NAVIGATED, 'popstate']) addEventListener(type, () => setUrl(location.href));
+    addEventListener(API_TEXT_LOADED, () => setHasApiText(true));
     addEventListener('click', followLink);
     addEventListener(UNAUTHORIZED, event => {
       if (readCredential()) return restart();
@@ -45,18 +50,26 @@ export function App(): VNode | null {
         .then(restart, fail);
   }, []);
 
+  // Reloading must not interrupt a request to the identity provider, or hide why it failed.
+  const mustReload =
+    needsOtherLanguage() && !session.progress && (!session.rejection || session.rejection.code === 'no_key');
+  useLayoutEffect(() => {
+    if (mustReload) location.reload();
+  }, [mustReload]);
+
   function signOut(): void {
     const companySession = readCompanySession();
     forgetCredential();
     navigate(pageUrl('', { project: null, tenant: null, tz: null }));
     if (companySession) {
-      setSession(last => ({ ...last, progress: 'Signing out…' }));
+      setSession(last => ({ ...last, progress: t('Signing out…') }));
       loadCompanySignIn()
         .then(company => company.signOut(companySession))
         .then(restart, fail);
     } else restart();
   }
 
+  if (mustReload) return null;
   if (session.progress)
     return (
       <main class="centered" aria-busy="true">
@@ -72,7 +85,7 @@ export function App(): VNode | null {
         <ErrorMessage error={identity.error} onRetry={identity.reload} />
         {(readCredential() || param('tenant')) && (
           <button type="button" onClick={signOut}>
-            Sign out
+            {t('Sign out')}
           </button>
         )}
       </main>
@@ -108,32 +121,34 @@ function Main(): VNode {
   return (
     <main id="main" ref={main} tabIndex={-1}>
       {error ? (
-        <Page title="This page failed">
-          <Banner tone="bad">Reload the page. If it fails again, report this message: {`${error}`}</Banner>
+        <Page title={t('This page failed')}>
+          <Banner tone="bad">
+            {t('Reload the page. If it fails again, report this message: {error}', { error: `${error}` })}
+          </Banner>
         </Page>
       ) : me.scopes.length === 0 ? (
-        <Page title="No access">
-          <Empty title="Your account has no role in Pipeline">
-            Ask your administrator for a role. Then sign out and sign in again.
+        <Page title={t('No access')}>
+          <Empty title={t('Your account has no role in Pipeline')}>
+            {t('Ask your administrator for a role. Then sign out and sign in again.')}
           </Empty>
         </Page>
       ) : entry?.isAllowed() ? (
         <entry.component key={entry.name} />
       ) : entry?.menu?.section === 'operations' && lacksOperationsApi() ? (
         <Page title={entry.menu.label}>
-          <Empty title="The operations API is off">
+          <Empty title={t('The operations API is off')}>
             <OperationsHint />
           </Empty>
         </Page>
       ) : entry || !pageName() ? (
-        <Page title="No access">
-          <Empty title="Your role doesn't allow this page">
-            Choose a page from the menu, or ask your operator for another role.
+        <Page title={t('No access')}>
+          <Empty title={t("Your role doesn't allow this page")}>
+            {t('Choose a page from the menu, or ask your operator for another role.')}
           </Empty>
         </Page>
       ) : (
-        <Page title="Page not found">
-          <Empty title="There is no page at this address">Choose a page from the menu.</Empty>
+        <Page title={t('Page not found')}>
+          <Empty title={t('There is no page at this address')}>{t('Choose a page from the menu.')}</Empty>
         </Page>
       )}
     </main>

@@ -3,9 +3,10 @@ import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
 import { me } from '../api/identity';
 import { useAsync } from '../api/useQuery';
+import { t } from '../i18n/messages';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
-import { formatDate, localDate, projectName } from '../ui/format';
+import { compareText, formatDate, localDate, projectName } from '../ui/format';
 import { currentUrl, navigate, setParams } from './location';
 import { PERIODS, periodParams, rangeParams, selectedProject, selectedWindow, timeZone } from './selection';
 
@@ -38,15 +39,15 @@ export function ProjectFilter(): VNode | null {
   return (
     <select
       id="project-filter"
-      aria-label="Project"
+      aria-label={t('Project')}
       value={selected ?? ''}
       onChange={e => select(e.currentTarget.value)}
     >
-      <option value="">All projects</option>
+      <option value="">{t('All projects')}</option>
       {selected && !projects.some(p => p.project_id === selected) && <option value={selected}>{selected}</option>}
       {options(projects.filter(p => !p.archived))}
       {projects.some(p => p.archived) && (
-        <optgroup label="Archived">{options(projects.filter(p => p.archived))}</optgroup>
+        <optgroup label={t('Archived')}>{options(projects.filter(p => p.archived))}</optgroup>
       )}
     </select>
   );
@@ -69,7 +70,7 @@ export async function listProjects(signal: AbortSignal): Promise<Schema<'KnownPr
     projects.push(...page.projects);
     cursor = page.next_cursor ?? undefined;
   } while (cursor && projects.length < PROJECTS_MAX);
-  return projects.sort((a, b) => projectName(a).localeCompare(projectName(b), 'en', { numeric: true }));
+  return projects.sort((a, b) => compareText(projectName(a), projectName(b)));
 }
 
 export function PeriodFilter({ defaultPeriod }: { defaultPeriod?: string }): VNode {
@@ -82,7 +83,7 @@ export function PeriodFilter({ defaultPeriod }: { defaultPeriod?: string }): VNo
   }, [location.href]);
 
   function selectRange({ first = '', last = '' }: Record<string, string>): void {
-    if (first > last) throw new Error('The first day must not be after the last day.');
+    if (first > last) throw new Error(t('The first day must not be after the last day.'));
     setParams(rangeParams(first, last));
     close();
   }
@@ -90,7 +91,7 @@ export function PeriodFilter({ defaultPeriod }: { defaultPeriod?: string }): VNo
   return (
     <>
       <select
-        aria-label="Period"
+        aria-label={t('Period')}
         value={period ?? SELECTED_RANGE}
         onChange={({ currentTarget: { value } }) =>
           value === NEW_RANGE ? setIsChoosing(true) : setParams(periodParams(value))
@@ -102,15 +103,15 @@ export function PeriodFilter({ defaultPeriod }: { defaultPeriod?: string }): VNo
           </option>
         ))}
         {!period && <option value={SELECTED_RANGE}>{`${formatDate(from)} – ${formatDate(to)}`}</option>}
-        <option value={NEW_RANGE}>Choose dates…</option>
+        <option value={NEW_RANGE}>{t('Choose dates…')}</option>
       </select>
       {isChoosing && (
-        <Dialog title="Choose dates" onClose={close}>
-          <Form submitLabel="Show" onSubmit={selectRange} onCancel={close}>
-            <Field label="First day">
+        <Dialog title={t('Choose dates')} onClose={close}>
+          <Form submitLabel={t('Show')} onSubmit={selectRange} onCancel={close}>
+            <Field label={t('First day')}>
               <input name="first" type="date" min="2000-01-01" max="2999-12-31" defaultValue={from} required />
             </Field>
-            <Field label="Last day">
+            <Field label={t('Last day')}>
               <input name="last" type="date" max="2999-12-31" defaultValue={to ?? localDate(Date.now())} required />
             </Field>
           </Form>
@@ -136,15 +137,14 @@ export function TimeZoneFilter(): VNode {
   ]);
   return (
     <select
-      aria-label="Time zone"
+      aria-label={t('Time zone')}
       onFocus={listAllZones}
       value={timeZone()}
       onChange={e => setParams({ tz: e.currentTarget.value })}
     >
       {[...zones].map(zone => (
         <option key={zone} value={zone}>
-          {zone.replaceAll('_', ' ')}
-          {zone === me.time_zone && ' (team)'}
+          {(zone === me.time_zone ? t('{zone} (team)', { zone }) : zone).replaceAll('_', ' ')}
         </option>
       ))}
     </select>

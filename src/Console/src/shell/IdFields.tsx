@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { useId, useState } from 'preact/hooks';
 import { canSeeTeam } from '../api/identity';
 import { useAsync, useQuery } from '../api/useQuery';
+import { t } from '../i18n/messages';
 import { Field } from '../ui/Form';
 import { personName, projectName } from '../ui/format';
 import { listProjects } from './Filters';
@@ -18,18 +19,20 @@ export function PersonAndProjectFields({ initial, isOptional }: FieldsProps): VN
   return (
     <>
       <IdField
-        label="Person"
+        label={t('Person')}
         name="user_id"
         initial={initial.user_id}
-        placeholder={isOptional ? 'Everyone' : undefined}
+        placeholder={isOptional ? t('Everyone') : undefined}
         known={users?.map(u => [u.user_id, personName(u)])}
+        unknownHint={t('Choose from the list, unless this is a new person.')}
       />
       <IdField
-        label="Project"
+        label={t('Project')}
         name="project_id"
         initial={initial.project_id}
-        placeholder={isOptional ? 'All projects' : undefined}
+        placeholder={isOptional ? t('All projects') : undefined}
         known={projects?.map(p => [p.project_id, projectName(p)])}
+        unknownHint={t('Choose from the list, unless this is a new project.')}
       />
     </>
   );
@@ -42,18 +45,17 @@ interface IdFieldProps {
   /** What an empty field means. Without it, the field is required. */
   placeholder?: string;
   known?: [id: string, name: string][];
+  unknownHint: string;
 }
 
 /** Takes an id or a name, and points out an unknown one, because a typo would create a person or a project. */
-function IdField({ label, name, initial, placeholder, known }: IdFieldProps): VNode {
+function IdField({ label, name, initial, placeholder, known, unknownHint }: IdFieldProps): VNode {
   const listId = useId();
   const [text, setText] = useState(initial ?? '');
   const typed = text.trim();
   const named = known?.filter(([, shown]) => shown === typed);
   const match = known?.find(([id]) => id === typed) ?? (named?.length === 1 ? named[0] : undefined);
-  const hint = match
-    ? match[0] !== match[1] && `${match[1]} (${match[0]})`
-    : known && typed && `Choose from the list, unless this is a new ${label.toLowerCase()}.`;
+  const hint = match ? match[0] !== match[1] && `${match[1]} (${match[0]})` : known && typed && unknownHint;
   return (
     <>
       <Field label={label} hint={hint}>

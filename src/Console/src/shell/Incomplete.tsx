@@ -1,6 +1,8 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { Schema } from '../api/client';
 import { canOperate, canOperateAllTenants } from '../api/identity';
+import { apiText } from '../i18n/apiText';
+import { t } from '../i18n/messages';
 import { Banner } from '../ui/Messages';
 import { pageUrl } from './location';
 
@@ -29,11 +31,13 @@ export function Incomplete({ title, reasons, isHeadline, isStatusPage, children 
       {!isHeadline && <p class="strong">{title}</p>}
       {reasons.map(({ code, detail }) => (
         <p key={code}>
-          {detail}{' '}
-          {canOperate() && code === 'open_dead_letters' && <a href={pageUrl('dead-letters')}>Open dead letters</a>}
-          {canOperate() && code.startsWith('connector') && <a href={pageUrl('sources')}>Open sources</a>}
+          {apiText(detail)}{' '}
+          {canOperate() && code === 'open_dead_letters' && (
+            <a href={pageUrl('dead-letters')}>{t('Open dead letters')}</a>
+          )}
+          {canOperate() && code.startsWith('connector') && <a href={pageUrl('sources')}>{t('Open sources')}</a>}
           {canOperateAllTenants() && !isStatusPage && STATUS_CODES.includes(code) && (
-            <a href={pageUrl('status')}>Open status</a>
+            <a href={pageUrl('status')}>{t('Open status')}</a>
           )}
         </p>
       ))}

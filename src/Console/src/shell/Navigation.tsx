@@ -2,11 +2,13 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { readCompanySession, readCredential } from '../api/credential';
 import { lacksOperationsApi, me } from '../api/identity';
+import { LanguageSwitch } from '../i18n/LanguageSwitch';
+import { rich, t } from '../i18n/messages';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import { Icon } from '../ui/Icon';
 import { navigate, pageName, pageUrl, rootUrl } from './location';
-import { PAGES } from './pages';
+import { PAGES, type Section } from './pages';
 import { toggleTheme } from './theme';
 
 export function Brand(): VNode {
@@ -19,51 +21,35 @@ export function Brand(): VNode {
 }
 
 export function OperationsHint(): VNode {
-  return (
-    <>
-      For connectors and the operator's pages, start Ingest with{' '}
-      <code>
-        Pipeline__Ingest__
-        <wbr />
-        Operations=true
-      </code>
-      .
-    </>
+  const setting = (): VNode => (
+    <code>
+      Pipeline__Ingest__
+      <wbr />
+      Operations=true
+    </code>
   );
+  return <>{rich("For connectors and the operator's pages, start Ingest with <setting></setting>.", { setting })}</>;
 }
 
 export function Navigation({ onSignOut }: { onSignOut: () => void }): VNode {
   const [isOpen, setIsOpen] = useState(false);
-  const pages = PAGES.filter(page => page.menu && page.isAllowed());
-  const sections = [...new Set(pages.map(page => page.menu?.section))];
   useEffect(() => setIsOpen(false), [location.href]);
 
   return (
     <header class="sidebar">
       <a class="skip-link" href="#main">
-        Skip to content
+        {t('Skip to content')}
       </a>
       <div class="row spread">
         <Brand />
         <button type="button" class="quiet menu-button" aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
-          <Icon name="menu" /> Menu
+          <Icon name="menu" /> {t('Menu')}
         </button>
       </div>
-      <nav aria-label="Pages" data-open={isOpen}>
-        {sections.map(section => (
-          <div key={section}>
-            {sections.length > 1 && <p class="menu-section">{section}</p>}
-            {pages.map(
-              ({ name, menu, params }) =>
-                menu?.section === section &&
-                menu && (
-                  <a key={name} href={pageUrl(name, params)} aria-current={name === pageName() ? 'page' : undefined}>
-                    <Icon name={menu.icon} /> {menu.label}
-                  </a>
-                ),
-            )}
-          </div>
-        ))}
+      <nav aria-label={t('Pages')} data-open={isOpen}>
+        <MenuSection section="work" />
+        <MenuSection section="more" label={t('menu::More')} />
+        <MenuSection section="operations" label={t('Operations')} />
         <div class="account">
           {lacksOperationsApi() && (
             <p class="menu-section">
@@ -72,20 +58,45 @@ export function Navigation({ onSignOut }: { onSignOut: () => void }): VNode {
           )}
           {me.requires_key && me.all_tenants && <TenantPicker />}
           <a href={`${rootUrl}docs`} target="_blank" rel="noreferrer">
-            <Icon name="code" /> API reference
+            <Icon name="code" /> {t('API reference')}
           </a>
+          <LanguageSwitch />
           <button type="button" onClick={toggleTheme}>
-            <Icon name="theme" /> Switch theme
+            <Icon name="theme" /> {t('Switch theme')}
           </button>
           {readCredential() && (
             <button type="button" onClick={onSignOut}>
-              <Icon name="signOut" /> Sign out
+              <Icon name="signOut" /> {t('Sign out')}
             </button>
           )}
-          {me.name && <p class="menu-section">Signed in as {readCompanySession()?.name || me.name}</p>}
+          {me.name && (
+            <p class="menu-section">{t('Signed in as {name}', { name: readCompanySession()?.name || me.name })}</p>
+          )}
         </div>
       </nav>
     </header>
+  );
+}
+
+/** A section with a label is folded, unless it has the current page or only one. */
+function MenuSection({ section, label }: { section: Section; label?: string }): VNode {
+  const pages = PAGES.filter(page => page.menu?.section === section && page.isAllowed());
+  const links = pages.map(
+    ({ name, menu, params }) =>
+      menu && (
+        <a key={name} href={pageUrl(name, params)} aria-current={name === pageName() ? 'page' : undefined}>
+          <Icon name={menu.icon} /> {menu.label}
+        </a>
+      ),
+  );
+  if (!label || pages.length < 2) return <div>{links}</div>;
+  return (
+    <details open={pages.some(page => page.name === pageName())}>
+      <summary>
+        <Icon name="next" /> {label}
+      </summary>
+      {links}
+    </details>
   );
 }
 
@@ -99,12 +110,15 @@ function TenantPicker(): VNode {
   return (
     <>
       <button type="button" onClick={() => setIsOpen(true)}>
-        <Icon name="layers" /> Tenant: {me.tenant}
+        <Icon name="layers" /> {t('Tenant: {tenant}', { tenant: me.tenant })}
       </button>
       {isOpen && (
-        <Dialog title="Switch tenant" onClose={close}>
-          <Form submitLabel="Switch" onSubmit={select} onCancel={close}>
-            <Field label="Tenant" hint="If it is empty, work pages show the default tenant and operations show all.">
+        <Dialog title={t('Switch tenant')} onClose={close}>
+          <Form submitLabel={t('Switch')} onSubmit={select} onCancel={close}>
+            <Field
+              label={t('Tenant')}
+              hint={t('If it is empty, work pages show the default tenant and operations show all.')}
+            >
               <input name="tenant" defaultValue={me.tenant} maxLength={256} />
             </Field>
           </Form>

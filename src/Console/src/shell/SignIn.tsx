@@ -4,6 +4,8 @@ import type { ApiError } from '../api/client';
 import { saveCredential } from '../api/credential';
 import { useAction } from '../api/useAction';
 import { companySettings, loadCompanySignIn } from '../company/settings';
+import { LanguageSwitch } from '../i18n/LanguageSwitch';
+import { t } from '../i18n/messages';
 import { Field, Form } from '../ui/Form';
 import { ErrorMessage } from '../ui/Messages';
 import { Brand } from './Navigation';
@@ -22,7 +24,7 @@ export function SignIn({ error, onSubmit }: { error?: ApiError; onSubmit: () => 
   });
 
   useLayoutEffect(() => {
-    document.title = 'Sign in · Pipeline';
+    document.title = `${t('Sign in')} · Pipeline`;
     (companyButton.current ?? input.current)?.focus();
   }, []);
 
@@ -30,21 +32,21 @@ export function SignIn({ error, onSubmit }: { error?: ApiError; onSubmit: () => 
     setWasSubmitted(true);
     const credential = (values.credential ?? '').trim().replace(/^Bearer\s+/i, '');
     if (!HEADER_SAFE.test(credential))
-      throw new Error('A key or token has no spaces or accented characters. Copy it again.');
+      throw new Error(t('A key or token has no spaces or accented characters. Copy it again.'));
     saveCredential(credential, stay.current?.checked === true);
     onSubmit();
   }
 
   const stayChoice = (
     <label class="row">
-      <input ref={stay} type="checkbox" /> Stay signed in on this device
+      <input ref={stay} type="checkbox" /> {t('Stay signed in on this device')}
     </label>
   );
   return (
     <main class="centered">
       <Brand />
       <div class="card stack">
-        <h1>Sign in</h1>
+        <h1>{t('Sign in')}</h1>
         {!wasSubmitted && <ErrorMessage error={error} />}
         {companySettings && (
           <>
@@ -57,21 +59,22 @@ export function SignIn({ error, onSubmit }: { error?: ApiError; onSubmit: () => 
               aria-busy={company.isRunning}
               onClick={() => company.run()}
             >
-              Sign in with your company account
+              {t('Sign in with your company account')}
             </button>
-            <p class="divider muted small">or</p>
+            <p class="divider muted small">{t('or')}</p>
           </>
         )}
-        <Form submitLabel="Sign in" onSubmit={submit}>
+        <Form submitLabel={t('Sign in')} onSubmit={submit}>
           <Field
-            label="API key or token"
-            hint={!companySettings && 'If you have none, ask the person who runs Pipeline for a key.'}
+            label={t('API key or token')}
+            hint={!companySettings && t('If you have none, ask the person who runs Pipeline for a key.')}
           >
             <input ref={input} name="credential" type="password" autocomplete="current-password" required />
           </Field>
           {!companySettings && stayChoice}
         </Form>
       </div>
+      <LanguageSwitch />
     </main>
   );
 }

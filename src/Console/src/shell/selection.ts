@@ -1,17 +1,18 @@
 // The project, period and time zone that the user has selected.
 import { me } from '../api/identity';
+import { t } from '../i18n/messages';
 import { type Params, param } from './location';
 
 export const PERIODS: Record<string, string> = {
-  today: 'Today',
-  yesterday: 'Yesterday',
-  this_week: 'This week',
-  last_week: 'Last week',
-  this_month: 'This month',
-  last_month: 'Last month',
-  last_7_days: 'Last 7 days',
-  last_30_days: 'Last 30 days',
-  last_90_days: 'Last 90 days',
+  today: t('Today'),
+  yesterday: t('Yesterday'),
+  this_week: t('This week'),
+  last_week: t('Last week'),
+  this_month: t('This month'),
+  last_month: t('Last month'),
+  last_7_days: t('Last 7 days'),
+  last_30_days: t('Last 30 days'),
+  last_90_days: t('Last 90 days'),
 };
 
 const DEFAULT_PERIOD = 'last_30_days';

@@ -76,7 +76,7 @@ export function Incidents({ query, onChange }: IncidentsProps): VNode {
         <Table
           title="Incidents"
           subtitle="Kafka lost records in these partitions. What Pipeline had already stored is safe."
-          columns={[...COLUMNS, { label: 'Action', cell: button }]}
+          columns={[...COLUMNS, { label: 'Action', cell: button, isActions: true }]}
           rows={losses}
           empty={null}
         />

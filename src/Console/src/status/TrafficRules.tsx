@@ -56,7 +56,7 @@ export function TrafficRules({ query, onChange }: TrafficRulesProps): VNode {
       {rules.length > 0 && (
         <Table
           title="Traffic rules"
-          columns={[...COLUMNS, { label: 'Action', cell: button }]}
+          columns={[...COLUMNS, { label: 'Action', cell: button, isActions: true }]}
           rows={rules}
           empty={null}
         />

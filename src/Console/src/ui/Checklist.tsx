@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { t } from '../i18n/messages';
 
 interface ChecklistProps {
   label: string;
@@ -16,7 +17,7 @@ export function Checklist({ label, options, selected, onChange }: ChecklistProps
       <div class="row spread">
         <span class="strong">{label}</span>
         <button type="button" class="quiet" onClick={() => onChange(hasAll ? [] : options.map(([id]) => id))}>
-          {hasAll ? 'Select none' : 'Select all'}
+          {hasAll ? t('Select none') : t('Select all')}
         </button>
       </div>
       <fieldset class="checklist" aria-label={label}>

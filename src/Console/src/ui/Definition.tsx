@@ -1,11 +1,14 @@
 import type { VNode } from 'preact';
 import { useId, useRef, useState } from 'preact/hooks';
 import { useQuery } from '../api/useQuery';
+import { apiText } from '../i18n/apiText';
+import { t } from '../i18n/messages';
 import { Icon } from './Icon';
 
 /** What a number means: a sentence, the name of a metric in the API's catalog, or both. */
 export interface Meaning {
-  definition?: string;
+  /** A function is called only when the definition is opened, which can save a download. */
+  definition?: string | (() => string);
   metric?: string;
 }
 
@@ -35,7 +38,7 @@ export function Definition({ label, definition, metric }: Meaning & { label: str
       <button
         type="button"
         class="definition-button"
-        aria-label={`Definition of ${label}`}
+        aria-label={t('Definition of {label}', { label })}
         popovertarget={id}
         onClick={event => place(event.currentTarget)}
       >
@@ -52,8 +55,8 @@ export function Definition({ label, definition, metric }: Meaning & { label: str
         {isOpen && (
           <>
             <strong>{label}</strong>
-            {definition && <span>{definition}</span>}
-            {entry && <span class={definition && 'muted'}>{entry.text}</span>}
+            {definition && <span>{typeof definition === 'string' ? definition : definition()}</span>}
+            {entry && <span class={definition && 'muted'}>{apiText(entry.text)}</span>}
             {entry && <code>{entry.formula ? `${entry.name} = ${entry.formula}` : entry.name}</code>}
           </>
         )}

@@ -1,5 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
+import { t } from '../i18n/messages';
 import { Icon } from './Icon';
 
 interface DialogProps {
@@ -32,7 +33,7 @@ export function Dialog({ title, isWide, onClose, children }: DialogProps): VNode
         <h2 id={id}>{title}</h2>
         {children}
       </div>
-      <button type="button" class="quiet close-button" aria-label="Close" onClick={onClose}>
+      <button type="button" class="quiet close-button" aria-label={t('Close')} onClick={onClose}>
         <Icon name="close" />
       </button>
     </dialog>

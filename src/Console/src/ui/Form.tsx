@@ -1,5 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useAction } from '../api/useAction';
+import { t } from '../i18n/messages';
 import { ErrorMessage } from './Messages';
 
 interface FormProps {
@@ -30,7 +31,7 @@ export function Form({ submitLabel, isDestructive, onSubmit, onCancel, children 
         </button>
         {onCancel && (
           <button type="button" onClick={onCancel}>
-            Cancel
+            {t('Cancel')}
           </button>
         )}
       </div>

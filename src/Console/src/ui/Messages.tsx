@@ -1,5 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { Query } from '../api/useQuery';
+import { apiText } from '../i18n/apiText';
+import { t } from '../i18n/messages';
 import { Icon, type IconName } from './Icon';
 
 /** Colors other than the accent only ever show a state, and always come with words. */
@@ -35,12 +37,12 @@ export function Banner({ tone, title, action, children }: BannerProps): VNode {
 export function ErrorMessage({ error, onRetry }: { error?: Error; onRetry?: () => void }): VNode | null {
   const retry = onRetry && (
     <button type="button" onClick={onRetry}>
-      Try again
+      {t('Try again')}
     </button>
   );
   return error ? (
     <Banner tone="bad" action={retry}>
-      {error.message}
+      {apiText(error.message)}
     </Banner>
   ) : null;
 }
@@ -68,7 +70,7 @@ export function Load<Data>({
       <ErrorMessage error={query.error} onRetry={query.reload} />
       {query.data !== undefined
         ? children(query.data)
-        : !query.error && <div class="placeholder" role="status" aria-busy="true" aria-label="Loading" />}
+        : !query.error && <div class="placeholder" role="status" aria-busy="true" aria-label={t('Loading')} />}
     </>
   );
 }

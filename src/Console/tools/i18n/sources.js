@@ -4,7 +4,7 @@ import ts from 'typescript';
 const FUNCTIONS = ['t', 'rich'];
 
 /** A capitalized word, or two words. Ids, routes and units are neither. */
-const PROSE = /^\W*[A-Z][a-z]+(?![\w/-])|[a-z]{2}[,.]? [a-z]{2}/;
+const PROSE = /^[^\w/]*[A-Z][a-z]+(?![\w/-])|[a-z]{2}[,.]? [a-z]{2}/;
 
 /** These hold code, or names that are the same in every language. */
 const CODE = ['class', 'rel', 'accept', 'code', 'key'];
@@ -64,7 +64,12 @@ function propertyNames(node) {
 function isCode(node) {
   const comments = node.getFullText().slice(0, node.getLeadingTriviaWidth());
   const name = ts.isJsxAttribute(node) ? node.name : ts.isJsxElement(node) ? node.openingElement.tagName : undefined;
-  return ts.isTypeNode(node) || CODE.includes(name?.getText()) || comments.includes('Not translated');
+  return (
+    ts.isTypeNode(node) ||
+    ts.isImportDeclaration(node) ||
+    CODE.includes(name?.getText()) ||
+    comments.includes('Not translated')
+  );
 }
 
 /**
