@@ -215,8 +215,8 @@ test('a key replaces a company session, even if that session ends at the same mo
   await advance(page, LIFETIME_S);
   await Promise.all([page.waitForRequest(`${ISSUER}/token`), page.reload()]);
   await button(tab, 'Sign in').click();
-  await expect(menuLink(tab, 'Status')).toBeVisible();
+  await expect(tab.getByRole('navigation').getByText('Operations')).toBeVisible();
   await expect.poll(() => page.evaluate(() => localStorage.getItem('pipeline.key'))).toBe(adminKey);
   release();
-  await expect(menuLink(page, 'Status')).toBeVisible();
+  await expect(page.getByRole('navigation').getByText('Operations')).toBeVisible();
 });

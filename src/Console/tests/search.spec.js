@@ -56,6 +56,7 @@ test("an operator finds a person's missing work by name, and follows it to the d
     { Project: 'City streets', Events: '2', First: '00:00', Last: '00:01' },
     { Project: 'City streets', Events: '1', First: '23:59' },
   ]);
+  await expect(page.getByRole('region', { name: 'Stored by day' })).toContainText('arrived in the period');
   const csv = await downloadedText(page, page.getByRole('button', { name: 'Download Stored by day' }));
   expect(csv).toContain(`${day},City streets,streets,1,`);
   await expectAccessible(page);

@@ -144,10 +144,30 @@ export async function expectAccessible(page) {
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize(viewport);
     await expect(page.locator('html')).toHaveAttribute('data-theme', colorScheme);
-    await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBe(viewport.width);
-    // By default, axe also computes a selector for every element that passes.
-    const options = { preload: false, resultTypes: ['violations'] };
-    const { violations } = await new AxeBuilder({ page }).setLegacyMode().options(options).analyze();
-    expect(violations.map(({ id, nodes }) => `${colorScheme}: ${id} in ${nodes[0].html}`)).toEqual([]);
+    await expectAccessibleNow(page);
   }
+}
+
+/** The same checks, in the current theme and size only. */
+export async function expectAccessibleNow(page) {
+  const { width } = page.viewportSize();
+  const message = `${page.url()} at ${width} px`;
+  await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth), { message }).toBe(width);
+  await expect.poll(() => cutTables(page), { message }).toEqual([]);
+  // By default, axe also computes a selector for every element that passes.
+  const options = { preload: false, resultTypes: ['violations'] };
+  const { violations } = await new AxeBuilder({ page }).setLegacyMode().options(options).analyze();
+  expect(
+    violations.map(({ id, nodes }) => `${id} in ${nodes[0].html}`),
+    message,
+  ).toEqual([]);
+}
+
+/** On a phone, only the copy of a file's first rows may scroll sideways. */
+function cutTables(page) {
+  return page
+    .locator('.table-scroll:not(.sheet)')
+    .evaluateAll(boxes =>
+      boxes.filter(box => innerWidth < 760 && box.scrollWidth > box.clientWidth).map(box => box.firstChild.ariaLabel),
+    );
 }

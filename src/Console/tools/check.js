@@ -26,9 +26,13 @@ if (bytes > BYTES_MAX) problems.push(`The console exceeds its budget by ${bytes 
 for (const problem of problems) console.error(problem);
 process.exitCode = problems.length ? 1 : 0;
 
-/** What a browser with an empty cache loads for a script. The licenses and the template are only downloads. */
+/**
+ * What a browser with an empty cache loads before it shows a page in English. The licenses and the template are only
+ * downloads. tests/roles.spec.js measures whole pages in each language.
+ */
 function bytesToShow(script) {
-  const names = new Set(['console.js', script, ...[...built.keys()].filter(name => !/\.(js|txt|xlsx)$/.test(name))]);
+  const assets = [...built.keys()].filter(name => !/\.(js|txt|xlsx)$/.test(name) || name.startsWith('start-'));
+  const names = new Set(['console.js', script, ...assets]);
   for (const name of names) for (const imported of chunks.get(name)?.imports ?? []) names.add(imported);
   return [...names].reduce((sum, name) => sum + gzip(built.get(name), { level: 9 }).length, 0);
 }

@@ -1,18 +1,19 @@
 // Saves pictures of pages of the console at $INGEST_URL, signed in with $PIPELINE_API_KEY if it is set.
-// usage: node tools/screenshot.js [--dark] [--phone] [--viewport] PAGE FILE.png [PAGE FILE.png …]
+// usage: node tools/screenshot.js [--dark] [--phone] [--viewport] [--language TAG] PAGE FILE.png [PAGE FILE.png …]
 import { parseArgs } from 'node:util';
 import { chromium } from '@playwright/test';
 
 const flag = { type: 'boolean' };
 const { values, positionals } = parseArgs({
-  options: { dark: flag, phone: flag, viewport: flag },
+  options: { dark: flag, phone: flag, viewport: flag, language: { type: 'string', default: 'en' } },
   allowPositionals: true,
 });
 
 const browser = await chromium.launch({ executablePath: process.env.PIPELINE_CHROMIUM ?? '/usr/bin/chromium' });
 const page = await browser.newPage({
+  locale: values.language,
   colorScheme: values.dark ? 'dark' : 'light',
-  viewport: values.phone ? { width: 390, height: 844 } : { width: 1360, height: 850 },
+  viewport: values.phone ? { width: 375, height: 812 } : { width: 1366, height: 850 },
 });
 page.setDefaultTimeout(120_000);
 page.on('pageerror', error => console.error(error));

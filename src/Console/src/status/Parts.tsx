@@ -26,7 +26,7 @@ export function state<Row>(label: string, codeOf: (row: Row) => string | null, d
     const code = codeOf(row);
     return code ? <Badge tone={TONES[code] ?? 'bad'}>{formatCode(code)}</Badge> : NONE;
   };
-  return { label, definition, value: codeOf, cell };
+  return { label, definition, value: codeOf, cell, isAnswer: label === 'State' };
 }
 
 export function number<Row>(

@@ -4,8 +4,13 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import compile from 'icu-minify/compile';
 
-/** @type {() => string[]} */
-export const languages = () => readdirSync('locales').map(file => basename(file, '.json'));
+/** @returns {string[]} */
+export function languages() {
+  const tags = readdirSync('locales').flatMap(file => (file.endsWith('.json') ? basename(file, '.json') : []));
+  const invalid = tags.find(tag => !/^[a-z]{2,3}(-[A-Z][a-z]{3})?(-([A-Z]{2}|\d{3}))?$/.test(tag));
+  if (invalid) throw new Error(`${catalogPath(invalid)} must be named by a language tag, such as de or pt-BR.`);
+  return tags;
+}
 
 /** @type {(tag: string) => string} */
 export const catalogPath = tag => `locales/${tag}.json`;
@@ -35,6 +40,9 @@ export const messageId = text => createHash('sha256').update(text).digest('base6
  * @returns {import('icu-minify/format').CompiledMessage}
  */
 export function compileMessage(text) {
+  // The formatter would ignore these, or use the browser's time zone.
+  if (/\{\s*\w+\s*,\s*(date|time|number\s*,\s*\w|plural\s*,\s*offset)/.test(text))
+    throw new Error(`"${text}" must not have a date, a time, a named number style or an offset. Pass formatted text.`);
   try {
     return compile(text.replace(/^[a-z ]+::/, ''));
   } catch (error) {

@@ -15,7 +15,7 @@ for (const file of readdirSync('src', { recursive: true }).sort()) {
   if (!OPERATOR_FOLDERS.test(path)) problems.push(...plainText.map(text => `${text} (use t or rich for this text)`));
   for (const { text, given } of messages) {
     if (!used.has(text)) used.set(text, path);
-    const lacking = given && argumentsOf(text).find(name => !given.includes(name.replace(/\W/g, '')));
+    const lacking = given && namesOf(text).find(name => !given.includes(name));
     if (lacking) problems.push(`${path}: "${text}" gets no value for ${lacking}.`);
   }
 }
@@ -35,7 +35,7 @@ for (const tag of languages()) {
   }
   for (const text of apiTemplates) {
     // A translation may leave out advice that is meant for programs.
-    const unknown = api[text] && argumentsOf(api[text]).find(name => !text.includes(name));
+    const unknown = api[text] && namesOf(api[text]).find(name => !text.includes(`{${name}}`));
     if (!api[text]) problems.push(`api: ${tag} lacks "${text}"`);
     else if (unknown) problems.push(`api: "${api[text]}" has the unknown argument ${unknown}.`);
   }
@@ -55,14 +55,25 @@ function update(tag) {
 
 /**
  * @param {string} text
- * @returns {string[]} Such as {count} and <link>, sorted.
+ * @returns {string[]} Such as {name}, {count, number}, {unit, select objects other} and <link>, sorted.
  */
 function argumentsOf(text) {
   const inNodes = nodes => (Array.isArray(nodes) ? nodes.filter(Array.isArray).flatMap(inNode) : []);
-  // A compiled argument is [name], [name, type, branches] or [tag, ...content]. The type 0 stands for #.
-  const inNode = ([name, ...rest]) =>
-    rest.length === 0 || (typeof rest[0] === 'number' && rest[0] > 0)
-      ? [`{${name}}`, ...Object.values(rest[1] ?? {}).flatMap(inNodes)]
-      : [`<${name}>`, ...inNodes(rest)];
+  // A compiled argument is [name], [name, type, branches] or [tag, ...content]. The type 1 is select, and 0 is #.
+  function inNode([name, ...rest]) {
+    const [type, branches = {}] = rest;
+    if (type === undefined) return [`{${name}}`];
+    if (typeof type !== 'number' || type === 0) return [`<${name}>`, ...inNodes(rest)];
+    const kind = type === 1 ? `select ${Object.keys(branches).sort().join(' ')}` : 'number';
+    return [`{${name}, ${kind}}`, ...Object.values(branches).flatMap(inNodes)];
+  }
   return [...new Set(inNodes(compileMessage(text)))].sort();
+}
+
+/**
+ * @param {string} text
+ * @returns {string[]}
+ */
+function namesOf(text) {
+  return argumentsOf(text).map(argument => /\w+/.exec(argument)[0]);
 }

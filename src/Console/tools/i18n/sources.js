@@ -3,8 +3,8 @@ import ts from 'typescript';
 
 const FUNCTIONS = ['t', 'rich'];
 
-/** A capitalized word, or two words. Ids, routes and units are neither. */
-const PROSE = /^[^\w/]*[A-Z][a-z]+(?![\w/-])|[a-z]{2}[,.]? [a-z]{2}/;
+/** A capitalized word, or a word after another word or a value. Ids, routes and units are neither. */
+const PROSE = /^[^\w/]*[A-Z][a-z]+(?![\w/-])|(^|[a-z]{2}[,.]?) [a-z]{2}/;
 
 /** These hold code, or names that are the same in every language. */
 const CODE = ['class', 'rel', 'accept', 'code', 'key'];
@@ -21,19 +21,22 @@ export function scan(path, code) {
   const where = node => `${path}:${file.getLineAndCharacterOfPosition(node.getStart()).line + 1}`;
   if (path.endsWith('i18n/messages.ts')) return found;
 
-  function visit(node) {
+  function visit(node, isInCode = false) {
     if (ts.isCallExpression(node) && FUNCTIONS.includes(node.expression.getText())) {
       const [message, values] = node.arguments;
       const text = literalText(message);
       if (text === undefined) throw new Error(`${where(node)}: A message must be a string literal.`);
       const given = values ? propertyNames(values) : [];
       found.messages.push({ text, given, start: message.getStart(), end: message.end });
-      if (values) visit(values);
-    } else if (isCode(node)) return;
-    else if (isProse(node)) found.plainText.push(`${where(node)}: ${node.text.trim().replace(/\s+/g, ' ')}`);
-    else ts.forEachChild(node, visit);
+      if (values) visit(values, isInCode);
+    } else if (isProse(node) && !isInCode && !isCode(node))
+      found.plainText.push(`${where(node)}: ${node.text.trim().replace(/\s+/g, ' ')}`);
+    else {
+      const hasCode = isInCode || isCode(node);
+      ts.forEachChild(node, child => visit(child, hasCode));
+    }
   }
-  ts.forEachChild(file, visit);
+  ts.forEachChild(file, node => visit(node));
   return found;
 }
 
