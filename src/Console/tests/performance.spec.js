@@ -116,6 +116,14 @@ test('a limited pipeline shows the cause, the change, the score, the forecasts a
   await expectAccessible(page);
 });
 
+test('a missed objective has its own warning, so that good news keeps its color', async ({ page }) => {
+  const stored = { events: 1_000_000, delay_s: 1000, later_than10_s: 1001, later_than60_s: 1001 };
+  for (const minutes of [0, 15, 30]) insert('snapshots', minutes, snapshot({ stored }));
+  expect(await show(page)).toMatchObject({ state: 'ok' });
+  await expect(banner(page)).toHaveClass(/good/);
+  await expect(page.locator('.banner.warn')).toContainText('missed in the last hour');
+});
+
 test('an operator saves a baseline, sees the headroom and the trends, and deletes the baseline', async ({ page }) => {
   for (const minutes of [0, 15, 30]) insert('snapshots', minutes, snapshot());
   await show(page);
