@@ -33,7 +33,7 @@ const HEIGHT_PX = 260;
 const DAY_S = 86_400;
 
 const toSeconds = (date: string): number => Date.parse(date) / 1000;
-const toLabel = (seconds: number): string => formatDate(new Date(seconds * 1000).toISOString().slice(0, 10));
+const toDate = (seconds: number): string => new Date(seconds * 1000).toISOString().slice(0, 10);
 
 /** A chart of values by day. */
 export function Chart(props: ChartProps): VNode {
@@ -65,15 +65,19 @@ export function Chart(props: ChartProps): VNode {
   return <div ref={container} class="chart" role="img" aria-label={props.description} />;
 }
 
-function options({ series, band, marker, format = formatNumber }: ChartProps, element: HTMLElement): uPlot.Options {
+function options(
+  { dates, series, band, marker, format = formatNumber }: ChartProps,
+  element: HTMLElement,
+): uPlot.Options {
   const style = getComputedStyle(element);
   const color = (name = 'accent'): string => style.getPropertyValue(`--${name}`);
   const axis: uPlot.Axis = { stroke: color('muted'), font: `12px ${style.fontFamily}`, ticks: { show: false } };
   const padding = series.some(({ kind }) => kind === 'bars') ? DAY_S * 0.6 : 0;
+  const isLong = toSeconds(dates.at(-1) ?? '') - toSeconds(dates[0] ?? '') > 300 * DAY_S;
   return {
     width: element.clientWidth,
     height: HEIGHT_PX,
-    padding: [20, 20, 0, 0],
+    padding: [20, isLong ? 48 : 26, 0, 0],
     legend: { markers: { width: 0, fill: (_, index) => color(series[index - 1]?.color) } },
     cursor: { y: false, drag: { x: false } },
     scales: {
@@ -84,10 +88,11 @@ function options({ series, band, marker, format = formatNumber }: ChartProps, el
       {
         ...axis,
         size: 32,
-        space: 90,
+        space: isLong ? 120 : 70,
         grid: { show: false },
         incrs: [1, 2, 4, 7, 14, 28, 56, 91, 182, 364, 1820].map(days => days * DAY_S),
-        values: (_, ticks) => ticks.map(toLabel),
+        values: (_, ticks) =>
+          ticks.map(tick => formatDate(toDate(tick), isLong ? { year: 'numeric' } : { year: undefined })),
       },
       {
         ...axis,
@@ -101,7 +106,7 @@ function options({ series, band, marker, format = formatNumber }: ChartProps, el
       },
     ],
     series: [
-      { label: t('Day'), value: (_, seconds) => (seconds == null ? '' : toLabel(seconds)) },
+      { label: t('Day'), value: (_, seconds) => (seconds == null ? '' : formatDate(toDate(seconds))) },
       ...series.map(
         ({ label, kind, color: name }): uPlot.Series => ({
           label,
@@ -118,7 +123,7 @@ function options({ series, band, marker, format = formatNumber }: ChartProps, el
           value: (_, value) => (value == null ? '' : format(value)),
         }),
       ),
-      ...(band ? bandEdges(band, format) : []),
+      ...(band ? bandEdges(band, color('accent-fill'), format) : []),
     ],
     bands: band && [{ series: [series.length + 1, series.length + 2], fill: color('accent-fill') }],
     hooks: { draw: [plot => marker && drawMarker(plot, marker, color('text'), style.fontFamily)] },
@@ -131,8 +136,12 @@ function isolatedPoints(plot: uPlot, index: number): number[] {
   return values.flatMap((value, i) => (value != null && values[i - 1] == null && values[i + 1] == null ? [i] : []));
 }
 
-function bandEdges({ label, low }: NonNullable<ChartProps['band']>, format: (value: number) => string): uPlot.Series[] {
-  const edge = { width: 0, points: { show: false } };
+function bandEdges(
+  { label, low }: NonNullable<ChartProps['band']>,
+  stroke: string,
+  format: (value: number) => string,
+): uPlot.Series[] {
+  const edge = { stroke, width: 1, points: { show: false } };
   return [
     {
       ...edge,

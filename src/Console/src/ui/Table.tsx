@@ -129,7 +129,13 @@ function cell<Row>(column: Column<Row>, row: Row): VNode {
   const { label, isAnswer } = column;
   const content = column.cell ? column.cell(row) : formatValue(column.value?.(row));
   return (
-    <td key={label} class={cellClass(column)} data-label={label} data-answer={isAnswer} data-empty={content === NONE}>
+    <td
+      key={label}
+      class={cellClass(column)}
+      data-label={label}
+      data-answer={isAnswer || undefined}
+      data-empty={content === NONE}
+    >
       {content}
     </td>
   );
