@@ -35,6 +35,12 @@ sealed record AnalysedEvents(IReadOnlyList<string>? Rows, IReadOnlyList<string>?
     /// <summary>The local date of each of <see cref="Rows"/>. Null for hours.</summary>
     public IReadOnlyList<string>? Dates { get; init; }
 
+    /// <summary>The metric's value in each of <see cref="Rows"/>. A missing value is NaN.</summary>
+    public IReadOnlyList<double>? Values { get; init; }
+
+    /// <summary>The positions in <see cref="Rows"/> that the result points to, such as those of outliers.</summary>
+    public IReadOnlyList<int>? Indexes { get; init; }
+
     /// <summary>The start of the bucket of each value in the result's <c>forecast</c>.</summary>
     public IReadOnlyList<string>? ForecastRows { get; init; }
 

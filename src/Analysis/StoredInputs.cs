@@ -173,8 +173,9 @@ sealed class StoredInputs(
             .Select((start, i) => (Start: start, Value: figure(answer.Values(i))))
             .Where(b => !(input.SkipEmpty && double.IsNaN(b.Value)))
             .ToList();
+        var values = buckets.Select(b => b.Value).ToArray();
         return new StoredInput(
-            new ValuesInput(buckets.Select(b => b.Value).ToArray()),
+            new ValuesInput(values),
             new AnalysedEvents(
                 [.. buckets.Select(b => Text(b.Start))],
                 null,
@@ -186,6 +187,7 @@ sealed class StoredInputs(
             )
             {
                 Dates = window.Dates(buckets.Select(b => b.Start)),
+                Values = values,
                 HasSkippedBuckets = buckets.Count < edges.Count - 1,
             }
         );

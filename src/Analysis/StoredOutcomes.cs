@@ -5,7 +5,7 @@ namespace Pipeline.Analysis;
 
 /// <summary>
 /// Completes the outcome of an analysis of stored events. Algorithms see only numbers, so they can neither date a
-/// forecast nor explain a missing value.
+/// result nor explain a missing value.
 /// </summary>
 static class StoredOutcomes
 {
@@ -15,16 +15,16 @@ static class StoredOutcomes
     /// <summary>The parameters with which algorithms accept missing values.</summary>
     static readonly (string Name, string Value)[] Options = [("nan", "omit"), ("missing", "skip")];
 
+    /// <summary>The fields in which algorithms return positions in their input.</summary>
+    static readonly string[] IndexFields = ["indexes", "anomalies"];
+
     public static AnalysisOutcome Complete(AnalysisOutcome outcome, AlgorithmDescription algorithm) =>
         outcome switch
         {
             { Metadata.Events: null } or { Metadata: null } => outcome,
             { Fault: null } => outcome with
             {
-                Metadata = outcome.Metadata with
-                {
-                    Events = WithForecastDates(outcome.Metadata.Events, outcome.Result),
-                },
+                Metadata = outcome.Metadata with { Events = WithTimes(outcome.Metadata.Events, outcome.Result) },
             },
             { Fault: { Reason: AnalysisFaultCode.InvalidInput } fault }
                 when fault.Message.Contains(NotFinite, StringComparison.Ordinal) => outcome with
@@ -34,16 +34,38 @@ static class StoredOutcomes
             _ => outcome,
         };
 
-    static AnalysedEvents WithForecastDates(AnalysedEvents events, ReadOnlyMemory<byte> result)
+    static AnalysedEvents WithTimes(AnalysedEvents events, ReadOnlyMemory<byte> result)
     {
-        // After buckets were left out, a step of the forecast is no longer one bucket.
-        if (events is not { Rows: not null, Window: { } window, HasSkippedBuckets: false })
+        if (events.Rows is null)
             return events;
         using var parsed = JsonDocument.Parse(result, new JsonDocumentOptions { MaxDepth = int.MaxValue });
-        if (
-            !parsed.RootElement.TryGetProperty("forecast", out var forecast)
-            || forecast.ValueKind != JsonValueKind.Array
-        )
+        var indexes = FindIndexes(parsed.RootElement, events.Rows.Count);
+        return WithForecastDates(events with { Indexes = indexes }, parsed.RootElement);
+    }
+
+    /// <summary>A custom algorithm may use the same field names for something else.</summary>
+    static int[]? FindIndexes(JsonElement result, int rowCount)
+    {
+        foreach (var name in IndexFields)
+            if (
+                result.TryGetProperty(name, out var list)
+                && list.ValueKind == JsonValueKind.Array
+                && list.GetArrayLength() <= rowCount
+                && list.EnumerateArray().All(IsIndex)
+            )
+                return [.. list.EnumerateArray().Select(item => item.GetInt32())];
+        return null;
+
+        bool IsIndex(JsonElement item) =>
+            item.ValueKind == JsonValueKind.Number && item.TryGetInt32(out var index) && index >= 0 && index < rowCount;
+    }
+
+    static AnalysedEvents WithForecastDates(AnalysedEvents events, JsonElement result)
+    {
+        // After buckets were left out, a step of the forecast is no longer one bucket.
+        if (events is not { Window: { } window, HasSkippedBuckets: false })
+            return events;
+        if (!result.TryGetProperty("forecast", out var forecast) || forecast.ValueKind != JsonValueKind.Array)
             return events;
         var starts = window.BucketsAfter().Take(Math.Min(forecast.GetArrayLength(), StoredInputs.BucketsMax)).ToList();
         return events with

@@ -84,12 +84,31 @@ static class AnalysisAnswer
         }
         Write(json, "rows", metadata.Events?.Rows);
         Write(json, "dates", metadata.Events?.Dates);
+        Write(json, "values", metadata.Events?.Values);
+        Write(json, "index_rows", AtIndexes(metadata.Events?.Rows, metadata.Events?.Indexes));
+        Write(json, "index_dates", AtIndexes(metadata.Events?.Dates, metadata.Events?.Indexes));
         Write(json, "forecast_rows", metadata.Events?.ForecastRows);
         Write(json, "forecast_dates", metadata.Events?.ForecastDates);
         Write(json, "users", metadata.Events?.Users);
         if (metadata.Events?.UserId is { } user)
             json.WriteString("user_id", user);
         json.WriteEndObject();
+    }
+
+    static string[]? AtIndexes(IReadOnlyList<string>? texts, IReadOnlyList<int>? indexes) =>
+        texts is null ? null : indexes?.Select(index => texts[index]).ToArray();
+
+    static void Write(Utf8JsonWriter json, string name, IReadOnlyList<double>? values)
+    {
+        if (values is null)
+            return;
+        json.WriteStartArray(name);
+        foreach (var value in values)
+            if (double.IsFinite(value))
+                json.WriteNumberValue(value);
+            else
+                json.WriteNullValue();
+        json.WriteEndArray();
     }
 
     static void Write(Utf8JsonWriter json, string name, IReadOnlyList<string>? texts)

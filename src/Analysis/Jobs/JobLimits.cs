@@ -14,7 +14,8 @@ static class JobLimits
     /// <summary>Replaces an outcome that is too large for a record with an error.</summary>
     public static AnalysisOutcome Bounded(AnalysisOutcome outcome)
     {
-        // An escaped character takes at most six bytes, as in \uFFFD.
+        // An escaped character takes at most six bytes, as in \uFFFD. The times in Rows need no escaping, which
+        // leaves 100 bytes per row for its value and for the time and date of an index.
         var events = outcome.Metadata?.Events;
         var bytes =
             outcome.Result.Length
