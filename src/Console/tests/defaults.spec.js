@@ -48,3 +48,8 @@ test("a table is read in the browser's time zone, unless a column says UTC", asy
   const dayInUtc = async () => (await request.get('/api/v1/events/stats/ada?from=2024-03-13&to=2024-03-13')).json();
   await expect.poll(dayInUtc).toMatchObject({ annotations_completed: 35 });
 });
+
+test('without an engine, the Analyses page says whom to ask', async ({ page }) => {
+  await page.goto('/console/analyses');
+  await expect(page.getByRole('alert')).toContainText('Ask your operator to start an analysis engine.');
+});

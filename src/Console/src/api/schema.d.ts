@@ -273,6 +273,21 @@ export interface paths {
         };
         post: operations["SyncConnector"];
     };
+    "/api/v1/analyze": {
+        parameters: {
+        };
+        post: operations["Analyze"];
+    };
+    "/api/v1/algorithms": {
+        parameters: {
+        };
+        get: operations["Algorithms"];
+    };
+    "/api/v1/compute": {
+        parameters: {
+        };
+        post: operations["Compute"];
+    };
     "/api/v1/task/{id}": {
         parameters: {
         };
@@ -2165,8 +2180,6 @@ export interface components {
             tasks_judged: number;
             tasks_returned: number;
             tasks_reviewed: number;
-            annotations_completed: number;
-            annotations_per_hour: null | number;
         };
     };
     responses: never;
@@ -3285,6 +3298,99 @@ export interface operations {
             202: {
                 content: {
                     "application/json": components["schemas"]["ConnectorStatus"];
+                };
+            };
+        };
+    };
+    Analyze: {
+        parameters: {
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    algorithm: string;
+                    input?: {
+                        values?: null | (null | number)[];
+                        columns?: null | {
+                            [key: string]: (null | number)[];
+                        };
+                        texts?: null | string[];
+                        f64le?: null | string;
+                        events?: {
+                            metric: string;
+                            project_id?: null | string;
+                            user_id?: null | string;
+                            from?: null | string;
+                            to?: null | string;
+                            bucket?: null | string;
+                            days?: null | number;
+                            tz?: null | string;
+                            skip_empty?: null | boolean;
+                        };
+                        labels?: unknown;
+                    };
+                    parameters?: Record<string, never>;
+                    priority?: null | string;
+                    request_id?: null | string;
+                    options?: {
+                        prefer_native?: null | boolean;
+                        allow_python?: null | boolean;
+                        timeout_ms?: null | number;
+                        include_metadata?: null | boolean;
+                    };
+                };
+            };
+        };
+        responses: never;
+    };
+    Algorithms: {
+        parameters: {
+        };
+        responses: never;
+    };
+    Compute: {
+        parameters: {
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    algorithm: string;
+                    input?: {
+                        values?: null | (null | number)[];
+                        columns?: null | {
+                            [key: string]: (null | number)[];
+                        };
+                        texts?: null | string[];
+                        f64le?: null | string;
+                        events?: {
+                            metric: string;
+                            project_id?: null | string;
+                            user_id?: null | string;
+                            from?: null | string;
+                            to?: null | string;
+                            bucket?: null | string;
+                            days?: null | number;
+                            tz?: null | string;
+                            skip_empty?: null | boolean;
+                        };
+                        labels?: unknown;
+                    };
+                    parameters?: Record<string, never>;
+                    priority?: null | string;
+                    request_id?: null | string;
+                    options?: {
+                        prefer_native?: null | boolean;
+                        allow_python?: null | boolean;
+                        timeout_ms?: null | number;
+                        include_metadata?: null | boolean;
+                    };
+                };
+            };
+        };
+        responses: {
+            202: {
+                content: {
+                    "application/json": components["schemas"]["JobAccepted"];
                 };
             };
         };

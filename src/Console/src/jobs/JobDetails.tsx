@@ -1,10 +1,14 @@
 import type { VNode } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
+import type { AnalysisRequest, Outcome } from '../analyses/engine';
+import { JsonText } from '../analyses/result/JsonText';
+import { ResultView } from '../analyses/result/ResultView';
+import { useJob } from '../analyses/useJob';
 import { ApiError, download, request, type Schema } from '../api/client';
 import { useQuery } from '../api/useQuery';
 import { currentUrl, setParams } from '../shell/location';
 import { Page } from '../shell/Page';
-import { Card, Code, Properties } from '../ui/Card';
+import { Card, Properties } from '../ui/Card';
 import { Dialog } from '../ui/Dialog';
 import { ActionButton, Field, Form } from '../ui/Form';
 import { formatCode, formatDate, formatDuration } from '../ui/format';
@@ -12,9 +16,6 @@ import { Icon } from '../ui/Icon';
 import { Banner, Load } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 import { describeState, StateBadge } from './states';
-
-const POLL_MS = 1000;
-const SHOWN_CHARACTERS = 20_000;
 
 const formatInstant = (time: string): string =>
   formatDate(time, { hour: '2-digit', minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3 });
@@ -26,18 +27,12 @@ const HISTORY_COLUMNS: Column<Schema<'JobTransition'>>[] = [
 
 export function JobDetails({ id }: { id: string }): VNode {
   const input = { path: { id } };
-  const job = useQuery('/api/v1/task/{id}', input);
+  const job = useJob(id);
   const jobRequest = useQuery('/api/v1/task/{id}/request', job.data ? input : null);
   const [dialog, setDialog] = useState<'cancel' | 'resubmit'>();
   const close = (): void => setDialog(undefined);
   const isUnfinished = job.data?.finished_at === null;
   const isGone = jobRequest.error instanceof ApiError && [409, 410].includes(jobRequest.error.status);
-
-  useEffect(() => {
-    if (!isUnfinished) return;
-    const timer = setTimeout(job.reload, POLL_MS);
-    return () => clearTimeout(timer);
-  }, [job.data, job.error]);
 
   async function cancel(): Promise<void> {
     await request('delete', '/api/v1/task/{id}', input).finally(job.reload);
@@ -72,35 +67,30 @@ export function JobDetails({ id }: { id: string }): VNode {
       <Load query={job}>
         {data => (
           <>
-            <Summary job={data} />
+            <Summary job={data} analysis={jobRequest.data as AnalysisRequest | undefined} />
             <div class="columns">
               <Card
                 title="Arguments"
                 actions={
                   jobRequest.data !== undefined && (
-                    <Download
-                      name="arguments"
+                    <ActionButton
+                      class="quiet"
+                      label="Download arguments as JSON"
                       onClick={() => download('/api/v1/task/{id}/request', input, 'request.json')}
-                    />
+                    >
+                      <Icon name="download" /> JSON
+                    </ActionButton>
                   )
                 }
               >
                 {isGone ? (
                   <p class="muted">{jobRequest.error?.message}</p>
                 ) : (
-                  <Load query={jobRequest}>{value => <Json value={value} />}</Load>
+                  <Load query={jobRequest}>{value => <JsonText value={value} />}</Load>
                 )}
               </Card>
-              {data.result != null && (
-                <Card
-                  title="Result"
-                  actions={<Download name="result" onClick={() => download('/api/v1/task/{id}', input, 'job.json')} />}
-                >
-                  <Json value={data.result} />
-                </Card>
-              )}
+              <Table title="History" columns={HISTORY_COLUMNS} rows={data.transitions} empty={null} />
             </div>
-            <Table title="History" columns={HISTORY_COLUMNS} rows={data.transitions} empty={null} />
           </>
         )}
       </Load>
@@ -125,7 +115,7 @@ export function JobDetails({ id }: { id: string }): VNode {
   );
 }
 
-function Summary({ job }: { job: Schema<'JobDetails'> }): VNode {
+function Summary({ job, analysis }: { job: Schema<'JobDetails'>; analysis?: AnalysisRequest }): VNode {
   const [label, tone] = describeState(job.status);
   const { duration_ms, engine } = (job.metadata ?? {}) as { duration_ms?: number; engine?: string };
   return (
@@ -133,6 +123,7 @@ function Summary({ job }: { job: Schema<'JobDetails'> }): VNode {
       <Banner tone={tone} title={label}>
         {job.error?.message}
       </Banner>
+      {job.result != null && <ResultView algorithm={job.algorithm} outcome={job as Outcome} input={analysis?.input} />}
       <Card title="Details">
         <Properties
           entries={[
@@ -148,23 +139,5 @@ function Summary({ job }: { job: Schema<'JobDetails'> }): VNode {
         />
       </Card>
     </>
-  );
-}
-
-function Json({ value }: { value: unknown }): VNode {
-  // A list of numbers stays on one line.
-  const text = JSON.stringify(value, null, 2).replace(/(\d,)\n +(?=[-\d])/g, '$1 ');
-  return (
-    <Code
-      value={text.length > SHOWN_CHARACTERS ? `${text.slice(0, SHOWN_CHARACTERS)}\n… The download has the rest.` : text}
-    />
-  );
-}
-
-function Download({ name, onClick }: { name: string; onClick: () => unknown }): VNode {
-  return (
-    <ActionButton class="quiet" label={`Download ${name} as JSON`} onClick={onClick}>
-      <Icon name="download" /> JSON
-    </ActionButton>
   );
 }

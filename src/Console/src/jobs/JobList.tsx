@@ -15,7 +15,12 @@ const DOWNLOAD_MAX = 50_000;
 
 const COLUMNS: Column<Job>[] = [
   { label: 'Job', value: job => job.task_id, cell: job => <JobLink job={job} /> },
-  { label: 'State', value: job => describeState(job.status)[0], cell: job => <StateBadge state={job.status} /> },
+  {
+    label: 'State',
+    isAnswer: true,
+    value: job => describeState(job.status)[0],
+    cell: job => <StateBadge state={job.status} />,
+  },
   { label: 'Algorithm', value: job => job.algorithm, cell: job => <bdi>{job.algorithm}</bdi> },
   { label: 'Tenant', value: job => job.tenant },
   { label: 'Submitted', value: job => job.submitted_at, cell: job => formatDateTime(job.submitted_at) },

@@ -29,6 +29,7 @@ const COLUMNS: Column<Algorithm>[] = [
       label,
       definition,
       isNumber: true,
+      isAnswer: field === 'completed',
       value: row => row[field],
     }),
   ),

@@ -1,12 +1,14 @@
 import type { VNode } from 'preact';
 import { canOperateAllTenants } from '../api/identity';
+import { lazy } from '../shell/lazy';
 import { param, setParams } from '../shell/location';
 import { Page } from '../shell/Page';
 import { Choice } from '../ui/Form';
-import { JobDetails } from './JobDetails';
 import { JobList } from './JobList';
 import { AlgorithmTable, JobCounts, useStatistics } from './JobStatistics';
 import { Queues, Workers } from './Workers';
+
+const JobDetails = lazy(async () => (await import('./JobDetails')).JobDetails);
 
 const PERIODS: [seconds: number, label: string][] = [
   [3600, 'Last hour'],

@@ -19,6 +19,7 @@ const ENGINE_COLUMNS: Column<Engine>[] = [
   { label: 'Engine', value: engine => engine.address },
   {
     label: 'State',
+    isAnswer: true,
     value: engine => engine.error ?? 'Online',
     cell: ({ state }) => <Badge tone={state ? 'good' : 'bad'}>{state ? 'Online' : 'Offline'}</Badge>,
   },

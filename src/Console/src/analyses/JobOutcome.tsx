@@ -1,0 +1,77 @@
+import type { VNode } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { ApiError, request, type Schema } from '../api/client';
+import { type Query, useAsync, useQuery } from '../api/useQuery';
+import { apiText } from '../i18n/apiText';
+import { t } from '../i18n/messages';
+import { ActionButton } from '../ui/Form';
+import { Banner, Load } from '../ui/Messages';
+import { type AnalysisRequest, analyze, type Outcome } from './engine';
+import { ResultView } from './result/ResultView';
+import { useJob } from './useJob';
+
+const SLOW_START_MS = 15_000;
+
+/** A job's progress, and then its result or error. */
+export function JobOutcome({ id, onMissing }: { id: string; onMissing: (id: string) => void }): VNode {
+  const job = useJob(id);
+  const input = { path: { id } };
+  const analysis = useQuery(
+    '/api/v1/task/{id}/request',
+    job.data?.finished_at ? input : null,
+  ) as Query<AnalysisRequest>;
+  const isMissing = job.error instanceof ApiError && job.error.code === 'no_such_task';
+
+  useEffect(() => {
+    if (isMissing) onMissing(id);
+  }, [isMissing]);
+
+  function show(data: Schema<'JobDetails'>): VNode {
+    if (data.status === 'completed')
+      return <ResultView algorithm={data.algorithm} outcome={data as Outcome} input={analysis.data?.input} />;
+    if (data.status === 'cancelled') return <Banner tone="neutral" title={t('This analysis was cancelled.')} />;
+    if (!data.finished_at)
+      return <Running job={data} onCancel={() => request('delete', '/api/v1/task/{id}', input).finally(job.reload)} />;
+    if (data.error?.code === 'rabbitmq_not_configured')
+      return <Load query={analysis}>{found => <DirectRun analysis={found} />}</Load>;
+    const isTooSmall = data.error?.code === 'too_few_values';
+    return (
+      <Banner tone="bad" title={isTooSmall ? t("There isn't enough data yet.") : t('This analysis failed.')}>
+        {apiText(data.error?.message ?? '')}
+      </Banner>
+    );
+  }
+
+  if (isMissing) return <Banner tone="neutral">{t('This analysis is no longer stored. Run it again below.')}</Banner>;
+  return <Load query={job}>{show}</Load>;
+}
+
+function Running({ job, onCancel }: { job: Schema<'JobDetails'>; onCancel: () => unknown }): VNode {
+  const isLate = job.status === 'submitted' && Date.now() - Date.parse(job.submitted_at) > SLOW_START_MS;
+  return (
+    <Banner
+      tone="accent"
+      title={t('Analyzing…')}
+      action={<ActionButton onClick={onCancel}>{t('Cancel')}</ActionButton>}
+    >
+      {isLate
+        ? t("The job hasn't started yet. If it doesn't, ask your operator whether this server runs analysis jobs.")
+        : t('You can leave this page and come back later.')}
+    </Banner>
+  );
+}
+
+/** Without RabbitMQ, a long analysis can't run as a job, but it can while the caller waits. */
+function DirectRun({ analysis }: { analysis: AnalysisRequest }): VNode {
+  const query = useAsync('result', signal => analyze(analysis, signal));
+  return (
+    <Load query={query}>
+      {outcome => (
+        <>
+          <ResultView algorithm={analysis.algorithm} outcome={outcome} input={analysis.input} />
+          <p class="muted">{t("This server doesn't store long analyses, so this one runs each time you open it.")}</p>
+        </>
+      )}
+    </Load>
+  );
+}

@@ -1,0 +1,66 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { apiText } from '../../i18n/apiText';
+import { t } from '../../i18n/messages';
+import { Card } from '../../ui/Card';
+import { Field, Form } from '../../ui/Form';
+import { compareText } from '../../ui/format';
+import type { Algorithm, AnalysisRequest } from '../engine';
+import { algorithmName } from '../names';
+import { INPUTS } from './inputs';
+import { ParameterFields, readParameters } from './parameters';
+import '../analyses.css';
+
+interface AnalysisFormProps {
+  algorithms: Algorithm[];
+  onSubmit: (analysis: AnalysisRequest) => unknown;
+}
+
+/** A form that is generated from the chosen algorithm's description. */
+export function AnalysisForm({ algorithms, onSubmit }: AnalysisFormProps): VNode {
+  const [name, setName] = useState('anomalies');
+  const [inputId, setInputId] = useState('');
+  const algorithm = (algorithms.find(one => one.name === name) ?? algorithms[0]) as Algorithm;
+  const sorted = algorithms.toSorted((a, b) => compareText(algorithmName(a.name), algorithmName(b.name)));
+  const inputs = INPUTS.filter(({ provides }) => provides.some(kind => algorithm.reads.includes(kind)));
+  const input = inputs.find(({ id }) => id === inputId) ?? inputs[0];
+
+  const submit = (form: Record<string, string>): unknown =>
+    onSubmit({
+      algorithm: algorithm.name,
+      input: input?.read(form, algorithm),
+      parameters: readParameters(form, algorithm),
+    });
+
+  return (
+    <Card title={t('New analysis')}>
+      <Form submitLabel={t('Run analysis')} onSubmit={submit}>
+        <div class="analysis-fields">
+          <Field label={t('Algorithm')}>
+            <select value={algorithm.name} onChange={event => setName(event.currentTarget.value)}>
+              {sorted.map(one => (
+                <option key={one.name} value={one.name}>
+                  {algorithmName(one.name)}
+                </option>
+              ))}
+            </select>
+          </Field>
+          {input && (
+            <Field label={t('Data')}>
+              <select value={input.id} onChange={event => setInputId(event.currentTarget.value)}>
+                {inputs.map(({ id, label }) => (
+                  <option key={id} value={id}>
+                    {label}
+                  </option>
+                ))}
+              </select>
+            </Field>
+          )}
+        </div>
+        <p class="muted">{apiText(algorithm.summary)}</p>
+        {input && <input.Fields algorithm={algorithm} />}
+        <ParameterFields key={algorithm.name} algorithm={algorithm} />
+      </Form>
+    </Card>
+  );
+}

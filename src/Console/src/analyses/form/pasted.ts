@@ -1,0 +1,109 @@
+// Reads what people type, or paste from a spreadsheet or a CSV file.
+import { t } from '../../i18n/messages';
+import type { Numbers } from '../engine';
+
+const MISSING = /^(|-|–|—|#?n\/?a|nan|null|#div\/0!)$/i;
+const NUMBER = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
+const THOUSANDS = /^[+-]?[1-9]\d{0,2}(,\d{3})+(\.\d+)?$/;
+const DECIMAL_COMMA = /^[+-]?(\d+|\d{1,3}(\.\d{3})+),\d+$/;
+
+/** Columns by name. A header is optional, and columns without numbers, such as dates and names, are left out. */
+export function readColumns(text: string): [name: string, values: Numbers][] {
+  const cells = splitNumbers(text);
+  // A single line is one series.
+  const rows = cells.length === 1 ? cells.flat().map(cell => [cell]) : cells;
+  const width = rows.reduce((widest, row) => Math.max(widest, row.length), 0);
+  const columns = Array.from({ length: width }, (_, i) => rows.map(row => row[i] ?? '')).filter(column =>
+    column.some(cell => typeof parseNumber(cell) === 'number'),
+  );
+  if (columns.length === 0) throw new Error(t('No numbers were found. Paste one number per line.'));
+  const hasHeader = columns.some(([first = '']) => parseNumber(first) === undefined);
+  const names = columns.map(([first], i) => (hasHeader && first) || `c${i + 1}`);
+  return columns.map((column, i) => {
+    const name = names[i] as string;
+    return [names.indexOf(name) < i ? `${name} (${i + 1})` : name, readNumbers(column.slice(Number(hasHeader)))];
+  });
+}
+
+export function readList(text: string): Numbers {
+  return readNumbers(text.split(/[\s,;，、]+/).filter(Boolean));
+}
+
+export function readMatrix(text: string): Numbers[] {
+  return lines(text).map(line => (line.includes('\t') ? readNumbers(splitLine(line, '\t')) : readList(line)));
+}
+
+/** Rows of a task, a person and a label. */
+export function readLabels(text: string): string[][] {
+  const separator = ['\t', ',', ';', '，'].find(mark => text.includes(mark)) ?? ' ';
+  const rows = lines(text)
+    .filter(line => line.trim())
+    .map(line => splitLine(line, separator));
+  const wrong = rows.find(row => row.length !== 3);
+  if (wrong) throw new Error(t('“{text}” must have three cells: task, person and label.', { text: wrong.join(' ') }));
+  return /^(task|任务)[ _]?(id)?$/i.test(rows[0]?.[0] ?? '') ? rows.slice(1) : rows;
+}
+
+export function readJson(text: string, field: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw new Error(t("“{field}” isn't valid JSON. Check its brackets, quotes and commas.", { field }));
+  }
+}
+
+/** Empty lines between others are kept, because they are the empty cells of a column. */
+export function lines(text: string): string[] {
+  const all = text.split(/\r?\n/);
+  return all.slice(
+    all.findIndex(line => line.trim()),
+    all.findLastIndex(line => line.trim()) + 1,
+  );
+}
+
+function splitNumbers(text: string): string[][] {
+  // Chinese input methods type full-width digits and punctuation.
+  const rows = lines(
+    text
+      .replace(/(?<=\d)[\u00a0\u202f](?=\d{3})/g, '')
+      .normalize('NFKC')
+      .replaceAll('、', ';'),
+  );
+  const filled = rows.filter(row => row.trim());
+  // In 1,200 or 7,5, the comma is part of the number. A comma between columns is in every line.
+  const hasCommas =
+    filled.every(row => row.includes(',')) && (filled.length === 1 || !filled.every(row => THOUSANDS.test(row.trim())));
+  const hasSpaces = filled.every(row => row.trim().includes(' '));
+  const separator = ['\t', ';'].find(mark => rows.some(row => row.includes(mark))) ?? (hasCommas && ',');
+  return rows.map(row => (separator ? splitLine(row, separator) : hasSpaces ? row.trim().split(/ +/) : [row.trim()]));
+}
+
+function splitLine(line: string, separator: string): string[] {
+  const cell = new RegExp(`(?:"((?:[^"]|"")*)"|([^${separator}]*))${separator}`, 'g');
+  return [...(line + separator).matchAll(cell)].map(([, quoted, plain = '']) =>
+    (quoted?.replaceAll('""', '"') ?? plain).trim(),
+  );
+}
+
+function readNumbers(cells: string[]): Numbers {
+  // Next to 7,5, the cell 1,250 also has a decimal comma.
+  const hasDecimalComma = cells.some(cell => DECIMAL_COMMA.test(cell) && !THOUSANDS.test(cell));
+  return cells.map(text => {
+    const value = parseNumber(text, hasDecimalComma);
+    if (value === undefined) throw new Error(t("“{text}” isn't a number. Correct it or leave it empty.", { text }));
+    return value;
+  });
+}
+
+/** Null for a missing value, and undefined for text. */
+function parseNumber(cell: string, hasDecimalComma = false): number | null | undefined {
+  if (MISSING.test(cell)) return null;
+  let text = cell
+    .replace(/\p{Sc}|%$/gu, '')
+    .replace('−', '-')
+    .trim();
+  if (THOUSANDS.test(text) && !hasDecimalComma) text = text.replaceAll(',', '');
+  else if (DECIMAL_COMMA.test(text)) text = text.replaceAll('.', '').replace(',', '.');
+  const value = Number(text) / (cell.endsWith('%') ? 100 : 1);
+  return NUMBER.test(text) && Number.isFinite(value) ? value : undefined;
+}

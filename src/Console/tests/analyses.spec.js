@@ -1,0 +1,183 @@
+import { readColumns, readLabels } from '../src/analyses/form/pasted.ts';
+import { learnWorkingDays } from '../src/analyses/trend/workingDays.ts';
+import {
+  api,
+  button,
+  createKey,
+  createTenant,
+  expect,
+  expectAccessible,
+  expectRows,
+  MARKUP,
+  open,
+  QUOTED,
+  sendFile,
+  setting,
+  test,
+} from './support.js';
+
+const NOW = Date.now();
+const daysAgo = days => new Date(NOW - days * 86_400_000).toISOString().slice(0, 10);
+const shown = days =>
+  new Date(daysAgo(days)).toLocaleDateString('en-GB', {
+    day: 'numeric',
+    month: 'short',
+    year: daysAgo(days).slice(0, 4) === daysAgo(0).slice(0, 4) ? undefined : 'numeric',
+    timeZone: 'UTC',
+  });
+const result = page => page.getByRole('region', { name: 'Result', exact: true });
+
+let lead;
+
+// Ada works 8 hours on five days of each week, and had one short day.
+test.beforeAll(async () => {
+  lead = await createKey('lead', { tenant: (await createTenant()).tenant });
+  const days = Array.from({ length: 28 }, (_, i) => i + 1).filter(day => day % 7 < 5);
+  const rows = days.map(day => `ada,streets,${daysAgo(day)},${{ 9: 2, 15: 8.5 }[day] ?? 8},16`);
+  const sheet = ['Person,Project,Date,Hours,Objects', ...rows].join('\n');
+  expect((await sendFile(lead, sheet)).ok).toBe(true);
+  const hours = async () => (await api(lead, 'GET', 'events/stats/ada?days=40')).active_time_s / 3600;
+  await expect(async () => expect(await hours()).toBeCloseTo(154.5, 1)).toPass();
+});
+
+async function run(page, algorithm, data, text) {
+  await setting(page, 'Algorithm').selectOption(algorithm);
+  if (data) await setting(page, 'Data').selectOption(data);
+  if (text) await page.locator('textarea[name=text]').fill(text);
+  await button(page, 'Run analysis').click();
+}
+
+test('a lead finds unusual days on a chart, and adds a forecast that skips days off', async ({ page }) => {
+  const holiday = { from: daysAgo(-3), to: daysAgo(-3) };
+  await api(lead, 'PUT', 'team/calendar', { time_zone: 'UTC', working_weekdays: null, special_days: [holiday] });
+  await page.clock.setFixedTime(NOW);
+  await open(page, lead, 'person?user=ada');
+  const chart = page.getByRole('img', { name: /^Hours by day/ }).locator('..');
+  await button(chart, 'Find unusual days').click();
+  await expect(chart).toContainText(`1 unusual day: ${shown(9)} (low, 2.00).`);
+  await button(chart, 'Add forecast').click();
+  await expect(chart).toContainText(`Expect about 8.01 on each working day from ${shown(-4)} to ${shown(-14)}.`);
+  await expect(chart.locator('.u-legend')).toContainText(/Unusual day.*Forecast.*Likely range/);
+  await button(chart, 'Hide forecast').click();
+  await expect(chart).not.toContainText('Likely range');
+
+  // The last of these four days is now today, which is unfinished.
+  await page.clock.setFixedTime(NOW - 86_400_000);
+  await open(page, lead, `person?user=ada&from=${daysAgo(4)}&to=${daysAgo(1)}`);
+  await button(chart, 'Add forecast').click();
+  await expect(chart).toContainText('This needs 7 working days before today, and the chart has 3.');
+
+  const { tenant } = await api(lead, 'GET', 'me');
+  await open(page, await createKey('reader', { tenant }), 'person?user=ada');
+  await expect(chart).toBeVisible();
+  await expect(chart.getByRole('button')).toHaveCount(0);
+});
+
+test('results over stored events have dates, and the browser remembers the jobs', async ({ page }) => {
+  await open(page, lead, 'analyses');
+  await expect(setting(page, 'Project')).toHaveValue('streets');
+  await setting(page, 'Days to look back').fill('30');
+  await run(page, 'anomalies');
+  await expect(result(page)).toContainText(`1 unusual value: ${shown(9)}.`);
+  await expectRows(page, 'Unusual values', [{ Date: shown(9), Value: '8' }]);
+  await expect(result(page).locator('.u-legend')).toContainText(/Objects per hour.*Unusual values/);
+  const { metadata } = await api(lead, 'GET', `task/${new URL(page.url()).searchParams.get('job')}`);
+  expect(metadata).toMatchObject({ index_dates: [daysAgo(9)], index_rows: [`${daysAgo(9)}T00:00:00Z`] });
+  expect([9, 6].map(day => metadata.values[metadata.dates.indexOf(daysAgo(day))])).toEqual([8, null]);
+  await expectAccessible(page);
+
+  await run(page, 'arima');
+  await expect(page.getByRole('table', { name: /^Forecast/ })).toContainText(shown(-5));
+  await setting(page, 'Algorithm').selectOption('rolling');
+  await setting(page, 'window').fill('19');
+  await button(page, 'Run analysis').click();
+  await expectRows(page, 'Value', [{ Date: shown(2) }, { Date: shown(1) }]);
+
+  const storageKey = await page.evaluate(() => {
+    const key = Object.keys(localStorage).find(name => name.startsWith('pipeline.jobs'));
+    const jobs = JSON.parse(localStorage[key]);
+    const expired = Array.from({ length: 60 }, (_, i) => ({ ...jobs[0], id: `expired-${i}`, algorithm: `old_${i}` }));
+    localStorage[key] = JSON.stringify([null, { id: 7 }, ...jobs, ...expired]);
+    return key;
+  });
+  await page.reload();
+  await page.getByRole('link', { name: 'Unusual values' }).click();
+  await expect(result(page)).toContainText('1 unusual value');
+  await page.getByRole('link', { name: 'Old 0' }).click();
+  await expect(page.getByText('This analysis is no longer stored.')).toBeVisible();
+  await expect(page.getByRole('link', { name: 'Old 0' })).toHaveCount(0);
+  await expect(page.getByText('Showing 10 of 50')).toBeVisible();
+
+  await page.evaluate(key => localStorage.setItem(key, '{'), storageKey);
+  await run(page, 'median');
+  await expectRows(page, 'Your analyses', [{ Algorithm: 'Median', Project: 'streets' }]);
+});
+
+test("the form offers every algorithm's inputs and parameters, and runs pasted data", async ({ page }) => {
+  const inputs = { values: 'numbers', columns: 'numbers', texts: 'texts', labels: 'labels' };
+  await open(page, lead, 'analyses');
+  for (const { name, reads, parameters } of (await api(lead, 'GET', 'algorithms')).algorithms) {
+    await setting(page, 'Algorithm').selectOption(name);
+    const offered = await page.locator('main form').evaluate(form => ({
+      parameters: [...form.querySelectorAll('[name^="parameters."]')].map(field => field.name.split('.')[1]).sort(),
+      options: [...form.querySelectorAll('option')].map(option => option.value),
+    }));
+    expect(offered, name).toEqual({
+      parameters: Object.keys(parameters.properties).sort(),
+      options: expect.arrayContaining(reads.map(kind => inputs[kind])),
+    });
+  }
+
+  await run(page, 'linear_regression', 'numbers', 'Day\tHours\tObjects\nMon\t1\t1,100\nTue\t2\t2,100\nWed\t4\t4,100\n');
+  await expectRows(page, 'Coefficients', [{ Estimate: '100' }, { Name: 'Hours', Estimate: '1,000' }]);
+  await run(page, 'majority_vote', 'labels', `task,person,label\n1,ada,${QUOTED}`);
+  await expectRows(page, 'Consensus and Shares', [{ Task: '1', Consensus: MARKUP }]);
+  await run(page, 'std', 'json', '{');
+  await expect(page.getByRole('alert')).toContainText("isn't valid JSON");
+  await run(page, 'std', 'json', '{"values":[]}');
+  await expect(page.getByRole('alert')).toContainText("There isn't enough data");
+});
+
+test('pasted numbers are read as a spreadsheet shows them', () => {
+  for (const [text, columns] of [
+    ['1, 2,3', { c1: [1, 2, 3] }],
+    ['1 -2.5  3e2', { c1: [1, -2.5, 300] }],
+    ['１，２，３', { c1: [1, 2, 3] }],
+    ['Hours\t7\t8', { Hours: [7, 8] }],
+    ['Hours worked\r\n8\r\n\r\n#N/A\r\n7\r\n', { 'Hours worked': [8, null, null, 7] }],
+    ['1,200\n3,400.5', { c1: [1200, 3400.5] }],
+    ['8\n7,5\n1,250', { c1: [8, 7.5, 1.25] }],
+    ['50%\n¥1,000', { c1: [0.5, 1000] }],
+    ['2026-03-02\t4\n2026-03-03\t', { c1: [4, null] }],
+    ['x,x\n"1,200",2', { x: [1200], 'x (2)': [2] }],
+    ['a;b\n1,5;2', { a: [1.5], b: [2] }],
+  ])
+    expect(Object.fromEntries(readColumns(text)), text).toEqual(columns);
+  expect(() => readColumns('1\n8 hours\n3')).toThrow("isn't a number");
+  expect(() => readColumns(' \n')).toThrow('No numbers');
+  expect(() => readLabels('1,ada')).toThrow('three cells');
+});
+
+test('any pasted text gives finite columns of equal length, or an error message', () => {
+  const parts = [...'019,.;"\t\n\n -%x', '000', 'e999'];
+  for (let i = 0; i < 300; i++) {
+    const text = Array.from({ length: i % 20 }, () => parts[Math.floor(Math.random() * parts.length)]).join('');
+    let isValid;
+    try {
+      const columns = readColumns(text).map(([, values]) => values);
+      isValid = columns.every(
+        values => values.length === columns[0].length && values.every(n => Number.isFinite(n ?? 0)),
+      );
+    } catch (error) {
+      isValid = /isn't a number|No numbers/.test(error.message);
+    }
+    expect(isValid, JSON.stringify(text)).toBe(true);
+  }
+});
+
+test('a regular half day and an occasional extra day are not full working days', () => {
+  const days = Array.from({ length: 28 }, (_, i) => ({ date: daysAgo(28 - i), value: i % 7 === 5 ? 3 : 8 }));
+  const worked = days.filter((_, i) => i % 7 < 6 || i === 6);
+  const week = days.slice(0, 7).map(day => day.date);
+  expect(week.filter(learnWorkingDays(worked, true))).toEqual(week.slice(0, 5));
+});
