@@ -2180,6 +2180,8 @@ export interface components {
             tasks_judged: number;
             tasks_returned: number;
             tasks_reviewed: number;
+            annotations_completed: number;
+            annotations_per_hour: null | number;
         };
     };
     responses: never;
