@@ -1,13 +1,18 @@
+import { apiText } from '../i18n/apiText';
+import { ENGLISH, language } from '../i18n/messages';
 import { CHOICES, FIELDS, LABELS, OPTIONS } from './settings';
 
 type Rule = [pattern: string, replacement: string | ((...groups: string[]) => string)];
 
 const [FIELD, OPTION, NAME] = [FIELDS, OPTIONS, LABELS].map(names => `(${Object.keys(names).join('|')})\\b`);
+// Not translated: only for English.
 const ADD = '(?:[Aa]dd|choose it with) (?:the parameter|a parameter such as) ';
 
 const quote = (name: string): string => `“${LABELS[name]}”`;
+// Not translated: only for English.
 const choose = (name: string): string => `choose ${quote(name)} above its column`;
 
+// Not translated: only for English.
 /**
  * Messages contain cells and the names of columns without quotes. So each pattern needs enough of the API's own words
  * to tell them from the user's, and must not take a period in a name for the end of a sentence.
@@ -42,6 +47,8 @@ const RULES: Rule[] = [
 
 /** Rewords a message of the API, so that it names the dialog's controls instead of query parameters. */
 export function reword(message: string): string {
+  // Translations name the controls themselves.
+  if (language !== ENGLISH) return apiText(message);
   return RULES.reduce(
     (text, [pattern, replacement]) =>
       text.replace(new RegExp(pattern, 'g'), (match, ...groups) => {
@@ -52,6 +59,7 @@ export function reword(message: string): string {
   );
 }
 
+// Not translated: only for English.
 /** @param rest What follows the value in its sentence, such as ` if each row is one annotation`. */
 function setOption(name: string, value: string, rest = ''): string {
   const isOneValue = value !== 'NAME' && /^$|^ (if|\()[^=]*$/.test(rest);

@@ -1,0 +1,107 @@
+namespace Pipeline.Console.Tests.Translations;
+
+/// <summary>Which of the API's text the console translates. Paths are prefixes below <c>src</c>.</summary>
+static class ApiMessages
+{
+    /// <summary>Import messages contain phrases such as "row 3", and the console also shows phrases alone.</summary>
+    static readonly string[] PhrasesAndSentences = ["Importers/", "Hosting/Http/Queries/QueryRule"];
+
+    static readonly string[] Sentences =
+    [
+        "Analysis/Labels/",
+        "Analysis/Native/",
+        "Hosting/Access/AccessRefusal",
+        "Hosting/Access/BoundAccess",
+        "Hosting/Access/EndpointAccess",
+        "Hosting/Access/TokenAuthentication",
+        "Hosting/Http/CsvText",
+        "Hosting/Http/JsonBody",
+        "Hosting/Http/RequestBody",
+        "Ingest/Backlog/BacklogFilter",
+        "Ingest/Limits/KeyLimits",
+        "Metrics/MetricValues",
+        "Operations/Keys/GrantEndpoints",
+        "Operations/Keys/Invitees",
+        "Operations/Keys/RedemptionEndpoint",
+        "Operations/Undo/",
+        "Reporting/AnnotationTasks/AnnotationTaskEndpoints",
+        "Reporting/Calendar/",
+        "Reporting/Completeness/",
+        "Reporting/Labels/",
+        "Reporting/Pay/",
+        "Reporting/Plans/PlanEndpoints",
+        "Reporting/Quality/QualityMetrics",
+        "Reporting/Statistics/Window",
+        "Reporting/Team/",
+        "Sinks/Postgres/StoreFilter",
+    ];
+
+    /// <summary>These are the definitions of findings. The console words the findings themselves.</summary>
+    static readonly string[] SentencesWithoutValues = ["Reporting/Attention/"];
+
+    /// <summary>Files with words that importers look for, or with text that the console doesn't show.</summary>
+    static readonly string[] SkippedFiles =
+    [
+        "ChineseNames",
+        "ChineseText",
+        "ColumnGuesses",
+        "ColumnNames",
+        "ConnectorMetrics",
+        "ConnectorOptions",
+        "CvatMapping",
+        "ImportReport",
+        "LabelboxRows",
+        "TableFormats",
+        "Tables",
+        "TaskStates",
+    ];
+
+    /// <summary>What the rules can't find, such as single words and text that is put together at run time.</summary>
+    static readonly string[] Additions =
+    [
+        "{0}.",
+        "{0} ({1})",
+        "{0} (item {1})",
+        "{0} (line {1})",
+        "{0} (row {1})",
+        "{0} and {1} look alike but are counted separately",
+        "items {0}",
+        "lines {0}",
+        "rows {0}",
+        "duration={0}",
+        "timestamp={0}",
+        "timestamp={0} or {1}",
+        "submit",
+        "submit and mark_invalid",
+        "submit and mark_valid",
+        "Table",
+        "The last attempt failed: {0}",
+        "Your key is bound to {0} '{1}'",
+        "timestamp must be between the year 2000 and 24 hours after the event is received; {0} was sent.",
+        "If the client's clock may be wrong, send its current time in the X-Sent-At header.",
+    ];
+
+    public static List<string> Templates(string sourceFolder)
+    {
+        var files = Directory
+            .EnumerateFiles(sourceFolder, "*.cs", SearchOption.AllDirectories)
+            .Select(path => Path.GetRelativePath(sourceFolder, path))
+            .Where(path => !path.Contains("/obj/", StringComparison.Ordinal))
+            .Where(path => !SkippedFiles.Contains(Path.GetFileNameWithoutExtension(path)))
+            .Order(StringComparer.Ordinal)
+            .ToList();
+
+        return
+        [
+            .. In(PhrasesAndSentences)
+                .Union(In(Sentences).Where(text => text.EndsWith('.')))
+                .Union(In(SentencesWithoutValues).Where(text => text.EndsWith('.') && !text.Contains('{', StringComparison.Ordinal)))
+                .Union(Additions),
+        ];
+
+        IEnumerable<string> In(string[] prefixes) =>
+            files
+                .Where(path => prefixes.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal)))
+                .SelectMany(path => MessageTemplates.In(File.ReadAllText(Path.Combine(sourceFolder, path))));
+    }
+}
