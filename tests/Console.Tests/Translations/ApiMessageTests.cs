@@ -19,31 +19,30 @@ public sealed class ApiMessageTests
         var source = Path.Combine(TestServers.Repository, "src");
         var templates = ApiMessages.Templates(source);
 
-        Assert.All(
-            Directory.GetFiles(Path.Combine(source, "Console/locales"), "*.json"),
-            path =>
+        Assert.All(Directory.GetFiles(Path.Combine(source, "Console/locales"), "*.json"), path =>
+        {
+            var catalog = JsonNode.Parse(File.ReadAllText(path))!;
+            var entries = catalog["api"].Deserialize<Dictionary<string, string>>() ?? [];
+            if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
             {
-                var catalog = JsonNode.Parse(File.ReadAllText(path))!;
-                var entries = catalog["api"].Deserialize<Dictionary<string, string>>() ?? [];
-                if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
-                {
-                    entries = templates.ToDictionary(text => text, text => entries.GetValueOrDefault(text, ""));
-                    catalog["api"] = JsonSerializer.SerializeToNode(entries);
-                    File.WriteAllText(path, catalog.ToJsonString(Readable) + "\n");
-                }
-
-                string[] problems =
-                [
-                    .. templates.Where(text => entries.GetValueOrDefault(text) is null or "").Select(text => $"Missing: {text}"),
-                    .. entries.Keys.Except(templates).Select(text => $"Unused: {text}"),
-                ];
-                Assert.True(
-                    problems.Length == 0,
-                    "Run PIPELINE_WRITE_PAGES=1 ./dev test ApiMessage, and translate the empty entries.\n"
-                        + string.Join('\n', problems)
-                );
+                entries = templates.ToDictionary(text => text, text => entries.GetValueOrDefault(text, ""));
+                catalog["api"] = JsonSerializer.SerializeToNode(entries);
+                File.WriteAllText(path, catalog.ToJsonString(Readable) + "\n");
             }
-        );
+
+            string[] problems =
+            [
+                .. templates
+                    .Where(text => entries.GetValueOrDefault(text) is null or "")
+                    .Select(text => $"Missing: {text}"),
+                .. entries.Keys.Except(templates).Select(text => $"Unused: {text}"),
+            ];
+            Assert.True(
+                problems.Length == 0,
+                "Run PIPELINE_WRITE_PAGES=1 ./dev test ApiMessage, and translate the empty entries.\n"
+                    + string.Join('\n', problems)
+            );
+        });
     }
 
     [Theory]

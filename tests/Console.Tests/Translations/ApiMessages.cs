@@ -95,7 +95,10 @@ static class ApiMessages
         [
             .. In(PhrasesAndSentences)
                 .Union(In(Sentences).Where(text => text.EndsWith('.')))
-                .Union(In(SentencesWithoutValues).Where(text => text.EndsWith('.') && !text.Contains('{', StringComparison.Ordinal)))
+                .Union(
+                    In(SentencesWithoutValues)
+                        .Where(text => text.EndsWith('.') && !text.Contains('{', StringComparison.Ordinal))
+                )
                 .Union(Additions),
         ];
 

@@ -82,7 +82,9 @@ static partial class MessageTemplates
     static string NumberPlaceholders(string text) =>
         string.Concat(text.Split(Placeholder).Select((part, i) => i == 0 ? part : $"{{{i - 1}}}{part}"));
 
-    [GeneratedRegex("^((With)?(Summary|Description)|WithTags|FailureMessage|Create.*(Gauge|Counter)|Log[A-Z].*|(InvalidOperation|Argument.*|Unreachable)Exception)$")]
+    [GeneratedRegex(
+        "^((With)?(Summary|Description)|WithTags|FailureMessage|Create.*(Gauge|Counter)|Log[A-Z].*|(InvalidOperation|Argument.*|Unreachable)Exception)$"
+    )]
     private static partial Regex InternalName();
 
     [GeneratedRegex(@"\b(SELECT|INSERT|UPDATE|FROM|WHERE|AND|AS|SET|ORDER)\b|\$\d|\n|[a-z]\(|^interval '")]

@@ -30,7 +30,7 @@ const [LENGTH_MAX, STEPS_MAX] = [4000, 5000];
 const SENTENCE_END = /(?<=[.?…]) /g;
 
 /** Numbers and names without spaces, or a list of them. */
-const CODE = /^(?:, |\S)*[^\s.,]$/;
+const CODE = /^(?:, |\S)*(?<![., ])$/;
 const PARAMETER = /^[a-z_]+(=[\w,-]*)?$/;
 
 export function createTranslator(translations: Translations): (text: string) => string {
@@ -91,7 +91,10 @@ function translate(message: string, templates: Template[], { format, label, list
 
   /** Returns nothing if a value isn't what the tag around it expects. */
   function fill({ english, parts }: Template, values: string[]): Reading | undefined {
-    let [score, fits, tagged] = [parts.join('').length, ++steps <= STEPS_MAX, ''];
+    // Periods don't score, or it would pay to end a sentence inside a name.
+    let score = parts.join('').replaceAll('.', '').length;
+    let fits = ++steps <= STEPS_MAX;
+    let tagged = '';
     const tag = (read: (value: string) => Reading | false | undefined) => (content: unknown) => {
       const reading = fits && read(String(content));
       fits = !!reading;
