@@ -121,6 +121,8 @@ sealed class WorkSums : StoredSums
     public SecondSums TaskTimes { get; } = new();
     public SecondSums ReviewTimes { get; } = new();
 
+    public ObjectTimes ObjectTimes { get; } = new();
+
     // Each histogram is a column of both tables. Times are in microseconds, and frame rates in millionths.
     public LogLinearHistogram CompletionTimes { get; } = new();
     public LogLinearHistogram LoadTimes { get; } = new();
@@ -139,6 +141,7 @@ sealed class WorkSums : StoredSums
             histogram.Get(this).Add(histogram.Get(other));
         TaskTimes.Add(other.TaskTimes);
         ReviewTimes.Add(other.ReviewTimes);
+        ObjectTimes.Add(other.ObjectTimes);
         if (other.LastAnnotation > LastAnnotation || LastAnnotation is null)
             LastAnnotation = other.LastAnnotation;
     }

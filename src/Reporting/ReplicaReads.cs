@@ -2,6 +2,7 @@ using Pipeline.Hosting.Health;
 using Pipeline.Reporting.AnnotationTasks;
 using Pipeline.Reporting.Attention;
 using Pipeline.Reporting.Completeness;
+using Pipeline.Reporting.Efficiency;
 using Pipeline.Reporting.Insights;
 using Pipeline.Reporting.Labels;
 using Pipeline.Reporting.Pay;
@@ -28,6 +29,7 @@ static class ReplicaReads
         typeof(AttentionFinder),
         typeof(CompletenessCheck),
         typeof(DirectoryReader),
+        typeof(EfficiencyReader),
         typeof(ErrorMessageReader),
         typeof(ImportGapReader),
         typeof(MemberMetricsReader),

@@ -147,6 +147,10 @@ sealed class MetricsReader(NpgsqlDataSource database)
         {
             "task_times" => sums => Array.ForEach(Seconds(), sums.TaskTimes.Add),
             "review_times" => sums => Array.ForEach(Seconds(), sums.ReviewTimes.Add),
+            "measured_times" => sums => sums.ObjectTimes.Measured.Add(Bytes(reader, column)),
+            "assisted_times" => sums => sums.ObjectTimes.Assisted.Add(Bytes(reader, column)),
+            "manual_times" => sums => sums.ObjectTimes.Manual.Add(Bytes(reader, column)),
+            "untimed_objects" => sums => sums.ObjectTimes.Untimed += reader.GetInt64(column),
             RollupColumns.LastAnnotation => sums => sums.LastAnnotation = reader.GetFieldValue<DateTime?>(column),
             _ => throw new InvalidOperationException($"{nameof(WorkSums)} has no property for the column {name}."),
         };

@@ -43,6 +43,8 @@ sealed record MetricsResult(
 
     public WorkSums OfPart(string part) => Sum(_byPart.Value[part]);
 
+    public WorkSums OfBucket(int bucket) => Sum(_byBucket.Value[bucket]);
+
     /// <summary>The metrics of all parts and buckets.</summary>
     public MetricValues Values() => new(TotalWork, TotalTime);
 
@@ -50,13 +52,14 @@ sealed record MetricsResult(
     public MetricValues Values(string part) => new(OfPart(part), Time?.GetValueOrDefault((part, WholeWindow)));
 
     /// <summary>The metrics of all parts in one bucket.</summary>
-    public MetricValues Values(int bucket) => new(Sum(_byBucket.Value[bucket]), TimeOf(bucket));
+    public MetricValues Values(int bucket) => new(OfBucket(bucket), TimeOf(bucket));
 
     /// <summary>The metrics of one part in one bucket.</summary>
     public MetricValues ValuesAt(string part, int bucket) =>
         new(Work.GetValueOrDefault((part, bucket)) ?? new WorkSums(), Time?.GetValueOrDefault((part, bucket)));
 
-    TimeSums? TimeOf(int bucket) => _timeByBucket.Value?[bucket].Aggregate(default(TimeSums), (sum, t) => sum + t);
+    public TimeSums? TimeOf(int bucket) =>
+        _timeByBucket.Value?[bucket].Aggregate(default(TimeSums), (sum, t) => sum + t);
 
     static WorkSums Sum(IEnumerable<WorkSums> all)
     {

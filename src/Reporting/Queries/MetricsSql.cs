@@ -20,7 +20,8 @@ static class MetricsSql
     /// <see cref="RollupColumns.Sums"/> by part and bucket. Groups without events are left out: a long event also
     /// writes rows that hold only slots.
     /// </summary>
-    public static NpgsqlBatchCommand Work(MetricsQuery query)
+    /// <param name="bucketSums">More aggregates, which need the 15-minute rows instead of rollups.</param>
+    public static NpgsqlBatchCommand Work(MetricsQuery query, string? bucketSums = null)
     {
         var sql = new QuerySql(query);
         var part = query.Split switch
@@ -34,18 +35,24 @@ static class MetricsSql
         var window = (From: query.Edges[0], To: query.Edges[^1]);
         var days = (From: RollupSql.Ceiling(window.From), To: window.To.Date);
         var columns = $"user_id, project_id, bucket AS at, {RollupColumns.OfActivity}";
+        var sums = bucketSums is null ? RollupColumns.Sums : $"{RollupColumns.Sums}, {bucketSums}";
         string rows;
         // Rollups have no tool and no annotation type, and a day must lie within one bucket.
-        if (query.HasTime && days.From < days.To && query.Edges.Skip(1).SkipLast(1).All(e => e == e.Date))
+        if (
+            bucketSums is null
+            && query.HasTime
+            && days.From < days.To
+            && query.Edges.Skip(1).SkipLast(1).All(e => e == e.Date)
+        )
             rows = RollupSql.From(sql, columns, $"user_id, project_id, day AS at, {RollupColumns.Names}", window, days);
         else
         {
             var filters = sql.And("tool", query.Tool) + sql.And("annotation_type", query.AnnotationType);
-            rows = $"(SELECT tool, annotation_type, {columns} FROM {sql.Activity(filters)}) AS r";
+            rows = $"(SELECT tool, annotation_type, time_kind, {columns} FROM {sql.Activity(filters)}) AS r";
         }
         return sql.InBatch(
             $"""
-            SELECT {part} AS part, {sql.BucketOf("at")} AS bucket, {RollupColumns.Sums} FROM {rows}
+            SELECT {part} AS part, {sql.BucketOf("at")} AS bucket, {sums} FROM {rows}
             GROUP BY 1, 2 HAVING sum(r.events) > 0
             """
         );

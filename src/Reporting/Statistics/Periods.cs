@@ -1,3 +1,5 @@
+using Pipeline.Reporting.Queries;
+
 namespace Pipeline.Reporting.Statistics;
 
 /// <summary>Named windows, such as last month, and the window that a report is compared with.</summary>
@@ -54,6 +56,16 @@ static class Periods
         };
         var previousTo = TimeBuckets.Begin(previousFirst.AddDays(wholeDays), zone) + timeOfDay;
         return (TimeBuckets.Begin(previousFirst, zone), previousTo < window.From ? previousTo : window.From);
+    }
+
+    /// <returns>Null if the window is open or spans decades, which leaves no room for another one before it.</returns>
+    public static MetricsQuery? PreviousQuery(MetricsQuery query, string? name, TimeZoneInfo zone)
+    {
+        var (from, to) = (query.Edges[0], query.Edges[^1]);
+        if (to - from > from - TimeLimits.Beginning)
+            return null;
+        var previous = Previous((from, to), name, zone);
+        return query with { Edges = [previous.From, previous.To] };
     }
 
     static DateOnly DateOf(DateTime time, TimeZoneInfo zone) =>

@@ -1,3 +1,4 @@
+using Pipeline.Reporting.Efficiency;
 using Pipeline.Reporting.Exports;
 using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.Names;
@@ -9,6 +10,7 @@ static class StatisticsEndpoints
     public static IServiceCollection AddStatistics(this IServiceCollection services) =>
         services
             .AddOnQueryPool<MetricsReader>()
+            .AddOnQueryPool<EfficiencyReader>()
             .AddOnQueryPool<MemberReader>()
             .AddOnQueryPool<RawCountsReader>()
             .AddOnQueryPool<LongestDuration>()
@@ -32,6 +34,7 @@ static class StatisticsEndpoints
             .ReadsFromReplica()
             .Produces<ProjectStatistics>()
             .ProducesProblems(400, 503);
+        EfficiencyEndpoint.Map(api);
         TeamEndpoint.Map(api);
         LeaderboardEndpoint.Map(api);
         ExportEndpoint.Map(api);

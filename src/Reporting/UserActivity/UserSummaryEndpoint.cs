@@ -57,10 +57,7 @@ static class UserSummaryEndpoint
         if (WindowQuery.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
             return invalidZone;
         var now = WindowTimes.Now(parameters.Clock);
-        var (from, to) = (query.Edges[0], query.Edges[^1]);
-        // An open window, or one that spans decades, has no room for another one before it.
-        var previous =
-            to - from > from - TimeLimits.Beginning ? null : In(Periods.Previous((from, to), parameters.Period, zone));
+        var previous = Periods.PreviousQuery(query, parameters.Period, zone);
         var current = await metrics.ReadAsync(query, http.RequestAborted);
         var projects = await directory.ReadAsync(
             query.Tenant,

@@ -92,6 +92,7 @@ public sealed class DescriptionTests
         "/api/v1/sources/table",
         "/api/v1/stats/agreement",
         "/api/v1/stats/attention",
+        "/api/v1/stats/efficiency",
         "/api/v1/stats/export",
         "/api/v1/stats/people",
         "/api/v1/stats/people/summary",

@@ -42,6 +42,7 @@ public sealed class ReadReplicaTests
             $"stats/projects/{project}/leaderboard",
             $"stats/projects/{project}/throughput",
             $"stats/users/{user}/summary",
+            "stats/efficiency",
             "stats/people",
             "stats/people/summary",
             "stats/timesheet",

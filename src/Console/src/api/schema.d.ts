@@ -5,6 +5,11 @@ export interface paths {
         };
         get: operations["GetMetricDefinitions"];
     };
+    "/api/v1/stats/efficiency": {
+        parameters: {
+        };
+        get: operations["GetEfficiency"];
+    };
     "/api/v1/stats/quality": {
         parameters: {
         };
@@ -826,6 +831,46 @@ export interface components {
             to: null | string;
             user_id?: null | string;
             tz?: null | string;
+        };
+        EfficiencyGroup: {
+            name: string;
+            current: components["schemas"]["EfficiencyValues"];
+            previous: null | components["schemas"]["EfficiencyValues"];
+        };
+        EfficiencyReport: {
+            window: components["schemas"]["ReportWindow"];
+            previous_window: null | components["schemas"]["ReportWindow"];
+            current: components["schemas"]["EfficiencyValues"];
+            previous: null | components["schemas"]["EfficiencyValues"];
+            dates: string[];
+            series: components["schemas"]["EfficiencyValues"][];
+            groups: components["schemas"]["EfficiencyGroup"][];
+            groups_omitted: number;
+            earlier_work_at: null | string;
+            definitions: string;
+        };
+        EfficiencyValues: {
+            active_time_s?: null | number;
+            annotations_completed: number;
+            annotations_per_hour?: null | number;
+            rework_rate?: null | number;
+            first_pass_rate?: null | number;
+            assist_rate?: null | number;
+            assist_edit_rate?: null | number;
+            fps_p50?: null | number;
+            fps_p5?: null | number;
+            load_p50_ms?: null | number;
+            load_p95_ms?: null | number;
+            save_p50_ms?: null | number;
+            save_p95_ms?: null | number;
+            frame_switch_p50_ms?: null | number;
+            frame_switch_p95_ms?: null | number;
+            errors: number;
+            objects_from_model: number;
+            objects_without_time: number;
+            measured: components["schemas"]["TimePerObject"];
+            assisted: components["schemas"]["TimePerObject"];
+            manual: components["schemas"]["TimePerObject"];
         };
         EngineQueues: {
             jobs_waiting_here: null | {
@@ -1895,6 +1940,10 @@ export interface components {
             wait_p50_s?: null | number;
             wait_p90_s?: null | number;
         };
+        TimePerObject: {
+            count: number;
+            p50_ms: null | number;
+        };
         TimelineInterval: {
             kind: string;
             start: string;
@@ -2199,6 +2248,31 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["MetricDefinitions"];
+                };
+            };
+        };
+    };
+    GetEfficiency: {
+        parameters: {
+            query?: {
+                tool?: string;
+                annotation_type?: string;
+                gap_s?: number;
+                from?: string;
+                to?: string;
+                days?: number;
+                period?: string;
+                tz?: string;
+                user_id?: string;
+                project_id?: string;
+                bucket?: string;
+                group_by?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["EfficiencyReport"];
                 };
             };
         };

@@ -1,0 +1,102 @@
+using Pipeline.Reporting.Queries;
+using Pipeline.Reporting.Statistics;
+
+namespace Pipeline.Reporting.Efficiency;
+
+/// <summary>How fast people and their tools work, beside the previous period and over time.</summary>
+static class EfficiencyEndpoint
+{
+    const int GroupsMax = 100;
+
+    public sealed class EfficiencyQuery : FilteredQuery
+    {
+        internal override int? DefaultDays => 30;
+    }
+
+    public static void Map(IEndpointRouteBuilder api) =>
+        api.MapGet("stats/efficiency", GetAsync)
+            .WithName("GetEfficiency")
+            .ConfinedBy("user_id", "project_id")
+            .WithSummary("Get efficiency and tool performance, with the previous period and over time")
+            .AddEndpointFilter<StoreFilter>()
+            .ReadsFromReplica()
+            .Produces<EfficiencyReport>()
+            .ProducesProblems(400, 503);
+
+    static async Task<Results<JsonHttpResult<EfficiencyReport>, Problem>> GetAsync(
+        [AsParameters] EfficiencyQuery parameters,
+        [FromQuery(Name = "user_id"), Description("Include only this user.")] string? userId,
+        [FromQuery(Name = "project_id"), Description("Include only this project.")] string? projectId,
+        [AllowedValues("day", "week", "month"), Description("Adds a series by day, week (from Monday) or month.")]
+            string? bucket,
+        [FromQuery(Name = "group_by"), AllowedValues("tool", "annotation_type")]
+        [Description("tool or annotation_type. Adds the values of the 100 groups with the most events.")]
+            string? groupBy,
+        EfficiencyReader reader,
+        CancellationToken cancellationToken
+    )
+    {
+        if (parameters.Read(userId, projectId, out var query) is { } problem)
+            return problem;
+        if (WindowQuery.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
+            return invalidZone;
+        if (parameters.SplitIntoBuckets(bucket, ref query) is { } invalidBuckets)
+            return invalidBuckets;
+        var before = Periods.PreviousQuery(query, parameters.Period, zone);
+
+        var current = await reader.ReadAsync(query, cancellationToken);
+        var previous = before is null ? null : await reader.ReadAsync(before, cancellationToken);
+        var (groups, omitted) = groupBy is null
+            ? ([], 0)
+            : await ReadGroupsAsync(reader, query, before, groupBy, cancellationToken);
+        var starts = query.Edges.Take(bucket is null ? 0 : query.Edges.Count - 1).ToList();
+        return TypedResults.Json(
+            new EfficiencyReport(
+                ReportWindow.Of(query),
+                before is null ? null : ReportWindow.Of(before),
+                EfficiencyValues.Of(current.TotalWork, current.TotalTime),
+                previous is null ? null : EfficiencyValues.Of(previous.TotalWork, previous.TotalTime),
+                [.. starts.Select(start => DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(start, zone)))],
+                [.. starts.Select((_, i) => EfficiencyValues.Of(current.OfBucket(i), current.TimeOf(i)))],
+                groups,
+                omitted,
+                await reader.ReadEarlierWorkAsync(query, cancellationToken)
+            ),
+            ApiJson.Options
+        );
+    }
+
+    static async Task<(List<EfficiencyGroup> Groups, int Omitted)> ReadGroupsAsync(
+        EfficiencyReader reader,
+        MetricsQuery query,
+        MetricsQuery? before,
+        string groupBy,
+        CancellationToken cancellationToken
+    )
+    {
+        var split = groupBy == "tool" ? MetricsSplit.Tool : MetricsSplit.AnnotationType;
+        var current = await ReadAsync(query);
+        var previous = before is null ? null : await ReadAsync(before);
+        var all = current.Work.Where(group => split == MetricsSplit.Tool || group.Value.Annotations > 0).ToList();
+        var groups = all.OrderByDescending(group => group.Value.Events)
+            .ThenBy(group => group.Key.Part, StringComparer.Ordinal)
+            .Take(GroupsMax)
+            .Select(group => new EfficiencyGroup(
+                group.Key.Part,
+                EfficiencyValues.Of(group.Value),
+                previous is null ? null : EfficiencyValues.Of(previous.OfPart(group.Key.Part))
+            ))
+            .ToList();
+        return (groups, all.Count - groups.Count);
+
+        Task<MetricsResult> ReadAsync(MetricsQuery window) =>
+            reader.ReadAsync(
+                window with
+                {
+                    Split = split,
+                    Edges = [window.Edges[0], window.Edges[^1]],
+                },
+                cancellationToken
+            );
+    }
+}
