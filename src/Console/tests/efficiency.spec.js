@@ -1,5 +1,17 @@
 import { readFile } from 'node:fs/promises';
-import { api, button, createKey, createTenant, expect, expectRows, MARKUP, open, sendFile, stat, test } from './support.js';
+import {
+  api,
+  button,
+  createKey,
+  createTenant,
+  expect,
+  expectRows,
+  MARKUP,
+  open,
+  sendFile,
+  stat,
+  test,
+} from './support.js';
 
 const WEEK = 'from=2024-03-11&to=2024-03-17&tz=UTC';
 
@@ -13,7 +25,15 @@ function objects(start, count, seconds, data) {
     timestamp: new Date(Date.parse(start) + (i + 1) * seconds * 1000).toISOString(),
     user_id: 'ada',
     project_id: 'streets',
-    data: { type: 'create', annotationType: 'box', objectId: `${start}-${i}`, duration: seconds * 1000, success: true, source: 'manual', ...data },
+    data: {
+      type: 'create',
+      annotationType: 'box',
+      objectId: `${start}-${i}`,
+      duration: seconds * 1000,
+      success: true,
+      source: 'manual',
+      ...data,
+    },
   }));
 }
 
@@ -38,7 +58,14 @@ test('an annotator sees tracked work by type, and assisted beside manual work', 
   await open(page, await createKey('reader', { tenant, user_id: 'ada' }), `person?${WEEK}`);
 
   // The work takes 500 s, and its end occupies one more slot of 10 s on each day.
-  const expected = { Objects: '30', 'Objects per hour': '203.8', 'Time per object': '20 s', Rework: '20%', 'From a model': '40%', 'Changed later': '0%' };
+  const expected = {
+    Objects: '30',
+    'Objects per hour': '203.8',
+    'Time per object': '20 s',
+    Rework: '20%',
+    'From a model': '40%',
+    'Changed later': '0%',
+  };
   await expect(labels(page)).toHaveText(Object.keys(expected));
   await expect(card(page).locator('.stat-value')).toHaveText(Object.values(expected));
   await expect(card(page)).toContainText('↑ 50% from 20');

@@ -1,6 +1,13 @@
 import { api, button, createTenant, expect, expectRows, MARKUP, open, stat, test } from './support.js';
 
-const event = (tool, day, event_type, data) => ({ event_type, timestamp: `2024-03-${day}T09:00:00Z`, user_id: 'ada', project_id: 'streets', tool, data });
+const event = (tool, day, event_type, data) => ({
+  event_type,
+  timestamp: `2024-03-${day}T09:00:00Z`,
+  user_id: 'ada',
+  project_id: 'streets',
+  tool,
+  data,
+});
 
 const action = (tool, day, name, duration) =>
   event(tool, day, 'tool_efficiency', { tool: 'box', action: name, duration, success: true });
@@ -23,7 +30,13 @@ test('the tool that slowed down comes first, and each tool has a page', async ({
   await expect(page.locator('.banner.warn')).toContainText(/editor typically takes 3.0 s to save.*1.5 s.*1 error/);
   await expect(page.locator('.stat dt')).toHaveText(['Load time', 'Save time', 'Frame rate', 'Errors']);
   await expectRows(page, 'By tool', [
-    { Tool: 'editor', 'Load time': '–', 'Save time': expect.stringMatching(/^3.0 s\n↑.* from 1.5 s\nSlowest 5%: 3.9 s$/), 'Frame rate': '30 fps\nSlowest 5%: 30 fps', Errors: '0' },
+    {
+      Tool: 'editor',
+      'Load time': '–',
+      'Save time': expect.stringMatching(/^3.0 s\n↑.* from 1.5 s\nSlowest 5%: 3.9 s$/),
+      'Frame rate': '30 fps\nSlowest 5%: 30 fps',
+      Errors: '0',
+    },
     { Tool: MARKUP, 'Save time': '–' },
     { Tool: 'Unnamed tool', Errors: '1' },
   ]);

@@ -101,7 +101,11 @@ public sealed class AttentionStore : IAsyncDisposable
         var (value, parsed) = (JsonSerializer.SerializeToUtf8Bytes(plain, PlainEvent.Json), default(ParsedEvent));
         Assert.False(EventParser.Parse(value, ref parsed).Exists);
         var at = parsed.TimestampUs;
-        var occasion = new EventOccasion(offset, Rows.Id((int)offset), at, at, at, tenant, null, default);
+        // Only imported events can state their time.
+        var id = plain.Data.ContainsKey("statedMs")
+            ? EventIdentity.OfSource("table", $"{offset}")
+            : Rows.Id((int)offset);
+        var occasion = new EventOccasion(offset, id, at, at, at, tenant, null, default);
         return EventReading.Row(parsed, value, occasion, Encoding.UTF8.GetString);
     }
 }

@@ -64,7 +64,10 @@ function Performance({ report, name }: { report: Report; name?: string }): VNode
           others.find(finding => finding.measure === ERRORS)?.text,
         )}
       </Banner>
-      <Card title={tools.length > 1 ? t('All tools') : t('Speed and errors')} subtitle={describeWindows(report, measures)}>
+      <Card
+        title={tools.length > 1 ? t('All tools') : t('Speed and errors')}
+        subtitle={describeWindows(report, measures)}
+      >
         <Trends report={report} measures={measures} preferred={main.measure} />
       </Card>
       {tools.length > 1 && (
