@@ -197,7 +197,10 @@ test("a simulated person's numbers equal the API's", async ({ page }) => {
       number(month.tasks_submitted),
       `${number(month.tasks_returned)} of ${number(month.tasks_judged)} judged`,
     ]);
-    expect([month.tasks_reviewed, await stat(page, 'Reviewed').count()]).toEqual([0, 0]);
+    // Depending on the date, this person may have reviewed nothing in either month.
+    const { previous } = await api(adminKey, 'GET', `stats/users/${user}/summary?period=last_month&${tz}`);
+    const reviewed = month.tasks_reviewed + previous.tasks_reviewed > 0 ? [number(month.tasks_reviewed)] : [];
+    expect(await stat(page, 'Reviewed').allTextContents()).toEqual(reviewed);
   }).toPass();
   await expect(stat(page, 'Active')).toHaveText(`${hours(busiest.active_time_s)} h`);
   const timeline = await api(adminKey, 'GET', `stats/users/${user}/timeline?to=${day}&${tz}`);

@@ -105,9 +105,8 @@ test('an annotator sees their own days, whoever the URL names', async ({ page })
   const days = await api(adminKey, 'GET', `stats/timesheet?${range}&user_id=${user_id}&format=json`);
   await open(page, await createKey('reader', { user_id }), `timesheet?${range}&user=sim-user-0002`);
   expect(days.length).toBeGreaterThan(5);
-  // This person reviews nothing, so that column is left out.
   const rows = await readTable(page, 'Days');
-  expect(rows[0]).not.toHaveProperty('Reviewed');
-  expect(rows.map(row => ({ ...row, Reviewed: '0' }))).toMatchObject(days.map(shown));
+  expect('Reviewed' in rows[0]).toBe(days.some(row => row.tasks_reviewed > 0));
+  expect(rows.map(row => ({ Reviewed: '0', ...row }))).toMatchObject(days.map(shown));
   await expectAccessible(page);
 });
