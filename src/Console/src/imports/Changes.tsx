@@ -1,11 +1,12 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
+import { apiText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { formatCode, formatDateTime, formatList, formatNumber } from '../ui/format';
 import { Badge, type Tone } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 import { DAY, HOURS, OBJECTS, PERSON, PROJECT } from './columns';
-import { describePlace, describeWork, importName } from './describe';
+import { describeWork, importName } from './describe';
 
 type ImportChanges = Schema<'ImportChanges'>;
 
@@ -30,8 +31,7 @@ const COLUMNS: Column<Schema<'RowChange'>>[] = [
   PROJECT,
   {
     label: t('Where'),
-    value: row =>
-      row.change === 'missing' ? t('was {place}', { place: describePlace(row.where) }) : describePlace(row.where),
+    value: row => (row.change === 'missing' ? t('was {place}', { place: apiText(row.where) }) : apiText(row.where)),
   },
 ];
 

@@ -1,13 +1,13 @@
 import type { VNode } from 'preact';
-import { sentences } from '../ui/format';
-import { lazy } from '../shell/lazy';
-import { t } from '../i18n/messages';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { canSeeTeam } from '../api/identity';
 import { useAction } from '../api/useAction';
 import { changeWork } from '../api/useLiveQuery';
+import { t } from '../i18n/messages';
+import { lazy } from '../shell/lazy';
 import { pageUrl, rootUrl } from '../shell/location';
 import { Card } from '../ui/Card';
+import { sentences } from '../ui/format';
 import { Icon } from '../ui/Icon';
 import { Banner, ErrorMessage } from '../ui/Messages';
 import { describeWork } from './describe';

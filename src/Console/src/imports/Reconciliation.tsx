@@ -1,10 +1,10 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
+import { apiText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { sentences } from '../ui/format';
 import { type Column, Table } from '../ui/Table';
 import { HOURS, OBJECTS, withoutZeros } from './columns';
-import { describePlace } from './describe';
 import { reasonName } from './reasons';
 import type { Report } from './usePreview';
 import { reword } from './wording';
@@ -19,14 +19,14 @@ const LINES: Column<Line>[] = [
     cell: ({ label, where, detail }) =>
       detail ? (
         <>
-          {where ? t('{reason} ({place})', { reason: label, place: describePlace(where) }) : label}
+          {where ? t('{reason} ({place})', { reason: label, place: apiText(where) }) : label}
           <div class="muted small">{reword(detail)}</div>
         </>
       ) : (
         <strong>{label}</strong>
       ),
   },
-  { label: t('Where'), isDownloadOnly: true, value: line => line.where && describePlace(line.where) },
+  { label: t('Where'), isDownloadOnly: true, value: line => line.where && apiText(line.where) },
   { label: t('Rows'), isNumber: true, value: line => line.rows },
   // The explanation needs the whole width of a phone.
   { ...HOURS, isAnswer: undefined },
@@ -34,7 +34,7 @@ const LINES: Column<Line>[] = [
 ];
 
 const REJECTIONS: Column<Schema<'ImportRejection'>>[] = [
-  { label: t('Where'), value: r => describePlace(r.where) },
+  { label: t('Where'), value: r => apiText(r.where) },
   { label: t('Why'), wraps: true, value: r => reword(r.detail) },
 ];
 

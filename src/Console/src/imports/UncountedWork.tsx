@@ -2,12 +2,12 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
 import { changeWork } from '../api/useLiveQuery';
+import { apiText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { Confirm } from '../ui/Confirm';
 import { formatHourCount, sentences } from '../ui/format';
 import { type Column, Table } from '../ui/Table';
 import { DAY, HOURS, PERSON, rowButton } from './columns';
-import { describePlace } from './describe';
 import { EntryDialog } from './EntryDialog';
 import { reasonName } from './reasons';
 import { reword } from './wording';
@@ -15,15 +15,25 @@ import { reword } from './wording';
 type Item = Schema<'UncountedItem'>;
 
 const placeOf = ({ where, file }: Item): string =>
-  file ? t('{place} of {file}', { place: describePlace(where), file }) : describePlace(where);
+  file ? t('{place} of {file}', { place: apiText(where), file }) : apiText(where);
 const causeOf = ({ detail, reason }: Item): string => (detail ? reword(detail) : reasonName(reason));
 
 const COLUMNS: Column<Item>[] = [
   PERSON,
   DAY,
   HOURS,
-  { label: t('Where'), wraps: true, value: placeOf },
-  { label: t('Why'), wraps: true, value: causeOf },
+  { label: t('Where'), isDownloadOnly: true, value: placeOf },
+  {
+    label: t('Why'),
+    wraps: true,
+    value: causeOf,
+    cell: item => (
+      <>
+        {causeOf(item)}
+        <div class="muted small">{placeOf(item)}</div>
+      </>
+    ),
+  },
 ];
 
 /** Rejected rows and hours that don't count, until someone resolves or dismisses them. */

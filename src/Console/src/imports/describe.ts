@@ -3,8 +3,6 @@ import { apiText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { DATE_LOCALE, formatHourCount } from '../ui/format';
 
-const PLACE = /^(rows?|lines?|items?) ([\d, -]+)(?: and (\d+) more)?$/;
-
 /** "60 rows, 15 people, 438.7 hours". Work without hours is described by its objects. */
 export function describeWork(work: Schema<'WorkAmount'> & { people?: number; labels?: number | null }): string {
   const { rows, people, hours, objects } = work;
@@ -24,17 +22,6 @@ export function describeSum(work: { hours: number; objects: number }[]): string 
   const [hours, objects] = [formatHourCount(sum('hours')), countObjects(sum('objects'))];
   if (!sum('objects')) return hours;
   return sum('hours') ? t('{hours} and {objects}', { hours, objects }) : objects;
-}
-
-/** Translates a place in a file, such as "rows 4-5, 7". */
-export function describePlace(where: string): string {
-  const [, unit, numbers = '', more] = PLACE.exec(where) ?? [];
-  if (!unit) return apiText(where);
-  const place = t(
-    '{unit, select, row {row} rows {rows} line {line} lines {lines} item {item} other {items}} {numbers}',
-    { unit, numbers: joinParts(numbers.split(', ')) },
-  );
-  return more ? t('{place} and {more} more', { place, more }) : place;
 }
 
 export function importName({ file, reason, format }: Schema<'ListedImport'>): string {

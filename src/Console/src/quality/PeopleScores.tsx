@@ -65,12 +65,11 @@ function summarize(people: Person[]): string {
     : t('Too little data. A score needs 10 tasks that have gold or that someone else also answered.');
 }
 
-function scoreColumns([field, label, definition]: (typeof SCORES)[number], index: number): Column<Person>[] {
+function scoreColumns([field, label, definition]: (typeof SCORES)[number]): Column<Person>[] {
   return [
     {
       label,
       definition: sentences(definition, MEANINGS.range, t('It needs 10 tasks.')),
-      isAnswer: index === 0 || undefined,
       value: person => (person[field]?.has_enough_data ? person[field].value : null),
       cell: person => <ScoreCell score={person[field]} />,
     },

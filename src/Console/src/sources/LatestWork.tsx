@@ -22,16 +22,10 @@ const COLUMNS: Column<Project>[] = [
     ),
   },
   { label: t('Project id'), isDownloadOnly: true, value: p => p.project_id },
-  {
-    label: t('count::People'),
-    definition: t('People who have worked in the project.'),
-    isNumber: true,
-    value: p => p.users,
-  },
+  { label: t('count::People'), isDownloadOnly: true, value: p => p.users },
   {
     label: t('Latest work'),
     isNumber: true,
-    isAnswer: true,
     value: p => p.last_activity,
     cell: p => formatLatest(p.last_activity, p.last_activity_time_unknown),
   },
