@@ -36,8 +36,9 @@ test.beforeAll(async () => {
   const rows = days.map(day => `ada,streets,${daysAgo(day)},${{ 9: 2, 15: 8.5 }[day] ?? 8},16`);
   const sheet = ['Person,Project,Date,Hours,Objects', ...rows].join('\n');
   expect((await sendFile(lead, sheet)).ok).toBe(true);
-  const hours = async () => (await api(lead, 'GET', 'events/stats/ada?days=40')).active_time_s / 3600;
-  await expect(async () => expect(await hours()).toBeCloseTo(154.5, 1)).toPass();
+  const totals = () => api(lead, 'GET', 'events/stats/ada?days=40').catch(() => ({}));
+  // Active time includes the 10-second slot in which each day ends.
+  await expect.poll(totals).toMatchObject({ annotations_completed: 320, active_time_s: 154.5 * 3600 + 200 });
 });
 
 async function run(page, algorithm, data, text) {
@@ -79,11 +80,12 @@ test('results over stored events have dates, and the browser remembers the jobs'
   await setting(page, 'Days to look back').fill('30');
   await run(page, 'anomalies');
   await expect(result(page)).toContainText(`1 unusual value: ${shown(9)}.`);
-  await expectRows(page, 'Unusual values', [{ Date: shown(9), Value: '8' }]);
+  await expectRows(page, 'Unusual values', [{ Date: shown(9), Value: '7.989' }]);
   await expect(result(page).locator('.u-legend')).toContainText(/Objects per hour.*Unusual values/);
   const { metadata } = await api(lead, 'GET', `task/${new URL(page.url()).searchParams.get('job')}`);
   expect(metadata).toMatchObject({ index_dates: [daysAgo(9)], index_rows: [`${daysAgo(9)}T00:00:00Z`] });
-  expect([9, 6].map(day => metadata.values[metadata.dates.indexOf(daysAgo(day))])).toEqual([8, null]);
+  const values = [9, 6].map(day => metadata.values[metadata.dates.indexOf(daysAgo(day))]);
+  expect(values).toEqual([expect.closeTo(7.989, 3), null]);
   await expectAccessible(page);
 
   await run(page, 'arima');
