@@ -15,7 +15,7 @@ const action = (tool, day, name, duration) =>
 test('the tool that slowed down comes first, and each tool has a page', async ({ page }) => {
   const { key } = await createTenant();
   const events = [
-    action('editor', '05', 'save', 1500),
+    action('editor', '05', 'save', 1200),
     ...[3000, 3000, 4000].map(ms => action('editor', 11, 'save', ms)),
     event('editor', 12, 'performance', { fps: 30 }),
     action(MARKUP, 12, 'load', 2000),
@@ -27,13 +27,13 @@ test('the tool that slowed down comes first, and each tool has a page', async ({
   await expect.poll(async () => (await api(key, 'GET', 'stats/projects/streets')).events).toBe(events.length);
   await open(page, key, 'tools?from=2024-03-11&to=2024-03-17&tz=UTC');
 
-  await expect(page.locator('.banner.warn')).toContainText(/editor typically takes 3.0 s to save.*1.5 s.*1 error/);
+  await expect(page.locator('.banner.warn')).toContainText(/editor typically takes 3.0 s to save.*1.2 s.*1 error/);
   await expect(page.locator('.stat dt')).toHaveText(['Load time', 'Save time', 'Frame rate', 'Errors']);
   await expectRows(page, 'By tool', [
     {
       Tool: 'editor',
       'Load time': '–',
-      'Save time': expect.stringMatching(/^3.0 s\n↑.* from 1.5 s\nSlowest 5%: 3.9 s$/),
+      'Save time': expect.stringMatching(/^3.0 s\n↑.* from 1.2 s\nSlowest 5%: 3.9 s$/),
       'Frame rate': '30 fps\nSlowest 5%: 30 fps',
       Errors: '0',
     },

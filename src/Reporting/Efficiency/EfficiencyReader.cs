@@ -13,7 +13,7 @@ sealed class EfficiencyReader(NpgsqlDataSource database)
         string_agg(completion_times, '') FILTER (WHERE time_kind IS NULL) AS measured_times,
         string_agg(completion_times, '') FILTER (WHERE from_model > 0 AND 2 * from_model > completed) AS assisted_times,
         string_agg(completion_times, '') FILTER (WHERE sourced > 0 AND coalesce(from_model, 0) = 0) AS manual_times,
-        coalesce(sum(annotation_durations - coalesce(timed_completions, 0))
+        coalesce(sum(annotations - duration_outliers - coalesce(timed_completions, 0))
             FILTER (WHERE time_kind IS NOT NULL), 0)::bigint AS untimed_objects
         """;
 

@@ -62,15 +62,22 @@ export function describeWindows({ window, previous_window, previous }: Report, m
 
 /** The lines below a value. */
 export function Notes({ measure, periods }: { measure: Measure; periods: Periods }): VNode {
-  const { read, format, slow, note } = measure;
-  const [current, previous] = [read(periods.current), periods.previous && read(periods.previous)];
+  const { slow, note } = measure;
   return (
     <div class="muted small measure-notes">
-      {current != null && previous != null && <Change current={current} previous={previous} format={format} />}
+      {comparison(measure, periods)}
       {slow && <div>{t('Slowest 5%: {value}', { value: formatMeasure(slow, periods.current) })}</div>}
       {note && <div>{note(periods.current)}</div>}
     </div>
   );
+}
+
+function comparison({ read, format, unit }: Measure, periods: Periods): VNode | string | null {
+  const [current, previous] = [read(periods.current), periods.previous && read(periods.previous)];
+  if (current == null || previous == null) return null;
+  // A relative change of a percentage would be mistaken for percentage points.
+  if (unit === '%') return t('Previously {value}', { value: format(previous) });
+  return <Change current={current} previous={previous} format={format} />;
 }
 
 /** A column for each measure that some group has. */

@@ -10,8 +10,8 @@ export interface Finding {
   before?: string;
 }
 
-const SLOWDOWN_FACTOR_MIN = 1.5;
-const SLOWDOWN_MIN_S = 0.2;
+const SLOWDOWN_FACTOR_MIN = 2;
+const SLOWDOWN_MIN_S = 0.5;
 
 /** For each measure, the tool that has slowed down most, or else the worst one. Slowdowns come first. */
 export function findings(tools: Group[]): Finding[] {
