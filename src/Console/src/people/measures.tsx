@@ -36,7 +36,11 @@ const RETURNED: Measure = {
 
 const MEASURES: Measure[] = [
   HOURS,
-  { label: t('Objects'), metric: 'annotations_completed' },
+  {
+    label: t('Objects'),
+    metric: 'annotations_completed',
+    definition: t('In Label Studio, a whole annotation counts as one object.'),
+  },
   {
     label: t('Objects per hour'),
     metric: 'annotations_per_hour',
@@ -51,18 +55,20 @@ const MEASURES: Measure[] = [
 export function Totals({ summary }: { summary: Summary }): VNode {
   const { total, previous_total } = summary;
   return (
-    <Stats>
-      {[...shownMeasures(summary), ACTIVE_PEOPLE].map(measure => (
-        <Stat
-          key={measure.metric}
-          label={measure.label}
-          metric={measure.metric}
-          definition={measure.definition}
-          value={formatMeasure(measure, total)}
-          note={comparison(measure, total, previous_total)}
-        />
-      ))}
-    </Stats>
+    <div class="people-totals">
+      <Stats>
+        {[...shownMeasures(summary), ACTIVE_PEOPLE].map(measure => (
+          <Stat
+            key={measure.metric}
+            label={measure.label}
+            metric={measure.metric}
+            definition={measure.definition}
+            value={formatMeasure(measure, total)}
+            note={comparison(measure, total, previous_total)}
+          />
+        ))}
+      </Stats>
+    </div>
   );
 }
 

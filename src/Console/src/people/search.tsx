@@ -8,6 +8,7 @@ export function PersonSearch(): VNode {
   return (
     <input
       type="search"
+      size={14}
       aria-label={t('Find a person')}
       placeholder={t('Find a person')}
       value={param('name') ?? ''}

@@ -53,6 +53,6 @@ function formatOutput({ annotations_completed, tasks_submitted, tasks_reviewed }
     tasks_submitted && t('{n, number} submitted', { n: tasks_submitted }),
     tasks_reviewed && t('{n, number} reviewed', { n: tasks_reviewed }),
   ]
-    .filter(Boolean)
+    .flatMap(count => (count ? count.replaceAll(' ', '\u00A0') : []))
     .join(' · ');
 }
