@@ -41,6 +41,7 @@ test('a lead invites 15 people, of whom one accepts and later loses access', asy
   const link = await page.getByRole('textbox', { name: 'Link for' }).inputValue();
   await button(page, 'Done').click();
 
+  await page.getByRole('navigation').getByText('More', { exact: true }).click();
   await page.getByRole('link', { name: 'Access', exact: true }).click();
   await button(page, 'Invite people').click();
   await button(page, 'Select all').click();

@@ -27,7 +27,7 @@ test("the team's zone applies to the open tab and to other viewers, unless their
   const reader = await createKey('reader', { tenant });
   await open(page, reader, 'people');
   await expect(zone).toHaveValue('Asia/Shanghai');
-  await expect(page.getByRole('link', { name: 'Calendar' })).toHaveCount(0);
+  await expect(page.getByRole('link', { name: 'Calendar', includeHidden: true })).toHaveCount(0);
   await open(page, reader, 'people?tz=Europe/Berlin');
   await expect(zone).toHaveValue('Europe/Berlin');
 

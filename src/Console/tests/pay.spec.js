@@ -73,6 +73,7 @@ test("a team's first month, from one admin key to a late review in December", as
   await button(page, 'Merge').click();
   await page.waitForURL(url => url.searchParams.get('user') === 'Ada');
 
+  await page.getByRole('navigation').getByText('More', { exact: true }).click();
   await go(page, 'Access');
   await button(page, 'Invite people').click();
   await button(page, 'Select all').click();
