@@ -1,6 +1,9 @@
 import {
   adminKey,
   api,
+  button,
+  expectRows,
+  sendFile,
   createKey,
   createTenant,
   downloadedText,
@@ -68,7 +71,11 @@ test('the list and a project show the numbers of the API', async ({ page }) => {
   await expect(stat(page, 'Waiting for review')).toHaveText(number(first.waiting_for_review));
   await expect(stat(page, 'Tasks per day')).toHaveText(number(first.pace.per_day, 1));
   await expect(stat(page, 'Expected finish')).toHaveText(shown(first.forecast.finish_p50));
-  await expect(page.getByRole('img', { name: /^Tasks done/ })).toBeVisible();
+  const chart = page.getByRole('img', { name: /^Tasks done/ });
+  await expect(chart).toBeVisible();
+  await expect(chart.locator('.legend-line .u-label')).toHaveText(['Done', 'Total']);
+  await expect(chart.locator('.legend-dashed .u-label')).toHaveText(['Expected']);
+  await expect(chart.locator('.legend-band .u-label')).toHaveText(['Likely range']);
   await loaded(page);
   await expectAccessible(page);
 });
@@ -131,4 +138,71 @@ test('a team lead sets a plan and learns whether the project is late', async ({ 
   await expect(answer).toHaveText('Too little history for a forecast');
   await expect(stat(page, 'Left')).toHaveText('30');
   await expect(page.getByRole('button', { name: /(Set|Edit) plan/ })).toHaveCount(0);
+});
+
+test('a team with only spreadsheets sees its objects and hours, and plans in objects', async ({ page }) => {
+  const { tenant, key } = await createTenant();
+  const [answer, main] = [page.locator('.banner-title').first(), page.getByRole('main')];
+  const allClear = page.getByText('Nothing needs attention');
+  const rows = Array.from({ length: 10 }, (_, n) => `ada,barns,${day(-1 - n)},2,12\n`);
+  await sendFile(key, `Person,Project,Date,Hours,Objects\n${rows.join('')}`, { time_zone: tz });
+  await expect
+    .poll(() => api(key, 'GET', 'stats/projects'))
+    .toMatchObject({ is_complete: true, projects: [{ unit: 'tasks', done: 0, work: { annotations_completed: 120 } }] });
+
+  await open(page, await createKey('reader', { tenant }), `projects?${inZone}`);
+  await expect(answer).toHaveText('120 objects in 20 hours so far');
+  expect(await readTable(page, 'Progress')).toEqual([{ Project: 'barns', Objects: '120', 'Objects per hour': '6.0', Hours: '20.0' }]);
+  await page.getByRole('link', { name: 'barns' }).click();
+  await expect(main).toContainText('That is 6.0 objects per hour.');
+  await expect(allClear).toBeVisible();
+  await expect(main).not.toContainText(/task|import a file|analyst|plan/i);
+
+  await open(page, key, `projects?project=barns&${inZone}`);
+  await expect(allClear).toBeVisible();
+  await button(page, 'Set plan').click();
+  await page.getByLabel('Total objects').fill('240');
+  await page.getByRole('dialog').getByLabel('Deadline').fill(day(5));
+  await button(page, 'Save').click();
+  await expect(answer).toHaveText(`Late: expected to finish on ${shown(day(9))}`);
+  await expect(stat(page, 'Left')).toHaveText('120');
+  await expect(stat(page, 'Objects per day')).toHaveText('12.0');
+  await expect(allClear).toHaveCount(0);
+  await expect(main).not.toContainText(/task/i);
+  await open(page, key, `projects?${inZone}`);
+  await expectRows(page, 'Progress', [{ Status: 'Late', Done: '120 of 240 objects', Hours: '20.0' }]);
+  await expect(allClear).toHaveCount(0);
+
+  const client = await createKey('client', { tenant, project_id: 'barns' });
+  const withoutHours = { annotations_completed: 120, active_time_s: null, annotations_per_hour: null };
+  expect((await api(client, 'GET', 'stats/projects')).projects[0].work).toEqual(withoutHours);
+  expect((await api(client, 'GET', 'projects/barns/forecast')).project.work).toEqual(withoutHours);
+  await open(page, client, `progress?${inZone}`);
+  await expect(answer).toHaveText(`Expected to finish on ${shown(day(9))}`);
+  await expect(stat(page, 'Objects done')).toHaveText('120');
+  await expect(main).not.toContainText(/task|hour/i);
+
+  await api(key, 'PUT', 'projects/barns/plan', { total_tasks: 240 });
+  await open(page, key, `projects?project=barns&${inZone}`);
+  await expect(main).toContainText('Change the plan to objects.');
+});
+
+test('an open plan keeps its input and the focus while the list is sorted again', async ({ page }) => {
+  const { key } = await createTenant();
+  for (const id of ['a', 'b']) await api(key, 'PUT', `projects/${id}/plan`, { total_tasks: 10 });
+  await open(page, key, `projects?${inZone}`);
+  const refresh = new Promise(resolve => page.route('**/stats/projects?*', resolve, { times: 1 }));
+
+  await button(page, 'Edit plan').last().click();
+  await page.getByRole('dialog').getByLabel('Deadline').fill(day(-1));
+  await button(page, 'Save').click();
+  const delayed = await refresh;
+  await button(page, 'Edit plan').first().click();
+  await page.getByLabel('Total tasks').fill('7');
+  await delayed.continue();
+  await expectRows(page, 'Progress', [{ Project: 'b' }, { Project: 'a' }]);
+
+  await page.keyboard.type('5\n');
+  await expectRows(page, 'Progress', [{ Left: '10' }, { Left: '75' }]);
+  await expect(button(page, 'Edit plan')).toBeFocused();
 });

@@ -49,7 +49,7 @@ static class AcceptanceChecks
                 $"{history.UserName(c.Person.Key)}'s acceptance rate fell from {c.Earlier} to {c.Recent} "
                     + $"in the last {c.Days} days.",
                 DropDefinition,
-                Evidence(c.Recent, c.Earlier)
+                Evidence(c.Recent, c.Earlier, c.Days)
             )
             {
                 UserId = c.Person.Key,
@@ -80,7 +80,7 @@ static class AcceptanceChecks
                 $"{history.UserName(c.UserId)}'s acceptance rate{history.InProject(c.ProjectId)} was {c.Own} "
                     + $"in the last 14 days, against {c.Others} for the others.",
                 LowDefinition,
-                Evidence(c.Own, c.Others)
+                Evidence(c.Own, c.Others, days: 14)
             )
             {
                 UserId = c.UserId,
@@ -89,9 +89,10 @@ static class AcceptanceChecks
             };
     }
 
-    static Dictionary<string, double> Evidence(Rate rate, Rate baseline) =>
+    static Dictionary<string, double> Evidence(Rate rate, Rate baseline, int days) =>
         new()
         {
+            ["days"] = days,
             ["accepted"] = rate.Accepted,
             ["judged"] = rate.Judged,
             ["rate_low"] = rate.Low,

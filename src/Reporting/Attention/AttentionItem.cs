@@ -26,6 +26,12 @@ sealed record AttentionItem(
 
     public string? Tool { get; init; }
 
+    [Description(
+        "What the evidence measures. For failing_tool: errors or failed_actions. For slow_tool: load, save or "
+            + "frame_switch. For unusual_day: objects or tasks."
+    )]
+    public string? Measure { get; init; }
+
     [Description("For low_accuracy and low_agreement: the question that the labels answer.")]
     public string? Question { get; init; }
 

@@ -7,24 +7,26 @@ static class TaskChecks
 {
     public const int PaceDays = 14,
         WaitDays = 3,
-        StuckDays = 7;
+        StuckDays = 7,
+        VeryOldDays = 28;
 
-    /// <summary>A project without a task change for this long is abandoned, and its leftovers are no news.</summary>
+    /// <summary>A project is abandoned if it has no recent work, and no task has changed for this long.</summary>
     const int AbandonedDays = 60;
 
-    const string WaitNote =
-        " Days off in the calendar don't count. For imported rows with only a date, a wait can be off by up to a day.";
+    const string WaitDefinition =
+        " One task is enough once it has waited four weeks. Days off in the calendar don't count. "
+        + "For imported rows with only a date, a wait can be off by up to a day.";
 
     const string BacklogDefinition =
         "At least 10 tasks have waited more than 3 days for a review, and that is unusual for the project or the queue "
         + "would take over 10 days. Or tasks have waited more than a week, and they are more than a few overlooked "
         + "ones or all that is left to do."
-        + WaitNote;
+        + WaitDefinition;
 
     const string StuckDefinition =
         "Tasks that are in work or returned, and that no event has named for 7 days. One is enough if its annotator "
         + "has worked on other things since. Otherwise it takes 3 tasks in work, or 5 in all and half a day's reviews."
-        + WaitNote;
+        + WaitDefinition;
 
     public static IEnumerable<AttentionItem> ReviewBacklogs(TeamHistory history) =>
         from pair in Idle(history, isSubmitted: true)
@@ -64,7 +66,8 @@ static class TaskChecks
             let inWork = idle.Count - idle.Returned
             // One person's vacation leaves an open task and a few returned ones behind.
             where
-                inWork >= 3
+                idle.HasVeryOld
+                || inWork >= 3
                 || idle.Count >= Math.Max(5, ReviewsPerDay(history, pair.Project) / 2)
                 || idle.Annotators.Any(present.Contains)
             orderby idle.Count descending, idle.ProjectId
@@ -96,15 +99,22 @@ static class TaskChecks
             project.FirstReviewAt < history.Now.AddDays(-8)
             && idle.Count >= Math.Max(10, pace / 2)
             && idle.Count > 2 * project.ReviewedLate;
-        // Every large project has a few overlooked tasks. They matter once nothing else is left.
+        // Every large project has a few overlooked tasks. They matter once they are very old or nothing else is left.
         var isOld = idle.OverAWeek >= Math.Min(Math.Max(6, pace / 2), Math.Max(3, project.HandedIn / 50.0));
-        return isLong || isUnusual || isOld || (project.IsFinished && idle.OverAWeek > 0);
+        return isLong
+            || isUnusual
+            || isOld
+            || idle.HasVeryOld
+            || (history.IsFinished(project.ProjectId) && idle.OverAWeek > 0);
     }
 
     static IEnumerable<(ProjectTaskCounts Project, IdleTasks Idle)> Idle(TeamHistory history, bool isSubmitted) =>
         from project in history.Projects
         join idle in history.IdleTasks on project.ProjectId equals idle.ProjectId
-        where idle.IsSubmitted == isSubmitted && project.LastChangeAt > history.Now.AddDays(-AbandonedDays)
+        where idle.IsSubmitted == isSubmitted
+        where
+            project.LastChangeAt > history.Now.AddDays(-AbandonedDays)
+            || history.Work.Exists(row => row.ProjectId == project.ProjectId)
         select (project, idle);
 
     static double ReviewsPerDay(TeamHistory history, ProjectTaskCounts project) =>

@@ -31,6 +31,7 @@ sealed record ProjectTaskCounts(
 
 /// <summary>A project's submitted tasks, or its started ones, that haven't changed for some days.</summary>
 /// <param name="OverAWeek">Those that have been in their state for more than a week.</param>
+/// <param name="HasVeryOld">Whether one has been in its state for <see cref="TaskChecks.VeryOldDays"/> days.</param>
 /// <param name="Annotators">The people who started the tasks, or whose submissions were returned.</param>
 sealed record IdleTasks(
     string ProjectId,
@@ -38,6 +39,7 @@ sealed record IdleTasks(
     long Count,
     long Returned,
     long OverAWeek,
+    bool HasVeryOld,
     DateTime OldestAt,
     string[] OldestIds,
     string[] Annotators
@@ -48,6 +50,7 @@ sealed record VerdictWeek(string ProjectId, string UserId, int Week, int Judged,
 
 /// <summary>Everything that the checks look at.</summary>
 /// <param name="DayStarts">The local midnights, oldest first. The last one starts the day that is in progress.</param>
+/// <param name="ObjectsLeft">By project, for those with a plan in objects.</param>
 sealed record TeamHistory(
     DateTime Now,
     TimeZoneInfo Zone,
@@ -55,6 +58,7 @@ sealed record TeamHistory(
     DateTime[] DayStarts,
     List<WorkDay> Work,
     List<ProjectTaskCounts> Projects,
+    Dictionary<string, long> ObjectsLeft,
     List<IdleTasks> IdleTasks,
     List<VerdictWeek> Verdicts,
     Dictionary<string, string> ProjectNames,
@@ -86,10 +90,15 @@ sealed record TeamHistory(
 
     DateOnly DateOf(int day) => DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(DayStarts[day], Zone));
 
+    public bool IsFinished(string projectId) =>
+        ObjectsLeft.TryGetValue(projectId, out var left)
+            ? left <= 0
+            : Projects.Exists(p => p.ProjectId == projectId && p.IsFinished);
+
     /// <summary>The work in projects where more work is expected.</summary>
     public List<WorkDay> UnfinishedWork()
     {
-        var finished = Projects.Where(p => p.IsFinished).Select(p => p.ProjectId).ToHashSet();
+        var finished = Work.Select(row => row.ProjectId).Distinct().Where(IsFinished).ToHashSet();
         return Work.FindAll(row => !finished.Contains(row.ProjectId));
     }
 }

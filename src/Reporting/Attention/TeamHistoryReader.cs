@@ -1,11 +1,12 @@
 using Pipeline.Contracts.Events;
 using Pipeline.Reporting.Calendar;
+using Pipeline.Reporting.Plans;
 using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.Names;
 
 namespace Pipeline.Reporting.Attention;
 
-/// <summary>Reads a <see cref="TeamHistory"/> with a constant number of statements.</summary>
+/// <summary>Reads a <see cref="TeamHistory"/> with a few statements, and one more for each plan in objects.</summary>
 sealed class TeamHistoryReader(NpgsqlDataSource database, WorkDayReader workDays, NameStore names)
 {
     /// <summary>Three of each weekday.</summary>
@@ -39,11 +40,34 @@ sealed class TeamHistoryReader(NpgsqlDataSource database, WorkDayReader workDays
             dayStarts,
             (await work).FindAll(row => row.Events > 0),
             projects,
+            await ReadObjectsLeftAsync(query, now, cancellationToken),
             idleTasks,
             verdicts,
             NamesOf(NamedKind.Project),
             NamesOf(NamedKind.User)
         );
+    }
+
+    async Task<Dictionary<string, long>> ReadObjectsLeftAsync(
+        MetricsQuery query,
+        DateTime now,
+        CancellationToken cancellationToken
+    )
+    {
+        var sql = new QuerySql(query);
+        var text = $"""
+            SELECT project_id, total_objects FROM control.plans
+            WHERE tenant = {sql.Bind(query.Tenant)}{sql.AndProject()} AND total_objects > 0 AND total_tasks IS NULL
+            """;
+        var plans = await sql.Command(database, text).ToListAsync<(string, int)>(cancellationToken);
+        var left = new Dictionary<string, long>();
+        foreach (var (projectId, total) in plans)
+        {
+            var untilNow = query with { ProjectId = projectId, Edges = [now] };
+            var counts = await ObjectCounts.ReadAsync(database, untilNow, cancellationToken);
+            left[projectId] = total - counts.Sum(row => row.Objects);
+        }
+        return left;
     }
 
     async Task<(List<ProjectTaskCounts>, List<IdleTasks>, List<VerdictWeek>)> ReadTasksAsync(
@@ -111,6 +135,7 @@ sealed class TeamHistoryReader(NpgsqlDataSource database, WorkDayReader workDays
             SELECT project_id, state = {TaskPhase.Submitted:D} AS is_submitted, count(*),
                 count(*) FILTER (WHERE state = {TaskPhase.Returned:D}) AS returned,
                 count(*) FILTER (WHERE since < {sql.Bind(daysAgo(7))}) AS over_a_week,
+                min(since) < {sql.Bind(daysAgo(TaskChecks.VeryOldDays))} AS has_very_old,
                 min(since) AS oldest_at, (array_agg(task_id ORDER BY since, task_id))[1:3] AS oldest_ids,
                 array_remove(array_agg(DISTINCT {sql.Person(annotator)}), NULL) AS annotators
             FROM {ProjectsWithTasks(sql)} CROSS JOIN LATERAL (

@@ -31,17 +31,17 @@ static class ToolCheck
 
     static readonly (double P, int Factor, int CountMin)[] Percentiles = [(0.5, 2, 10), (0.9, 3, 50)];
 
-    static readonly (string Name, Func<WorkDay, long> Count)[] Faults =
+    static readonly (string Measure, string Name, Func<WorkDay, long> Count)[] Faults =
     [
-        ("errors", row => row.Errors),
-        ("failed actions", row => row.Failures),
+        ("errors", "errors", row => row.Errors),
+        ("failed_actions", "failed actions", row => row.Failures),
     ];
 
-    static readonly (string Name, Func<WorkDay, byte[]?> Times)[] Actions =
+    static readonly (string Measure, string Name, Func<WorkDay, byte[]?> Times)[] Actions =
     [
-        ("Loading", row => row.LoadTimes),
-        ("Saving", row => row.SaveTimes),
-        ("Switching frames", row => row.FrameSwitchTimes),
+        ("load", "Loading", row => row.LoadTimes),
+        ("save", "Saving", row => row.SaveTimes),
+        ("frame_switch", "Switching frames", row => row.FrameSwitchTimes),
     ];
 
     public static IEnumerable<AttentionItem> Find(TeamHistory history)
@@ -83,7 +83,7 @@ static class ToolCheck
     static AttentionItem? Failures(TeamHistory history, List<WorkDay> rows, double risk, bool needsHistory = true)
     {
         var events = rows.ByDay(row => row.Events - row.Errors);
-        foreach (var (name, countOf) in Faults)
+        foreach (var (measure, name, countOf) in Faults)
         {
             var faults = rows.ByDay(countOf);
             foreach (var start in RecentStarts(history, events))
@@ -119,6 +119,7 @@ static class ToolCheck
                 {
                     ProjectId = projectId,
                     Tool = tool,
+                    Measure = measure,
                     Since = history.DayStarts[start],
                 };
             }
@@ -128,7 +129,7 @@ static class ToolCheck
 
     static AttentionItem? Slowness(TeamHistory history, List<WorkDay> rows, double risk)
     {
-        foreach (var (name, timesOf) in Actions)
+        foreach (var (measure, name, timesOf) in Actions)
         foreach (var start in RecentStarts(history, rows.ByDay(row => CountOf(timesOf(row)))))
         {
             var affected = rows.FindAll(row => row.Day >= start && timesOf(row) is not null);
@@ -166,6 +167,7 @@ static class ToolCheck
                 {
                     ProjectId = projectId,
                     Tool = tool,
+                    Measure = measure,
                     Since = history.DayStarts[start],
                 };
             }

@@ -77,6 +77,7 @@ static class UnusualDayCheck
             )
             {
                 ProjectId = projectId,
+                Measure = countsObjects ? "objects" : "tasks",
                 Since = history.DayStarts[day],
             };
         }

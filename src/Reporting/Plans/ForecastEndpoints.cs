@@ -104,7 +104,7 @@ static class ForecastEndpoints
         return TypedResults.Json(
             new ProjectForecast(
                 moment.Today,
-                outlook.Progress(),
+                await WithWorkAsync(outlook.Progress(), moment, http, metrics),
                 outlook.History(),
                 outlook.Projection(),
                 tasks.From,
@@ -151,6 +151,8 @@ static class ForecastEndpoints
             .ThenBy(p => p.ProjectName ?? p.ProjectId, StringComparer.OrdinalIgnoreCase)
             .ThenBy(p => p.ProjectId, StringComparer.Ordinal)
             .ToList();
+        for (var i = 0; i < projects.Count; i++)
+            projects[i] = await WithWorkAsync(projects[i], moment, http, metrics);
         int Count(string status) => projects.Count(p => p.Status == status);
         var counts = new ProjectCounts(
             Count(ProjectOutlook.Late),
@@ -165,5 +167,27 @@ static class ForecastEndpoints
             new ProjectOverview(moment.Today, counts, projects, tasks.From, tasks.To, reasons.Count == 0, reasons),
             ApiJson.Options
         );
+    }
+
+    /// <summary>This reads a project's whole history, so it is skipped if tasks already show the progress.</summary>
+    static async Task<ProjectProgress> WithWorkAsync(
+        ProjectProgress project,
+        ForecastMoment moment,
+        HttpContext http,
+        MetricsReader metrics
+    )
+    {
+        if (project is { KnownTasks: > 0, Plan.TotalObjects: null })
+            return project;
+        var query = http.PersonQuery(userId: null, project.ProjectId) with
+        {
+            Edges = [TimeLimits.Beginning, moment.Until],
+            HasSessions = false,
+        };
+        var values = (await metrics.ReadAsync(query, http.RequestAborted)).Values();
+        var work = http.Caller().Scopes.HasFlag(Scope.Figures)
+            ? new ProjectWork(values.AnnotationsCompleted, values.ActiveTimeS, values.AnnotationsPerHour)
+            : new ProjectWork(values.AnnotationsCompleted, ActiveTimeS: null, AnnotationsPerHour: null);
+        return project with { Work = work };
     }
 }

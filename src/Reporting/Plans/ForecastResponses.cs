@@ -3,16 +3,19 @@ using Pipeline.Reporting.Completeness;
 namespace Pipeline.Reporting.Plans;
 
 /// <param name="Status">late, at_risk, unknown, on_track, no_deadline or finished.</param>
+/// <param name="Unit">What total, done, left and pace count: objects if the plan has total_objects, or else tasks.</param>
 /// <param name="DoneWhen">accepted or submitted, as in a plan. Skipped tasks are always done.</param>
 /// <param name="KnownTasks">The tasks that events have named and that aren't deleted.</param>
 /// <param name="Total">The plan's total, or else the known tasks if the tool reports created tasks, or else null.</param>
 /// <param name="WaitingForReview">Null if submitted tasks are done.</param>
 /// <param name="Pace">Null if there is too little history or no progress.</param>
+/// <param name="Work">Null if the project has tasks and its unit is tasks.</param>
 sealed record ProjectProgress(
     string ProjectId,
     string? ProjectName,
     string Status,
     Plan Plan,
+    string Unit,
     string DoneWhen,
     long KnownTasks,
     long? Total,
@@ -20,10 +23,16 @@ sealed record ProjectProgress(
     long? Left,
     long? WaitingForReview,
     Pace? Pace,
-    Forecast Forecast
+    Forecast Forecast,
+    ProjectWork? Work = null
 );
 
-/// <param name="PerDay">The mean number of tasks finished on a working day.</param>
+/// <summary>A project's metrics since its first event.</summary>
+/// <param name="ActiveTimeS">Null for a client.</param>
+/// <param name="AnnotationsPerHour">Null for a client, or with less than 60 s of active time.</param>
+sealed record ProjectWork(long AnnotationsCompleted, double? ActiveTimeS, double? AnnotationsPerHour);
+
+/// <param name="PerDay">The mean number of tasks or objects finished on a working day.</param>
 /// <param name="NeededPerDay">The pace that meets the due date. Null without a total or a working day until then.</param>
 /// <param name="WorkingDays">The number of working days that the pace is based on.</param>
 /// <param name="Weekdays">The team's working weekdays, such as monday.</param>
@@ -42,10 +51,10 @@ sealed record Forecast(
     double? OnTimeChance = null
 );
 
-/// <summary>The tasks that were done at the end of a day. Today's number is still growing.</summary>
+/// <summary>The tasks or objects that were done at the end of a day. Today's number is still growing.</summary>
 sealed record PastDay(DateOnly Date, long Done);
 
-/// <summary>The tasks that are expected to be done at the end of a day, with their 80 % range.</summary>
+/// <summary>The tasks or objects that are expected to be done at the end of a day, with their 80 % range.</summary>
 sealed record FutureDay(DateOnly Date, long DoneP10, long DoneP50, long DoneP90);
 
 /// <param name="Today">The first day that isn't over.</param>

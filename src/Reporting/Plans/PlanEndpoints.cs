@@ -15,7 +15,7 @@ static class PlanEndpoints
     const string Example = """Send a JSON object such as {"total_tasks": 1200, "due_date": "2027-01-31"}.""";
 
     const int BodyBytesMax = 4096,
-        TotalTasksMax = 1_000_000_000;
+        TotalMax = 1_000_000_000;
 
     static readonly JsonSerializerOptions Strict = new(ApiJson.Options)
     {
@@ -30,7 +30,7 @@ static class PlanEndpoints
         api.MapGet(Route, GetAsync)
             .WithName("GetPlan")
             .ConfinedBy("project_id")
-            .WithSummary("Get a project's total number of tasks and its due date")
+            .WithSummary("Get a project's total number of tasks or objects, and its due date")
             .AddEndpointFilter<StoreFilter>()
             .Produces<Plan>()
             .ProducesProblems(400, 503);
@@ -106,7 +106,11 @@ static class PlanEndpoints
 
     static Problem? Parse(ReadOnlySpan<byte> body, out Plan plan)
     {
-        var invalidTotal = Problem.InvalidParameter("total_tasks", "must be a whole number from 1 to 1,000,000,000.");
+        var invalidTasks = Problem.InvalidParameter("total_tasks", "must be a whole number from 1 to 1,000,000,000.");
+        var invalidObjects = Problem.InvalidParameter(
+            "total_objects",
+            "must be a whole number from 1 to 1,000,000,000."
+        );
         var invalidDate = Problem.InvalidParameter(
             "due_date",
             "must be a date in the years 2000 to 2999, such as 2027-01-31."
@@ -121,7 +125,8 @@ static class PlanEndpoints
         {
             return (e as JsonException)?.Path switch
             {
-                "$.total_tasks" => invalidTotal,
+                "$.total_tasks" => invalidTasks,
+                "$.total_objects" => invalidObjects,
                 "$.due_date" => invalidDate,
                 "$.done_when" => invalidRule,
                 var path => new Problem(
@@ -133,13 +138,19 @@ static class PlanEndpoints
         }
         return plan switch
         {
-            { TotalTasks: < 1 or > TotalTasksMax } => invalidTotal,
+            { TotalTasks: < 1 or > TotalMax } => invalidTasks,
+            { TotalObjects: < 1 or > TotalMax } => invalidObjects,
+            { TotalTasks: not null, TotalObjects: not null } => Problem.InvalidParameter(
+                "total_objects",
+                "can't be combined with total_tasks. Send only one of them."
+            ),
             { DueDate.Year: < 2000 or > 2999 } => invalidDate,
             { DoneWhen: not (null or Plan.Accepted or Plan.Submitted) } => invalidRule,
-            { TotalTasks: null, DueDate: null, DoneWhen: null } => new Problem(
+            { TotalTasks: null, TotalObjects: null, DueDate: null, DoneWhen: null } => new Problem(
                 400,
                 "empty_plan",
-                $"The plan has no total_tasks, due_date or done_when. {Example} To remove a plan, use DELETE."
+                $"The plan has no total_tasks, total_objects, due_date or done_when. {Example} "
+                    + "To remove a plan, use DELETE."
             ),
             _ => null,
         };

@@ -6,7 +6,8 @@ namespace Pipeline.Reporting.Plans;
 /// <param name="TotalTasks">All tasks of the project, including those that are done.</param>
 /// <param name="DueDate">The last day on which finishing is on time.</param>
 /// <param name="DoneWhen">accepted or submitted. If null, it is submitted until the project's first verdict.</param>
-sealed record Plan(int? TotalTasks = null, DateOnly? DueDate = null, string? DoneWhen = null)
+/// <param name="TotalObjects">Instead of total_tasks: all objects of the project. Progress then counts objects.</param>
+sealed record Plan(int? TotalTasks = null, DateOnly? DueDate = null, string? DoneWhen = null, int? TotalObjects = null)
 {
     public const string Accepted = "accepted",
         Submitted = "submitted";
@@ -19,16 +20,22 @@ sealed record Plan(int? TotalTasks = null, DateOnly? DueDate = null, string? Don
 /// <summary>Table <c>control.plans</c>.</summary>
 sealed class PlanStore(NpgsqlDataSource database)
 {
+    /// <summary>An earlier release sets total_tasks without clearing total_objects.</summary>
+    public const string Columns =
+        "total_tasks, due_date, done_when, CASE WHEN total_tasks IS NULL THEN total_objects END AS total_objects";
+
     const string OfProject = "FROM control.plans WHERE tenant = $1 AND project_id = $2";
 
     const string SetSql = """
-        INSERT INTO control.plans (tenant, project_id, total_tasks, due_date, done_when) VALUES ($1, $2, $3, $4, $5)
-        ON CONFLICT (tenant, project_id) DO UPDATE SET total_tasks = $3, due_date = $4, done_when = $5
+        INSERT INTO control.plans (tenant, project_id, total_tasks, due_date, done_when, total_objects)
+        VALUES ($1, $2, $3, $4, $5, $6)
+        ON CONFLICT (tenant, project_id)
+        DO UPDATE SET total_tasks = $3, due_date = $4, done_when = $5, total_objects = $6
         """;
 
     public async Task<Plan> ReadAsync(string tenant, string projectId, CancellationToken cancellationToken) =>
         await database
-            .Command($"SELECT total_tasks, due_date, done_when {OfProject}", tenant, projectId)
+            .Command($"SELECT {Columns} {OfProject}", tenant, projectId)
             .FirstOrDefaultAsync<Plan>(cancellationToken)
         ?? new Plan();
 
@@ -40,7 +47,8 @@ sealed class PlanStore(NpgsqlDataSource database)
                 (projectId, NpgsqlDbType.Text),
                 (plan.TotalTasks, NpgsqlDbType.Integer),
                 (plan.DueDate, NpgsqlDbType.Date),
-                (plan.DoneWhen, NpgsqlDbType.Text)
+                (plan.DoneWhen, NpgsqlDbType.Text),
+                (plan.TotalObjects, NpgsqlDbType.Integer)
             )
             .RunAsync(cancellationToken);
 

@@ -4,11 +4,11 @@ using Pipeline.Reporting.Queries;
 
 namespace Pipeline.Reporting.Plans;
 
-/// <summary>A project's plan, and its tasks day by day. The last day is today.</summary>
+/// <summary>A project's plan, and its progress day by day. The last day is today.</summary>
 /// <param name="ReportsCreation">Whether the tool reports tasks before someone starts them.</param>
-/// <param name="Done">The tasks that were done at the end of each day.</param>
-/// <param name="Finished">The tasks that the team finished on each day.</param>
-/// <param name="FirstDay">The first day with a task: -1 if it is before the history, and null without tasks.</param>
+/// <param name="Done">The tasks or objects that were done at the end of each day.</param>
+/// <param name="Finished">The tasks or objects that the team finished on each day.</param>
+/// <param name="FirstDay">The first day with any: -1 if it is before the history, and null if there is none.</param>
 sealed record ProjectHistory(
     string Id,
     string? Name,
@@ -25,7 +25,7 @@ sealed record ProjectHistory(
     public WorkSchedule Schedule { get; init; } = WorkSchedule.Empty;
 }
 
-/// <summary>Reads the progress of any number of projects with four statements.</summary>
+/// <summary>Reads the progress of all projects with four statements, and one more for each plan in objects.</summary>
 sealed class ProgressReader(NpgsqlDataSource database)
 {
     public const int DaysMax = 90;
@@ -41,7 +41,7 @@ sealed class ProgressReader(NpgsqlDataSource database)
 
     /// <summary>A project that is requested by id is returned even if it is unknown.</summary>
     static readonly string ProjectsSql = $"""
-        SELECT p.id, n.name, l.total_tasks, l.due_date, l.done_when, EXISTS (
+        SELECT p.id, n.name, {PlanStore.Columns}, EXISTS (
             SELECT FROM pipeline.task_steps
             WHERE {OfProject} AND action = {(int)TaskAction.Create} OFFSET 0) AS reports_creation,
             (SELECT width_bucket(min(at), $3) - 1 FROM pipeline.task_moves WHERE {OfProject} AND at < $4) AS first_day,
@@ -100,12 +100,18 @@ sealed class ProgressReader(NpgsqlDataSource database)
             .Command(PrefilledSql, tenant, withoutReviews, days, until)
             .StreamAsync<Prefilled>(cancellationToken)
             .ToLookupAsync(row => row.ProjectId, cancellationToken: cancellationToken);
-        return projects.ConvertAll(p =>
-            Combine(p, [.. counts[p.Id]], prefilled[p.Id], days.Length) with
+        var histories = new List<ProjectHistory>();
+        foreach (var project in projects)
+        {
+            var history = Combine(project, [.. counts[project.Id]], prefilled[project.Id], days.Length);
+            if (project.TotalObjects is not null)
             {
-                Schedule = schedule,
+                var query = new MetricsQuery(tenant, UserId: null, project.Id) { Edges = [.. days, until] };
+                history = history.InObjects(await ObjectCounts.ReadAsync(database, query, cancellationToken));
             }
-        );
+            histories.Add(history with { Schedule = schedule });
+        }
+        return histories;
     }
 
     static ProjectHistory Combine(Project project, TaskCount[] counts, IEnumerable<Prefilled> prefilled, int days)
@@ -129,7 +135,7 @@ sealed class ProgressReader(NpgsqlDataSource database)
         return new ProjectHistory(
             project.Id,
             project.Name,
-            new Plan(project.TotalTasks, project.DueDate, project.DoneWhen),
+            new Plan(project.TotalTasks, project.DueDate, project.DoneWhen, project.TotalObjects),
             project.ReportsCreation,
             project.NeedsReview,
             totals.Sum(row => row.Tasks),
@@ -150,6 +156,7 @@ sealed class ProgressReader(NpgsqlDataSource database)
         string Id,
         string? Name,
         int? TotalTasks,
+        int? TotalObjects,
         DateOnly? DueDate,
         string? DoneWhen,
         bool ReportsCreation,

@@ -2,7 +2,7 @@ using Pipeline.Reporting.Calendar;
 
 namespace Pipeline.Reporting.Plans;
 
-/// <summary>Compares a project's history with its plan, as docs/metrics.md defines it.</summary>
+/// <summary>Compares a project's history with its plan, as docs/forecasts.md defines it.</summary>
 sealed class ProjectOutlook
 {
     public const string Late = "late",
@@ -31,7 +31,7 @@ sealed class ProjectOutlook
     public ProjectOutlook(ProjectHistory project, DateOnly today, bool withProjection = false)
     {
         (_project, _today) = (project, today);
-        _total = project.Plan.TotalTasks;
+        _total = project.Plan.TotalTasks ?? project.Plan.TotalObjects;
         if (project is { ReportsCreation: true, KnownTasks: > 0 })
             _total ??= project.KnownTasks;
         var stalledFrom = project.Finished.Length - 1 - project.Schedule.LookBack(today, StalledDays);
@@ -80,6 +80,7 @@ sealed class ProjectOutlook
             _project.Name,
             Status,
             _project.Plan,
+            _project.Plan.TotalObjects is null ? "tasks" : "objects",
             _project.NeedsReview ? Plan.Accepted : Plan.Submitted,
             _project.KnownTasks,
             _total,

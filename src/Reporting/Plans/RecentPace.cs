@@ -4,7 +4,8 @@ namespace Pipeline.Reporting.Plans;
 
 /// <summary>
 /// The tasks that a project finished on its recent whole days. The team's working weekdays are kept apart from the
-/// others, so that a weekend neither lowers the pace nor counts as variation. Days off are left out.
+/// others, so that a weekend neither lowers the pace nor counts as variation. Days off are left out. With a plan in
+/// objects, this class and <see cref="FinishSimulation"/> treat each object as a task.
 /// </summary>
 sealed class RecentPace
 {

@@ -38,6 +38,7 @@ sealed class StoredForecasts(NpgsqlDataSource database, TimeProvider clock)
             project.ProjectId,
             computedAt,
             project.Status,
+            project.Unit,
             project.Total,
             project.Done,
             project.Plan.DueDate,

@@ -3,7 +3,7 @@ namespace Pipeline.Sinks.Postgres.Schema.Declarations;
 static partial class DeclaredTables
 {
     static TableDeclaration Plans =>
-        new("control.plans", TableKind.Decision, "Each project's number of tasks and due date");
+        new("control.plans", TableKind.Decision, "Each project's number of tasks or objects, and its due date");
 
     static TableDeclaration FinishForecasts =>
         new("control.finish_forecasts", TableKind.Derived, "Each project's latest forecast, for Grafana")

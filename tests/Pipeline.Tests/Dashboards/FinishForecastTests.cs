@@ -38,5 +38,16 @@ public sealed class FinishForecastTests
         var barns = await viewer.OpenAsync("pipeline-project", ("project", "barns"));
         Assert.Equal(new("Outdated · 5 done", "No deadline", "neutral", null), barns[Status].Stat);
         Assert.Equal("Needs a plan", barns[Finish].Stat.Text);
+
+        await database.RowsAsync("UPDATE control.finish_forecasts SET unit = 'objects'", _ => 0);
+        var streets = await viewer.OpenAsync("pipeline-project", ("project", "streets"));
+        Assert.Equal(
+            new("900 of 1,200 objects done · due Jan 8, 2027 · 62% chance", "At risk", "orange", null),
+            streets[Status].Stat
+        );
+        Assert.Equal(
+            new("Likely Jan 5, 2027 to Jan 12, 2027 · 24.0 objects per day", "Jan 7, 2027", "neutral", null),
+            streets[Finish].Stat
+        );
     }
 }

@@ -73,6 +73,26 @@ public sealed class AttentionTests(AttentionStore store) : IClassFixture<Attenti
     }
 
     [Theory]
+    [InlineData("submit", "review_backlog")]
+    [InlineData("start", "stuck_tasks")]
+    public async Task Any_task_is_listed_after_four_weeks(string action, string kind)
+    {
+        var team = await store.AddTeamAsync([.. Work(), Status(Now.AddDays(-28), "on-leave", action, "old")]);
+
+        Assert.Empty((await store.FindAsync(team, Now)).Items);
+        Assert.Equal(["old"], (await SingleAsync(team, kind, Now.AddHours(1))).TaskIds);
+    }
+
+    [Fact]
+    public async Task An_old_task_is_listed_again_when_work_in_its_abandoned_project_resumes()
+    {
+        var team = await store.AddTeamAsync([Status(March(-90), "on-leave", "start", "old"), Work().First()]);
+
+        Assert.Empty((await store.FindAsync(team, March(3))).Items);
+        await SingleAsync(team, "stuck_tasks", March(4));
+    }
+
+    [Theory]
     [InlineData("ann", "start", 1)]
     [InlineData("ann", "mark_invalid", 1)]
     [InlineData("on-leave", "start", 0)]
@@ -185,7 +205,7 @@ public sealed class AttentionTests(AttentionStore store) : IClassFixture<Attenti
 
         var item = await SingleAsync(team, "unusual_day");
         AssertEvidence(item, ("count", 8), ("usual_count", 80), ("people", 4));
-        Assert.Equal((null, March(25)), (item.ProjectId, item.Since));
+        Assert.Equal((null, March(25), "tasks"), (item.ProjectId, item.Since, item.Measure));
         var local = Assert.Single((await store.FindAsync(team, Now, "fields", "Asia/Kathmandu")).Items);
         Assert.Equal(("fields", March(25, -5.75)), (local.ProjectId, local.Since));
     }
@@ -234,7 +254,7 @@ public sealed class AttentionTests(AttentionStore store) : IClassFixture<Attenti
         AssertEvidence(item, ("percentile", 50), ("measurements", 80), ("people", 4));
         Assert.Equal(2000, item.Evidence["duration_ms"], 20.0);
         Assert.Equal(500, item.Evidence["usual_duration_ms"], 5.0);
-        Assert.Equal(("editor", null), (item.Tool, item.ProjectId));
+        Assert.Equal(("editor", null, "load"), (item.Tool, item.ProjectId, item.Measure));
         Assert.Empty((await store.FindAsync(team, March(24, 18))).Items);
     }
 

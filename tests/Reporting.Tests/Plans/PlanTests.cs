@@ -5,7 +5,7 @@ namespace Pipeline.Reporting.Tests.Plans;
 
 public sealed class PlanTests
 {
-    const string NoPlan = """{"total_tasks":null,"due_date":null,"done_when":null}""";
+    const string NoPlan = """{"total_tasks":null,"due_date":null,"done_when":null,"total_objects":null}""";
 
     internal static async Task<Answer> SendAsync(HttpMethod method, string project, string? body = null)
     {
@@ -17,14 +17,15 @@ public sealed class PlanTests
     [Fact]
     public async Task A_plan_is_set_replaced_and_removed_without_keys_and_each_change_is_audited()
     {
-        const string plan = """{"total_tasks":1200,"due_date":"2027-01-31","done_when":"submitted"}""";
+        const string plan =
+            """{"total_tasks":null,"due_date":"2027-01-31","done_when":"submitted","total_objects":1200}""";
         Assert.Equal(NoPlan, (await SendAsync(HttpMethod.Get, "audited/caf\u00E9")).Text);
         Assert.Equal(plan, (await SendAsync(HttpMethod.Put, "audited/cafe\u0301", plan)).Text);
         Assert.Equal(plan, (await SendAsync(HttpMethod.Get, "audited/caf\u00E9")).Text);
 
         await SendAsync(HttpMethod.Put, "audited/caf\u00E9", """{"total_tasks":7}""");
         Assert.Equal(
-            """{"total_tasks":7,"due_date":null,"done_when":null}""",
+            """{"total_tasks":7,"due_date":null,"done_when":null,"total_objects":null}""",
             (await SendAsync(HttpMethod.Get, "audited/caf\u00E9")).Text
         );
         Assert.Equal(204, (await SendAsync(HttpMethod.Delete, "audited/caf\u00E9")).Status);
@@ -61,6 +62,10 @@ public sealed class PlanTests
     [InlineData("""{"total_tasks":1.5}""", "invalid_parameter", "total_tasks")]
     [InlineData("""{"total_tasks":1000000001}""", "invalid_parameter", "total_tasks")]
     [InlineData("""{"total_tasks":99999999999999999999}""", "invalid_parameter", "total_tasks")]
+    [InlineData("""{"total_objects":0}""", "invalid_parameter", "total_objects")]
+    [InlineData("""{"total_objects":1.5}""", "invalid_parameter", "total_objects")]
+    [InlineData("""{"total_objects":1000000001}""", "invalid_parameter", "total_objects")]
+    [InlineData("""{"total_objects":5,"total_tasks":5}""", "invalid_parameter", "total_objects")]
     [InlineData("""{"due_date":"2027-02-30"}""", "invalid_parameter", "due_date")]
     [InlineData("""{"due_date":"31.01.2027"}""", "invalid_parameter", "due_date")]
     [InlineData("""{"due_date":"0027-01-31"}""", "invalid_parameter", "due_date")]

@@ -36,7 +36,7 @@ export const deadlineStatus = captioned({
   labels: statuses,
   query: table(`
     SELECT status AS "Value", ${caption(
-      `${number('done')} || coalesce(' of ' || ${number('total')}, '') || ' done'`,
+      `${number('done')} || coalesce(' of ' || ${number('total')}, '') || CASE unit WHEN 'objects' THEN ' objects done' ELSE ' done' END`,
       `'due ' || ${date('due_date')}`,
       "CASE WHEN on_time_chance < 0.01 THEN 'under 1' WHEN on_time_chance > 0.99 THEN 'over 99' ELSE round(100 * on_time_chance)::text END || '% chance'",
     )} FROM ${selected}`),
@@ -50,7 +50,7 @@ export const finishDate = captioned({
     SELECT CASE code WHEN 'nothing_left' THEN 'Finished' WHEN 'no_total' THEN 'Needs a plan' WHEN 'no_progress' THEN 'No recent progress'
       WHEN 'too_little_history' THEN 'Too little history' ELSE ${date('finish_p50')} END AS "Value", ${caption(
         `coalesce('Likely ' || ${date('finish_p10')} || ' to ' || ${date('finish_p90')}, 'No expected date')`,
-        "round(per_day::numeric, 1) || ' tasks per day'",
+        "round(per_day::numeric, 1) || ' ' || unit || ' per day'",
       )} FROM ${selected}`),
   next: { title: 'Forecast', uid: 'pipeline-forecast', keeps: ['project'] },
 });

@@ -75,7 +75,7 @@ export const overview = board({
     rows({
       title: 'Which project needs attention?',
       description:
-        'Done: accepted and skipped tasks out of all known tasks, at the end of the time range. Finish: the console’s current forecast, whatever the time range. Submitted: tasks submitted or completed for the first time. Acceptance: the share of reviewed submissions that were accepted. Time per task: the median annotation time. Click a name to open the project.',
+        'Done: accepted and skipped tasks out of all known tasks, at the end of the time range. Finish: the console’s current forecast, whatever the time range. It counts objects if the project’s plan does. Submitted: tasks submitted or completed for the first time. Acceptance: the share of reviewed submissions that were accepted. Time per task: the median annotation time. Click a name to open the project.',
       unit: 'locale',
       empty: 'No activity in this time range',
       query: table(`

@@ -1,19 +1,21 @@
+import { t } from '../i18n/messages';
+import { ProgressStats } from '../projects/ProgressStats';
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
 import { useQuery } from '../api/useQuery';
 import { BurnUp } from '../projects/BurnUp';
-import { formatPace, formatRange, MEANINGS, type Project, REFRESH_MS, STATUSES } from '../projects/progress';
+import { formatAmount, workHeadline, hasProgress, type Project, REFRESH_MS, STATUSES } from '../projects/progress';
 import { pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import { timeZone } from '../shell/selection';
-import { formatCount, formatDate, formatNumber, projectName } from '../ui/format';
+import { formatDate, projectName } from '../ui/format';
 import { Badge, Banner, Empty, Load } from '../ui/Messages';
-import { Progress, Stat, Stats } from '../ui/Stat';
+import { Progress } from '../ui/Stat';
 
 const NO_FORECAST: Record<string, string> = {
-  nothing_left: 'All tasks are done',
-  no_total: 'No forecast until the team sets the number of tasks',
-  no_progress: 'No task was finished recently',
+  nothing_left: t("All work is done"),
+  no_total: t("No forecast until the team sets a total"),
+  no_progress: t("No recent progress"),
 };
 
 /** A client's only page. Unlike Projects, it shows no people and gives no advice that only the team can follow. */
@@ -21,9 +23,9 @@ export function ClientPage(): VNode {
   const overview = useQuery('/api/v1/stats/projects', { query: { tz: timeZone() } }, REFRESH_MS);
   const projects = overview.data?.projects ?? [];
   const shown = projects.length === 1 ? projects[0] : projects.find(project => project.project_id === param('project'));
-  const parent = { label: 'All projects', href: pageUrl('progress', { project: null }) };
+  const parent = { label: t("All projects"), href: pageUrl('progress', { project: null }) };
   return (
-    <Page title={shown ? projectName(shown) : 'Progress'} parent={shown && projects.length > 1 ? parent : undefined}>
+    <Page title={shown ? projectName(shown) : t("Progress")} parent={shown && projects.length > 1 ? parent : undefined}>
       <Load query={overview}>{data => (shown ? <Details id={shown.project_id} /> : <Overview {...data} />)}</Load>
     </Page>
   );
@@ -31,7 +33,7 @@ export function ClientPage(): VNode {
 
 function Overview({ projects, is_complete }: Schema<'ProjectOverview'>): VNode {
   if (projects.length === 0)
-    return <Empty title="No current projects">Ask the team which projects are shared with you.</Empty>;
+    return <Empty title={t("No current projects")}>{t("Ask the team which projects are shared with you.")}</Empty>;
   return (
     <>
       {!is_complete && <Provisional />}
@@ -47,12 +49,12 @@ function Overview({ projects, is_complete }: Schema<'ProjectOverview'>): VNode {
                 <Badge tone={is_complete ? STATUSES[status]?.[1] : 'neutral'}>{STATUSES[status]?.[0]}</Badge>
               </div>
               <p class="row">
-                {!!total && <Progress value={done / total} label="Share of tasks done" />}
-                {total ? `${formatNumber(done)} of ${formatCount(total, 'task')}` : formatCount(done, 'task')} done
-              </p>
-              <p class="muted">
+{!!total && <Progress value={done / total} label={t('Progress of {project}', { project: projectName(project) })} />}
+{amountDone(project)}
+</p>
+<p class="muted">
                 {outlook(project)}
-                {plan.due_date && ` · Deadline ${formatDate(plan.due_date)}`}
+                {plan.due_date && ` · ${t('Deadline {date}', { date: formatDate(plan.due_date) })}`}
               </p>
             </div>
           );
@@ -68,32 +70,18 @@ function Details({ id }: { id: string }): VNode {
   return (
     <Load query={query}>
       {data => {
-        const { status, done, left, total, pace, plan, forecast } = data.project;
+        const { status, plan } = data.project;
+const deadline = t('The deadline is {due}.', { due: formatDate(plan.due_date) });
         const [label, tone] = STATUSES[status] ?? [status, 'neutral'];
         return (
           <>
-            <Banner tone={data.is_complete ? tone : 'neutral'} title={outlook(data.project)}>
-              {plan.due_date &&
-                `${status === 'unknown' ? '' : `${label}. `}The deadline is ${formatDate(plan.due_date)}.`}
-            </Banner>
+            <Banner tone={data.is_complete ? tone : 'neutral'} title={hasProgress(data.project) ? outlook(data.project) : amountDone(data.project)}>
+{!hasProgress(data.project) && <p>{outlook(data.project)}</p>}
+{plan.due_date && (status === 'unknown' ? deadline : t('{title}. {detail}', { title: label, detail: deadline }))}
+</Banner>
             {!data.is_complete && <Provisional />}
-            <Stats>
-              <Stat label="Done" definition={MEANINGS.done} value={formatNumber(done)} />
-              <Stat
-                label="Left"
-                definition={MEANINGS.left}
-                value={formatNumber(left)}
-                note={total && `Of ${formatNumber(total)}`}
-              />
-              <Stat label="Tasks per day" definition={MEANINGS.pace} value={formatPace(pace?.per_day)} />
-              <Stat
-                label="Expected finish"
-                definition={MEANINGS.finish}
-                value={formatDate(forecast.finish_p50)}
-                note={forecast.finish_p50 && `Likely ${formatRange(forecast)}`}
-              />
-            </Stats>
-            {data.history.length > 0 && <BurnUp title="Tasks done" forecast={data} />}
+            <ProgressStats {...data.project} />
+{data.history.length > 0 && <BurnUp forecast={data} />}
           </>
         );
       }}
@@ -102,11 +90,18 @@ function Details({ id }: { id: string }): VNode {
 }
 
 function Provisional(): VNode {
-  return <Banner tone="warn">Some work may not be counted yet, so these numbers and dates are provisional.</Banner>;
+  return <Banner tone="warn">{t("Some work may not be counted yet, so these numbers and dates are provisional.")}</Banner>;
+}
+
+function amountDone(project: Project): string {
+  const { done, total, unit } = project;
+  if (total) return t('{done, number} of {total} done', { done, total: formatAmount(total, unit) });
+  if (hasProgress(project)) return t('{amount} done so far', { amount: formatAmount(done, unit) });
+  return workHeadline([project]) ?? t('No progress reported yet');
 }
 
 function outlook({ forecast }: Project): string {
   return forecast.finish_p50
-    ? `Expected to finish on ${formatDate(forecast.finish_p50)}`
-    : (NO_FORECAST[forecast.code] ?? 'Too early for a forecast');
+    ? t('Expected to finish on {date}', { date: formatDate(forecast.finish_p50) })
+    : (NO_FORECAST[forecast.code] ?? t("Too early for a forecast"));
 }

@@ -1,8 +1,10 @@
+import { lazy } from '../shell/lazy';
 import type { VNode } from 'preact';
 import { selectedProject } from '../shell/selection';
 import { AllProjects } from './AllProjects';
-import { OneProject } from './OneProject';
 import './projects.css';
+
+const OneProject = lazy(async () => (await import('./OneProject')).OneProject);
 
 export function ProjectsPage(): VNode {
   const project = selectedProject();

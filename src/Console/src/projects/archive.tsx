@@ -1,10 +1,11 @@
+import { t } from '../i18n/messages';
 import type { VNode } from 'preact';
 import { request, type Schema } from '../api/client';
 import { canManage } from '../api/identity';
 import { type Query, useQuery } from '../api/useQuery';
 import { ProjectLink } from '../shell/links';
 import { ActionButton } from '../ui/Form';
-import { formatCount } from '../ui/format';
+import { sentences } from '../ui/format';
 
 function useArchive(): Query<Schema<'ArchivedProjects'>> {
   return useQuery('/api/v1/team/archived-projects', canManage('team') ? {} : null);
@@ -20,10 +21,9 @@ export function ArchiveProject({ id }: { id: string }): VNode | null {
     }).then(reload);
   return (
     <div class="row">
-      <ActionButton onClick={toggle}>{isArchived ? 'Restore project' : 'Archive project'}</ActionButton>
+      <ActionButton onClick={toggle}>{isArchived ? t("Restore project") : t("Archive project")}</ActionButton>
       <span class="muted">
-        {isArchived ? 'This project is archived.' : 'Hides it from the list of projects.'} Its hours and pay still
-        count.
+        {sentences(isArchived ? t("This project is archived.") : t("Hides it from the list of projects."), t("Its hours and pay still count."))}
       </span>
     </div>
   );
@@ -34,7 +34,7 @@ export function ArchivedProjects(): VNode | null {
   if (!projects?.length) return null;
   return (
     <details>
-      <summary>{formatCount(projects.length, 'archived project')}</summary>
+      <summary>{t('{n, plural, one {# archived project} other {# archived projects}}', { n: projects.length })}</summary>
       <ul class="stack">
         {projects.map(p => (
           <li key={p.project_id}>

@@ -1,6 +1,7 @@
-// What the list of projects and the page of one project have in common.
+// What the list of projects, the page of one project and the client's page have in common.
 import type { ComponentProps, VNode } from 'preact';
 import type { Schema } from '../api/client';
+import { t } from '../i18n/messages';
 import { Incomplete } from '../shell/Incomplete';
 import { formatDate, formatDateTime, formatNumber, formatPercent } from '../ui/format';
 import { Banner, type Tone } from '../ui/Messages';
@@ -10,50 +11,71 @@ export type Project = Schema<'ProjectProgress'>;
 export const REFRESH_MS = 30_000;
 
 export const STATUSES: Record<string, [label: string, tone: Tone]> = {
-  late: ['Late', 'bad'],
-  at_risk: ['At risk', 'warn'],
-  unknown: ['No forecast', 'neutral'],
-  on_track: ['On track', 'good'],
-  no_deadline: ['No deadline', 'neutral'],
-  finished: ['Finished', 'accent'],
-};
-
-/** Why a forecast has no date. */
-export const REASONS: Record<string, string> = {
-  no_total: 'Needs a plan',
-  too_little_history: 'Too little history',
-  no_progress: 'No recent progress',
+  late: [t('project::Late'), 'bad'],
+  at_risk: [t('At risk'), 'warn'],
+  unknown: [t('No forecast'), 'neutral'],
+  on_track: [t('On track'), 'good'],
+  no_deadline: [t('No deadline'), 'neutral'],
+  finished: [t('project::Finished'), 'accent'],
 };
 
 export const MEANINGS = {
-  status:
-    'The chance of meeting the deadline is below 50% if a project is late, and below 80% if it is at risk. ' +
-    'A project without progress for 14 days is also at risk.',
-  done: 'Tasks that are accepted or skipped. Submitted tasks are done too if the project has no reviews, or if its plan says so.',
-  left: "The total minus the tasks that are done. The total is the plan's, or else all tasks that the tool has created.",
-  waiting: 'Tasks that are submitted and have no verdict yet.',
-  pace: 'The mean number of tasks finished on a working day, over the last four weeks. Today and days off are left out.',
-  finish:
-    'The median of 500 simulations that draw days from the last four weeks. 80% of them finish within the range. ' +
-    'It assumes the same team and no further tasks, and skips the days off in the calendar.',
+  tasksDone: t('Tasks that are accepted or skipped. Submitted tasks are done too if the project has no reviews, or if ' + 'its plan says so.'),
+  objectsDone: t('An object is done when a person completes it, even if it is returned or deleted later. In Label ' + 'Studio, a whole annotation is one object.'),
+  left: t("The total minus what is done. The total is the plan's, or else all tasks that the tool has created."),
+  waiting: t('Tasks that are submitted and have no verdict yet.'),
+  pace: t('The mean number finished on a working day, over the last four weeks. Today and days off are left out.'),
+  finish: t('The median of 500 simulations that draw days from the last four weeks. 80% of them finish within the ' + 'range. It assumes the same team and the same total, and skips the days off in the calendar.'),
+  work: t('Since the project began.'),
 };
 
-export function formatPace(perDay: number | null | undefined): string {
-  return formatNumber(perDay, 1);
+/** Without tasks or a total, `done` is always 0 and says nothing. */
+export function hasProgress(project: Project): boolean {
+  return project.known_tasks > 0 || project.total !== null;
+}
+
+export function hasOnlyObjects(project: Project): boolean {
+  return project.known_tasks === 0 && !!project.work?.annotations_completed;
+}
+
+export function isBehind({ status }: Project): boolean {
+  return status === 'late' || status === 'at_risk';
+}
+
+/** "1 task" or "823 objects". */
+export function formatAmount(n: number, unit: string): string {
+  return unit === 'objects'
+    ? t('{n, plural, one {# object} other {# objects}}', { n })
+    : t('{n, plural, one {# task} other {# tasks}}', { n });
+}
+
+/** The headline for projects without tasks or a total, unless they have no work either. */
+export function workHeadline(projects: Project[]): string | undefined {
+  const objects = projects.reduce((sum, { work }) => sum + (work?.annotations_completed ?? 0), 0);
+  const hours = Math.round(projects.reduce((sum, { work }) => sum + (work?.active_time_s ?? 0), 0) / 360) / 10;
+  const amount = formatAmount(objects, 'objects');
+  if (!hours) return objects ? t('{amount} done so far', { amount }) : undefined;
+  return objects
+    ? t('{amount} in {hours, plural, one {# hour} other {# hours}} so far', { amount, hours })
+    : t('{hours, plural, one {# hour} other {# hours}} of work so far', { hours });
+}
+
+export function formatPace(pace: number | null | undefined): string {
+  return formatNumber(pace, 1);
 }
 
 /** A forecast is never certain. */
 export function formatChance(chance: number): string {
-  return chance < 0.01 ? 'under 1%' : chance > 0.99 ? 'over 99%' : formatPercent(chance);
+  return chance < 0.01 ? t('under 1%') : chance > 0.99 ? t('over 99%') : formatPercent(chance);
 }
 
 export function formatRange({ finish_p10: first, finish_p90: last }: Project['forecast']): string {
   if (first === last) return formatDate(first);
-  const isSameYear = first?.slice(0, 4) === last?.slice(0, 4);
-  return `${formatDate(first, isSameYear ? { year: undefined } : {})} – ${formatDate(last)}`;
+  return `${formatDate(first)} – ${formatDate(last)}`;
 }
 
 interface OutlookProps extends ComponentProps<typeof Banner> {
+  title: string;
   data: Schema<'ProjectOverview'> | Schema<'ProjectForecast'>;
 }
 
@@ -65,14 +87,14 @@ export function Outlook({ data, ...banner }: OutlookProps): VNode {
       {data.is_complete ? (
         <Banner {...banner} />
       ) : (
-        <Banner {...banner} tone="neutral" title={`Provisional · ${banner.title}`} />
+        <Banner {...banner} tone="neutral" title={t('Provisional · {title}', { title: banner.title })} />
       )}
       <Incomplete
-        title="Work may be missing, so counts and finish dates may be wrong"
+        title={t('Work may be missing, so counts and finish dates may be wrong')}
         reasons={data.incomplete_reasons}
       />
       {from && (
-        <Banner tone="warn">Work before {formatDateTime(from)} is missing, because its events have expired.</Banner>
+        <Banner tone="warn">{t('Work before {time} is missing, because its events have expired.', { time: formatDateTime(from) })}</Banner>
       )}
     </>
   );

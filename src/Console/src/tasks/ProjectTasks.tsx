@@ -1,3 +1,4 @@
+import { t } from '../i18n/messages';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { download, type Schema } from '../api/client';
@@ -6,10 +7,10 @@ import { PersonLink, TaskLink } from '../shell/links';
 import { currentUrl, navigate, param, setParams } from '../shell/location';
 import { selectedProject, timeZone } from '../shell/selection';
 import { Choice } from '../ui/Form';
-import { formatCode, formatNumber } from '../ui/format';
+import { formatNumber, sentences } from '../ui/format';
 import { Empty, Load } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
-import { StateBadge, timeColumns, waitingColumn } from './taskParts';
+import { StateBadge, stateLabel, timeColumns, waitingColumn } from './taskParts';
 
 type Task = Schema<'AnnotationTask'>;
 
@@ -34,31 +35,32 @@ function Tasks({ projectId }: { projectId: string }): VNode {
   const filter = search ? { search } : { state: selected };
   const list = useQuery(ROUTE, counts ? { path, query: { ...filter, limit: 200 } } : null);
 
+  const tasks = list.data?.tasks ?? [];
   const columns: Column<Task>[] = [
-    { label: 'Task', value: t => t.task_id, cell: t => <TaskLink projectId={projectId} id={t.task_id} /> },
-    { label: 'State', value: t => t.state, cell: t => <StateBadge state={t.state} /> },
+    { label: t("Task"), value: task => task.task_id, cell: task => <TaskLink projectId={projectId} id={task.task_id} /> },
+    { label: t("State"), isAnswer: true, value: task => task.state, cell: task => <StateBadge state={task.state} /> },
     {
-      label: 'Annotator',
-      definition: "Who first submitted the task. Before that, it is the task's assignee, or who started or skipped it.",
-      value: t => annotatorOf(t).name ?? annotatorOf(t).id,
-      cell: t => <PersonLink {...annotatorOf(t)} />,
+      label: t("Annotator"),
+      definition: t("Who first submitted the task. Before that, it is the task's assignee, or who started or skipped it."),
+      value: task => annotatorOf(task).name ?? annotatorOf(task).id,
+      cell: task => <PersonLink {...annotatorOf(task)} />,
     },
-    ...timeColumns<Task>(),
+    ...timeColumns(tasks),
     waitingColumn(),
   ];
   const label = (name: (typeof STATES)[number]): string =>
-    counts?.[name] == null ? formatCode(name) : `${formatCode(name)} ${formatNumber(counts[name])}`;
+    counts?.[name] == null ? stateLabel(name) : `${stateLabel(name)} ${formatNumber(counts[name])}`;
 
   return (
     <Load query={throughput}>
       {() => (
         <Table
-          title="Tasks"
-          subtitle="Longest in their state first"
+          title={t("Tasks")}
+          subtitle={t("Longest in their state first")}
           actions={
             <>
               <Choice
-                label="State"
+                label={t("State")}
                 options={STATES.map(name => [name, label(name)])}
                 value={search ? '' : selected}
                 onChange={state => setParams({ state, task_search: null })}
@@ -67,20 +69,19 @@ function Tasks({ projectId }: { projectId: string }): VNode {
             </>
           }
           columns={columns}
-          rows={list.data?.tasks ?? []}
+          rows={tasks} rowKey={task => task.task_id}
           pageSize={10}
           onDownload={() => download(ROUTE, { path, query: { ...filter, format: 'csv', bom: true } }, 'tasks.csv')}
           empty={
             <Load query={list}>
               {() => (
-                <Empty title={search ? 'No task id contains this text' : 'No tasks in this state'}>
-                  {search ? 'Try a shorter part of the id.' : 'Choose another state.'} A task appears when the
-                  annotation tool reports its state.
+                <Empty title={search ? t("No task id contains this text") : t("No tasks in this state")}>
+                  {sentences(search ? t("Try a shorter part of the id.") : t("Choose another state."), t("A task appears when the annotation tool reports its state."))}
                 </Empty>
               )}
             </Load>
           }
-          footer={list.data?.next_cursor && <p class="muted">There are more tasks. Search for one, or download all.</p>}
+          footer={list.data?.next_cursor && <p class="muted">{t("There are more tasks. Search for one, or download all.")}</p>}
         />
       )}
     </Load>
@@ -103,8 +104,8 @@ function SearchBox(): VNode {
   return (
     <input
       type="search"
-      aria-label="Search tasks"
-      placeholder="Search by id"
+      aria-label={t("Search tasks")}
+      placeholder={t("Search by id")}
       size={14}
       value={typed ?? search}
       onInput={event => setTyped(event.currentTarget.value)}

@@ -1,4 +1,6 @@
-import type { VNode } from 'preact';
+import { rich, t } from '../i18n/messages';
+import { apiText } from '../i18n/apiText';
+import type { ComponentChildren, VNode } from 'preact';
 import { ApiError, type Schema } from '../api/client';
 import { canSeeTeam, me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
@@ -6,7 +8,7 @@ import { PersonLink } from '../shell/links';
 import { pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import {
-  formatCode,
+  sentences,
   formatDate,
   formatDateTime,
   formatDuration,
@@ -18,7 +20,7 @@ import {
 import { Banner, Empty, Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
 import { type Column, Table } from '../ui/Table';
-import { ANNOTATING, REVIEWING, StateBadge, stateTone, timeColumns } from './taskParts';
+import { ANNOTATING, REVIEWING, StateBadge, stateLabel, stateTone, timeColumns } from './taskParts';
 
 type Person = [id: string | null, name: string | null];
 type Submission = Schema<'TaskSubmission'>;
@@ -32,12 +34,12 @@ export function TaskPage(): VNode {
   const isMissing = !input || (details.error instanceof ApiError && [403, 404].includes(details.error.status));
   const project = details.data && projectName(details.data);
   const parent = canSeeTeam()
-    ? { label: project ?? 'Projects', href: pageUrl('projects', { project: project_id }) }
-    : { label: 'My work', href: pageUrl('my-work') };
+    ? { label: project ?? t("Projects"), href: pageUrl('projects', { project: project_id }) }
+    : { label: t("My work"), href: pageUrl('my-work') };
   return (
-    <Page title={`Task ${task_id ?? ''}`} parent={parent} subtitle={!canSeeTeam() && project}>
+    <Page title={t('Task {id}', { id: task_id ?? '' })} parent={parent} subtitle={!canSeeTeam() && project}>
       {isMissing ? (
-        <Empty title="Task not found">{details.error?.message} Go back and choose a task from the list.</Empty>
+        <Empty title={t("Task not found")}>{sentences(details.error && apiText(details.error.message), t("Go back and choose a task from the list."))}</Empty>
       ) : (
         <Load query={details}>{data => <Task {...data} />}</Load>
       )}
@@ -46,24 +48,13 @@ export function TaskPage(): VNode {
 }
 
 function Task({ task, submissions, history, people }: Schema<'AnnotationTaskDetails'>): VNode {
-  const own = me.user_id ? ' Only your own part is shown.' : '';
+  const own = me.user_id && t("Only your own part is shown.");
   const comment = submissions.findLast(s => s.verdict === task.state && s.judged_at === task.since)?.comment;
-  const state = { to_do: 'To do, added', in_work: 'In work, started' }[task.state] ?? formatCode(task.state);
   return (
     <>
       <Banner
         tone={stateTone(task.state)}
-        title={
-          <>
-            {state} {formatLatest(task.since, task.since_time_unknown)}
-            {task.user_id && (
-              <>
-                {' by '}
-                <PersonLink id={task.user_id} name={task.user_name} />
-              </>
-            )}
-          </>
-        }
+title={headline(task)}
       >
         {comment && (
           <p>
@@ -72,69 +63,76 @@ function Task({ task, submissions, history, people }: Schema<'AnnotationTaskDeta
         )}
         {task.assignee && (
           <p>
-            Assigned to <PersonLink id={task.assignee} name={task.assignee_name} />
+            {rich('Assigned to <person></person>', { person: () => <PersonLink id={task.assignee} name={task.assignee_name} /> })}
           </p>
         )}
       </Banner>
       <Stats>
-        <Stat label="Annotating time" definition={ANNOTATING + own} value={formatDuration(task.annotating_s)} />
-        <Stat label="Reviewing time" definition={REVIEWING + own} value={formatDuration(task.reviewing_s)} />
+        {task.annotating_s > 0 && <Stat label={t("Annotating time")} definition={sentences(ANNOTATING, own)} value={formatDuration(task.annotating_s)} />}
+        {task.reviewing_s > 0 && <Stat label={t("Reviewing time")} definition={sentences(REVIEWING, own)} value={formatDuration(task.reviewing_s)} />}
         <Stat
-          label="Submissions"
-          definition={`How often the task was submitted.${own}`}
+          label={t('count::Submissions')}
+          definition={sentences(t("How often the task was submitted."), own)}
           value={formatNumber(submissions.length)}
         />
       </Stats>
       <Table
-        title="Submissions"
+        title={t("list::Submissions")}
         rows={submissions}
         columns={[
           timeColumn<Submission>(
-            'Submitted',
+            t("time::Submitted"),
             s => s.at,
             s => s.time_unknown,
           ),
-          ...personColumns<Submission>('Annotator', s => [s.user_id, s.user_name]),
-          { label: 'Verdict', value: s => s.verdict, cell: s => <StateBadge state={s.verdict ?? 'not_reviewed'} /> },
-          ...personColumns<Submission>('Reviewer', s => s.verdict && [s.judged_by, s.judged_by_name]),
+          ...personColumns<Submission>(t("Annotator"), s => [s.user_id, s.user_name]),
+          { label: t("Verdict"), isAnswer: true, value: s => s.verdict, cell: s => <StateBadge state={s.verdict ?? 'not_reviewed'} /> },
+          ...personColumns<Submission>(t("Reviewer"), s => s.verdict && [s.judged_by, s.judged_by_name]),
           timeColumn<Submission>(
-            'Reviewed',
+            t("time::Reviewed"),
             s => s.judged_at,
             s => s.judged_time_unknown,
           ),
-          { label: 'Comment', value: s => s.comment, wraps: true, isDownloadOnly: !submissions.some(s => s.comment) },
+          { label: t("Comment"), value: s => s.comment, wraps: true, isDownloadOnly: !submissions.some(s => s.comment) },
         ]}
         empty={
-          <Empty title="No submissions">They appear here when the task is submitted in the annotation tool.</Empty>
+          <Empty title={t("No submissions")}>{t("They appear here when the task is submitted in the annotation tool.")}</Empty>
         }
       />
       <div class="columns">
         <Table
-          title="History"
+          title={t("History")}
           rows={history}
           columns={[
             timeColumn<Change>(
-              'Time',
+              t("Time"),
               change => change.at,
               change => change.time_unknown,
             ),
-            { label: 'State', value: change => change.state, cell: change => <StateBadge state={change.state} /> },
-            ...personColumns<Change>('By', change => [change.user_id, change.user_name]),
+            { label: t("State"), isAnswer: true, value: change => change.state, cell: change => <StateBadge state={change.state} /> },
+            ...personColumns<Change>(t("By"), change => [change.user_id, change.user_name]),
           ]}
           empty={null}
         />
         <Table
-          title="Time by person"
+          title={t("Time by person")}
           rows={people}
           columns={[
-            ...personColumns<PersonTime>('Person', p => [p.user_id, p.user_name]),
-            ...timeColumns<PersonTime>(),
+            ...personColumns<PersonTime>(t("Person"), p => [p.user_id, p.user_name]),
+            ...timeColumns(people),
           ]}
-          empty={<Empty title="No time yet">Time appears about half a minute after the work. Reload the page.</Empty>}
+          empty={<Empty title={t("No time yet")}>{t("Time appears about half a minute after the work. Reload the page.")}</Empty>}
         />
       </div>
     </>
   );
+}
+
+function headline(task: Schema<'AnnotationTask'>): ComponentChildren {
+  const when = formatLatest(task.since, task.since_time_unknown);
+  const change = t('{state, select, to_do {To do, added} in_work {In work, started} other {{label}}} {when}', { state: task.state, label: stateLabel(task.state), when });
+  const person = (): VNode => <PersonLink id={task.user_id} name={task.user_name} />;
+  return task.user_id ? rich('{change} by <person></person>', { change, person }) : change;
 }
 
 function timeColumn<Row>(
@@ -153,10 +151,10 @@ function timeColumn<Row>(
 function personColumns<Row>(label: string, personOf: (row: Row) => Person | '' | null): Column<Row>[] {
   function cell(row: Row): VNode | string {
     const [id, name] = personOf(row) || [];
-    return id === null ? me.user_id ? 'Someone else' : 'Erased user' : <PersonLink id={id} name={name} />;
+    return id === null ? me.user_id ? t("Someone else") : t("Erased user") : <PersonLink id={id} name={name} />;
   }
   return [
     { label, value: row => personOf(row)?.[1] ?? personOf(row)?.[0], cell },
-    { label: `${label} id`, value: row => personOf(row)?.[0], isDownloadOnly: true },
+    { label: t('{label} id', { label }), value: row => personOf(row)?.[0], isDownloadOnly: true },
   ];
 }

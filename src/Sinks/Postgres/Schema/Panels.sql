@@ -518,7 +518,9 @@ LEFT JOIN control.names n ON n.tenant = r.tenant AND n.kind = 'user' AND n.id = 
 
 -- The expected finish of each project, as the API and the console show it. ForecastWorker stores it.
 CREATE VIEW panel_finish_forecasts WITH (security_barrier) AS
-SELECT f.*, coalesce(nullif(n.name, ''), f.project_id) AS name FROM (SELECT * FROM control.finish_forecasts WHERE {own}
+SELECT f.tenant, project_id, computed_at, status, total, done, due_date, per_day, code, finish_p10, finish_p50, finish_p90, on_time_chance,
+       coalesce(nullif(n.name, ''), f.project_id) AS name, coalesce(unit, 'tasks') AS unit
+FROM (SELECT * FROM control.finish_forecasts WHERE {own}
     AND (tenant, project_id) NOT IN (SELECT tenant, project_id FROM control.archived_projects)) AS f
 LEFT JOIN control.names n ON n.tenant = f.tenant AND n.kind = 'project' AND n.id = f.project_id;
 
