@@ -240,6 +240,7 @@ CREATE TABLE control.finish_forecasts (
     finish_p50 date,
     finish_p90 date,
     on_time_chance double precision,
+    unit text,
     PRIMARY KEY (tenant, project_id)
 );
 
@@ -539,13 +540,14 @@ CREATE TABLE control.places (
     PRIMARY KEY (consumer_group, topic_id, partition)
 ) WITH (fillfactor=50);
 
--- Each project's number of tasks and due date.
+-- Each project's number of tasks or objects, and its due date.
 CREATE TABLE control.plans (
     due_date date,
     total_tasks integer,
     tenant text COLLATE "C" NOT NULL,
     project_id text COLLATE "C" NOT NULL,
     done_when text,
+    total_objects integer,
     PRIMARY KEY (tenant, project_id)
 );
 
