@@ -554,6 +554,7 @@ export interface components {
             user_id?: null | string;
             user_name?: null | string;
             tool?: null | string;
+            measure?: null | string;
             question?: null | string;
             since: string;
             task_ids: string[];
@@ -1490,6 +1491,7 @@ export interface components {
             total_tasks?: null | number;
             due_date?: null | string;
             done_when?: null | string;
+            total_objects?: null | number;
         };
         ProcessorStatus: {
             name: string;
@@ -1555,6 +1557,7 @@ export interface components {
             project_name: null | string;
             status: string;
             plan: components["schemas"]["Plan"];
+            unit: string;
             done_when: string;
             known_tasks: number;
             total: null | number;
@@ -1563,6 +1566,7 @@ export interface components {
             waiting_for_review: null | number;
             pace: null | components["schemas"]["Pace"];
             forecast: components["schemas"]["Forecast"];
+            work?: null | components["schemas"]["ProjectWork"];
         };
         ProjectThroughput: {
             project_id: string;
@@ -1571,6 +1575,11 @@ export interface components {
             series: components["schemas"]["ThroughputBucket"][];
             tasks_complete_from: null | string;
             tasks_complete_to: null | string;
+        };
+        ProjectWork: {
+            annotations_completed: number;
+            active_time_s: null | number;
+            annotations_per_hour: null | number;
         };
         PythonState: {
             status: components["schemas"]["PythonStatus"];
