@@ -46,7 +46,10 @@ test('a team lead sees who needs help, what is stuck and what fails, and follows
   await expect(rows.locator('.badge')).toHaveText(['Failing tool', 'May need help', 'Stuck tasks']);
   await expect(rows.nth(0)).toContainText(`Most frequent error: “${MARKUP}”`);
   await expect(rows.nth(0)).toContainText('streets · editor has reported 25 errors');
-  await expect(rows.nth(0).getByRole('link', { name: 'See the tool' })).toHaveAttribute('href', /\/tools\?.*tool=editor/);
+  await expect(rows.nth(0).getByRole('link', { name: 'See the tool' })).toHaveAttribute(
+    'href',
+    /\/tools\?.*tool=editor/,
+  );
   await expect(rows.nth(1)).toContainText(items[1].text);
   const { rate_low, rate_high } = items[1].evidence;
   await expect(rows.nth(1)).toContainText(

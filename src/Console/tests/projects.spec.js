@@ -2,18 +2,18 @@ import {
   adminKey,
   api,
   button,
-  expectRows,
-  sendFile,
   createKey,
   createTenant,
   downloadedText,
   expect,
   expectAccessible,
+  expectRows,
   loaded,
   MARKUP,
   number,
   open,
   readTable,
+  sendFile,
   stat,
   test,
 } from './support.js';
@@ -152,7 +152,9 @@ test('a team with only spreadsheets sees its objects and hours, and plans in obj
 
   await open(page, await createKey('reader', { tenant }), `projects?${inZone}`);
   await expect(answer).toHaveText('120 objects in 20 hours so far');
-  expect(await readTable(page, 'Progress')).toEqual([{ Project: 'barns', Objects: '120', 'Objects per hour': '6.0', Hours: '20.0' }]);
+  expect(await readTable(page, 'Progress')).toEqual([
+    { Project: 'barns', Objects: '120', 'Objects per hour': '6.0', Hours: '20.0' },
+  ]);
   await page.getByRole('link', { name: 'barns' }).click();
   await expect(main).toContainText('That is 6.0 objects per hour.');
   await expect(allClear).toBeVisible();

@@ -1,10 +1,10 @@
-import { t } from '../i18n/messages';
-import { ProgressStats } from '../projects/ProgressStats';
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
 import { useQuery } from '../api/useQuery';
+import { t } from '../i18n/messages';
 import { BurnUp } from '../projects/BurnUp';
-import { formatAmount, workHeadline, hasProgress, type Project, REFRESH_MS, STATUSES } from '../projects/progress';
+import { ProgressStats } from '../projects/ProgressStats';
+import { formatAmount, hasProgress, type Project, REFRESH_MS, STATUSES, workHeadline } from '../projects/progress';
 import { pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import { timeZone } from '../shell/selection';
@@ -13,9 +13,9 @@ import { Badge, Banner, Empty, Load } from '../ui/Messages';
 import { Progress } from '../ui/Stat';
 
 const NO_FORECAST: Record<string, string> = {
-  nothing_left: t("All work is done"),
-  no_total: t("No forecast until the team sets a total"),
-  no_progress: t("No recent progress"),
+  nothing_left: t('All work is done'),
+  no_total: t('No forecast until the team sets a total'),
+  no_progress: t('No recent progress'),
 };
 
 /** A client's only page. Unlike Projects, it shows no people and gives no advice that only the team can follow. */
@@ -23,9 +23,9 @@ export function ClientPage(): VNode {
   const overview = useQuery('/api/v1/stats/projects', { query: { tz: timeZone() } }, REFRESH_MS);
   const projects = overview.data?.projects ?? [];
   const shown = projects.length === 1 ? projects[0] : projects.find(project => project.project_id === param('project'));
-  const parent = { label: t("All projects"), href: pageUrl('progress', { project: null }) };
+  const parent = { label: t('All projects'), href: pageUrl('progress', { project: null }) };
   return (
-    <Page title={shown ? projectName(shown) : t("Progress")} parent={shown && projects.length > 1 ? parent : undefined}>
+    <Page title={shown ? projectName(shown) : t('Progress')} parent={shown && projects.length > 1 ? parent : undefined}>
       <Load query={overview}>{data => (shown ? <Details id={shown.project_id} /> : <Overview {...data} />)}</Load>
     </Page>
   );
@@ -33,7 +33,7 @@ export function ClientPage(): VNode {
 
 function Overview({ projects, is_complete }: Schema<'ProjectOverview'>): VNode {
   if (projects.length === 0)
-    return <Empty title={t("No current projects")}>{t("Ask the team which projects are shared with you.")}</Empty>;
+    return <Empty title={t('No current projects')}>{t('Ask the team which projects are shared with you.')}</Empty>;
   return (
     <>
       {!is_complete && <Provisional />}
@@ -49,10 +49,15 @@ function Overview({ projects, is_complete }: Schema<'ProjectOverview'>): VNode {
                 <Badge tone={is_complete ? STATUSES[status]?.[1] : 'neutral'}>{STATUSES[status]?.[0]}</Badge>
               </div>
               <p class="row">
-{!!total && <Progress value={done / total} label={t('Progress of {project}', { project: projectName(project) })} />}
-{amountDone(project)}
-</p>
-<p class="muted">
+                {!!total && (
+                  <Progress
+                    value={done / total}
+                    label={t('Progress of {project}', { project: projectName(project) })}
+                  />
+                )}
+                {amountDone(project)}
+              </p>
+              <p class="muted">
                 {outlook(project)}
                 {plan.due_date && ` · ${t('Deadline {date}', { date: formatDate(plan.due_date) })}`}
               </p>
@@ -71,17 +76,21 @@ function Details({ id }: { id: string }): VNode {
     <Load query={query}>
       {data => {
         const { status, plan } = data.project;
-const deadline = t('The deadline is {due}.', { due: formatDate(plan.due_date) });
+        const deadline = t('The deadline is {due}.', { due: formatDate(plan.due_date) });
         const [label, tone] = STATUSES[status] ?? [status, 'neutral'];
         return (
           <>
-            <Banner tone={data.is_complete ? tone : 'neutral'} title={hasProgress(data.project) ? outlook(data.project) : amountDone(data.project)}>
-{!hasProgress(data.project) && <p>{outlook(data.project)}</p>}
-{plan.due_date && (status === 'unknown' ? deadline : t('{title}. {detail}', { title: label, detail: deadline }))}
-</Banner>
+            <Banner
+              tone={data.is_complete ? tone : 'neutral'}
+              title={hasProgress(data.project) ? outlook(data.project) : amountDone(data.project)}
+            >
+              {!hasProgress(data.project) && <p>{outlook(data.project)}</p>}
+              {plan.due_date &&
+                (status === 'unknown' ? deadline : t('{title}. {detail}', { title: label, detail: deadline }))}
+            </Banner>
             {!data.is_complete && <Provisional />}
             <ProgressStats {...data.project} />
-{data.history.length > 0 && <BurnUp forecast={data} />}
+            {data.history.length > 0 && <BurnUp forecast={data} />}
           </>
         );
       }}
@@ -90,7 +99,9 @@ const deadline = t('The deadline is {due}.', { due: formatDate(plan.due_date) })
 }
 
 function Provisional(): VNode {
-  return <Banner tone="warn">{t("Some work may not be counted yet, so these numbers and dates are provisional.")}</Banner>;
+  return (
+    <Banner tone="warn">{t('Some work may not be counted yet, so these numbers and dates are provisional.')}</Banner>
+  );
 }
 
 function amountDone(project: Project): string {
@@ -103,5 +114,5 @@ function amountDone(project: Project): string {
 function outlook({ forecast }: Project): string {
   return forecast.finish_p50
     ? t('Expected to finish on {date}', { date: formatDate(forecast.finish_p50) })
-    : (NO_FORECAST[forecast.code] ?? t("Too early for a forecast"));
+    : (NO_FORECAST[forecast.code] ?? t('Too early for a forecast'));
 }

@@ -1,10 +1,10 @@
-import { t } from '../i18n/messages';
-import { lazy } from '../shell/lazy';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Schema } from '../api/client';
 import { useQuery } from '../api/useQuery';
+import { t } from '../i18n/messages';
 import { Incomplete } from '../shell/Incomplete';
+import { lazy } from '../shell/lazy';
 import { selectedProject, timeZone } from '../shell/selection';
 import { Icon } from '../ui/Icon';
 import { Load } from '../ui/Messages';
@@ -41,10 +41,10 @@ export function Attention({ isBehind }: AttentionProps): VNode {
 }
 
 function warningOf({ checks_paused, items }: Schema<'AttentionList'>, isBehind: boolean): string {
-  if (checks_paused) return t("Most “Needs attention” checks are paused until all work is counted");
+  if (checks_paused) return t('Most “Needs attention” checks are paused until all work is counted');
   return items.length > 0 || isBehind
-    ? t("“Needs attention” may be incomplete")
-    : t("Nothing needs attention so far, but the data may be incomplete");
+    ? t('“Needs attention” may be incomplete')
+    : t('Nothing needs attention so far, but the data may be incomplete');
 }
 
 function AllClear({ projects, people }: Schema<'AttentionList'>): VNode {

@@ -44,7 +44,12 @@ function Finding(item: Item): VNode {
       </div>
       <div>
         <p class="strong">
-          {projectId && !selectedProject() && (<><ProjectLink id={projectId} name={item.project_name} />{' · '}</>)}
+          {projectId && !selectedProject() && (
+            <>
+              <ProjectLink id={projectId} name={item.project_name} />
+              {' · '}
+            </>
+          )}
           {kind?.text(evidence, item) || item.text}
         </p>
         <p class="muted">{kind?.detail?.(evidence, item)}</p>

@@ -35,74 +35,141 @@ function rates(e: Evidence, item: Item): Record<string, string | number> {
 function verdicts(e: Evidence): Record<string, string> {
   const format = (prefix: string): string =>
     t('{accepted, number} of {judged, number} (likely {low} to {high})', {
-      accepted: e(`${prefix}accepted`), judged: e(`${prefix}judged`), low: formatPercent(e(`${prefix}rate_low`)), high: formatPercent(e(`${prefix}rate_high`)),
+      accepted: e(`${prefix}accepted`),
+      judged: e(`${prefix}judged`),
+      low: formatPercent(e(`${prefix}rate_low`)),
+      high: formatPercent(e(`${prefix}rate_high`)),
     });
   return { own: format(''), baseline: format('baseline_') };
 }
 
 function scores(e: Evidence, item: Item): Record<string, string | number> {
-  return { name: nameOf(item), score: formatPercent(e('score')), baseline: formatPercent(e('baseline_score')), tasks: e('tasks'), question: item.question ?? '' };
+  return {
+    name: nameOf(item),
+    score: formatPercent(e('score')),
+    baseline: formatPercent(e('baseline_score')),
+    tasks: e('tasks'),
+    question: item.question ?? '',
+  };
 }
 
 export const KINDS: Record<string, Kind> = {
   silent_source: {
     label: t('Silent source'),
     tone: 'bad',
-    text: (_, item) => item.tool
-      ? t('No events have arrived from {tool} since {day}.', { tool: item.tool, day: dayOf(item) })
-      : t('No events have arrived since {day}.', { day: dayOf(item) }),
-    detail: e => t('A working day usually has {events} events, from {people, plural, one {# person} other {# people}}.', { events: formatNumber(e('usual_events_per_day')), people: e('people') }),
+    text: (_, item) =>
+      item.tool
+        ? t('No events have arrived from {tool} since {day}.', { tool: item.tool, day: dayOf(item) })
+        : t('No events have arrived since {day}.', { day: dayOf(item) }),
+    detail: e =>
+      t('A working day usually has {events} events, from {people, plural, one {# person} other {# people}}.', {
+        events: formatNumber(e('usual_events_per_day')),
+        people: e('people'),
+      }),
   },
   failing_tool: {
     label: t('Failing tool'),
     tone: 'bad',
-    text: (e, item) => item.measure && sentences(
-      t('{tool} has reported {count, number} {measure, select, errors {errors} other {failed actions}} since {day}.', { tool: toolOf(item), count: e('count'), measure: item.measure, day: dayOf(item) }),
-      'usual_count' in item.evidence && t('It normally reports {usual, plural, =0 {none} other {about #}}.', { usual: e('usual_count') }),
-    ),
-    detail: (e, { error_message: message }) => sentences(
-      t('It affected {people, plural, one {# person} other {# people}}.', { people: e('people') }),
-      message && t('Most frequent error: “{message}”', { message }),
-    ),
+    text: (e, item) =>
+      item.measure &&
+      sentences(
+        t(
+          '{tool} has reported {count, number} {measure, select, errors {errors} other {failed actions}} since {day}.',
+          { tool: toolOf(item), count: e('count'), measure: item.measure, day: dayOf(item) },
+        ),
+        'usual_count' in item.evidence &&
+          t('It normally reports {usual, plural, =0 {none} other {about #}}.', { usual: e('usual_count') }),
+      ),
+    detail: (e, { error_message: message }) =>
+      sentences(
+        t('It affected {people, plural, one {# person} other {# people}}.', { people: e('people') }),
+        message && t('Most frequent error: “{message}”', { message }),
+      ),
   },
   slow_tool: {
     label: t('Slow tool'),
     tone: 'warn',
-    text: (e, item) => item.measure &&
-      t('{tool} has {rank, select, p50 {typically} other {often}} taken {duration} to ' + '{measure, select, load {load} save {save} other {switch frames}} since {day}, against {usual} ' + 'normally.', {
-        tool: toolOf(item), rank: `p${e('percentile')}`, duration: formatDuration(e('duration_ms') / 1000), measure: item.measure, day: dayOf(item), usual: formatDuration(e('usual_duration_ms') / 1000),
-      }),
-    detail: e => t('{rank, select, p50 {Median} other {90th percentile}} of {count, number} measurements, from ' + '{people, plural, one {# person} other {# people}}.', { rank: `p${e('percentile')}`, count: e('measurements'), people: e('people') }),
+    text: (e, item) =>
+      item.measure &&
+      t(
+        '{tool} has {rank, select, p50 {typically} other {often}} taken {duration} to ' +
+          '{measure, select, load {load} save {save} other {switch frames}} since {day}, against {usual} ' +
+          'normally.',
+        {
+          tool: toolOf(item),
+          rank: `p${e('percentile')}`,
+          duration: formatDuration(e('duration_ms') / 1000),
+          measure: item.measure,
+          day: dayOf(item),
+          usual: formatDuration(e('usual_duration_ms') / 1000),
+        },
+      ),
+    detail: e =>
+      t(
+        '{rank, select, p50 {Median} other {90th percentile}} of {count, number} measurements, from ' +
+          '{people, plural, one {# person} other {# people}}.',
+        { rank: `p${e('percentile')}`, count: e('measurements'), people: e('people') },
+      ),
   },
   review_backlog: {
     label: t('Review backlog'),
     tone: 'warn',
-    text: e => t('{count, plural, one {# task has waited {wait} for review} ' + 'other {# tasks have waited more than 3 days for review, the oldest for {wait}}}.', { count: e('waiting_over_3_days'), wait: formatDuration(e('longest_wait_s')) }),
-    detail: e => t('Waiting in all: {waiting, number}. Reviewed in the last 14 days: {reviewed, number}.', { waiting: e('waiting'), reviewed: e('reviewed_in_14_days') }),
+    text: e =>
+      t(
+        '{count, plural, one {# task has waited {wait} for review} ' +
+          'other {# tasks have waited more than 3 days for review, the oldest for {wait}}}.',
+        { count: e('waiting_over_3_days'), wait: formatDuration(e('longest_wait_s')) },
+      ),
+    detail: e =>
+      t('Waiting in all: {waiting, number}. Reviewed in the last 14 days: {reviewed, number}.', {
+        waiting: e('waiting'),
+        reviewed: e('reviewed_in_14_days'),
+      }),
   },
   acceptance_drop: {
     ...HELP,
-    text: (e, item) => e('days') > 0 && t("{name}'s acceptance rate fell from {baseline} to {rate} in the last {days, number} days.", rates(e, item)),
+    text: (e, item) =>
+      e('days') > 0 &&
+      t("{name}'s acceptance rate fell from {baseline} to {rate} in the last {days, number} days.", rates(e, item)),
     detail: e => t('Accepted: {own}. Before: {baseline}.', verdicts(e)),
   },
   low_acceptance: {
     ...HELP,
-    text: (e, item) => t("{name}'s acceptance rate was {rate} in the last 14 days, against {baseline} for the others.", rates(e, item)),
+    text: (e, item) =>
+      t("{name}'s acceptance rate was {rate} in the last 14 days, against {baseline} for the others.", rates(e, item)),
     detail: e => t('Accepted: {own}. The others: {baseline}.', verdicts(e)),
   },
   low_accuracy: {
     ...HELP,
-    text: (e, item) => t("{name}'s accuracy on gold is {score} on {tasks, number} tasks, against {baseline} for the others " + "(question “{question}”).", scores(e, item)),
+    text: (e, item) =>
+      t(
+        "{name}'s accuracy on gold is {score} on {tasks, number} tasks, against {baseline} for the others " +
+          '(question “{question}”).',
+        scores(e, item),
+      ),
   },
   low_agreement: {
     ...HELP,
-    text: (e, item) => t("{name}'s agreement is {score} on {tasks, number} tasks, against {baseline} for the others (question " + "“{question}”).", scores(e, item)),
+    text: (e, item) =>
+      t(
+        "{name}'s agreement is {score} on {tasks, number} tasks, against {baseline} for the others (question " +
+          '“{question}”).',
+        scores(e, item),
+      ),
   },
   stuck_tasks: {
     label: t('Stuck tasks'),
     tone: 'warn',
-    text: e => t('Nobody has touched {count, plural, one {# started task} other {# started tasks}} for more than 7 days.', { count: e('in_work') + e('returned') }),
-    detail: e => t('{inWork, number} in work and {returned, number} returned. Longest wait: {wait}.', { inWork: e('in_work'), returned: e('returned'), wait: formatDuration(e('longest_wait_s')) }),
+    text: e =>
+      t('Nobody has touched {count, plural, one {# started task} other {# started tasks}} for more than 7 days.', {
+        count: e('in_work') + e('returned'),
+      }),
+    detail: e =>
+      t('{inWork, number} in work and {returned, number} returned. Longest wait: {wait}.', {
+        inWork: e('in_work'),
+        returned: e('returned'),
+        wait: formatDuration(e('longest_wait_s')),
+      }),
   },
   unusual_day: {
     label: t('Unusual day'),
@@ -111,9 +178,22 @@ export const KINDS: Record<string, Kind> = {
       if (!item.measure) return null;
       const values = { day: dayOf(item), measure: item.measure, count: e('count'), usual: e('usual_count') };
       return values.count < values.usual
-        ? t('{day} was unusually quiet: {measure, select, objects {completed objects} other {submitted tasks}} ' + 'fell to {count, number} from about {usual, number}.', values)
-        : t('{day} was unusually busy: {measure, select, objects {completed objects} other {submitted tasks}} rose ' + 'to {count, number} from about {usual, number}.', values);
+        ? t(
+            '{day} was unusually quiet: {measure, select, objects {completed objects} other {submitted tasks}} ' +
+              'fell to {count, number} from about {usual, number}.',
+            values,
+          )
+        : t(
+            '{day} was unusually busy: {measure, select, objects {completed objects} other {submitted tasks}} rose ' +
+              'to {count, number} from about {usual, number}.',
+            values,
+          );
     },
-    detail: e => t('{people, plural, one {# person} other {# people}} worked that day. Compared with {days, number} ' + 'working days.', { people: e('people'), days: e('days_compared') }),
+    detail: e =>
+      t(
+        '{people, plural, one {# person} other {# people}} worked that day. Compared with {days, number} ' +
+          'working days.',
+        { people: e('people'), days: e('days_compared') },
+      ),
   },
 };

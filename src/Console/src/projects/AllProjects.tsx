@@ -1,22 +1,31 @@
-import { rich, t } from '../i18n/messages';
-import { lazy } from '../shell/lazy';
-import { columns } from './columns';
-import { usePlanEditor } from './usePlanEditor';
-import { hasOnlyObjects, hasProgress, isBehind, Outlook, type Project, REFRESH_MS, STATUSES, workHeadline } from './progress';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { Schema } from '../api/client';
 import { can } from '../api/identity';
 import { useQuery } from '../api/useQuery';
 import { Attention } from '../attention/Attention';
+import { rich, t } from '../i18n/messages';
 import { ProjectFilter, TimeZoneFilter } from '../shell/Filters';
 import { Incomplete } from '../shell/Incomplete';
+import { lazy } from '../shell/lazy';
 import { pageUrl } from '../shell/location';
 import { Page } from '../shell/Page';
 import { timeZone } from '../shell/selection';
 import { Empty, Load } from '../ui/Messages';
 import { Table } from '../ui/Table';
 import { ArchivedProjects } from './archive';
+import { columns } from './columns';
+import {
+  hasOnlyObjects,
+  hasProgress,
+  isBehind,
+  Outlook,
+  type Project,
+  REFRESH_MS,
+  STATUSES,
+  workHeadline,
+} from './progress';
+import { usePlanEditor } from './usePlanEditor';
 
 const BurnUp = lazy(async () => (await import('./BurnUp')).BurnUp);
 
@@ -30,21 +39,26 @@ export function AllProjects(): VNode {
     </>
   );
   return (
-    <Page title={t("Projects")} controls={controls}>
+    <Page title={t('Projects')} controls={controls}>
       <Load query={overview}>
         {data =>
           data.projects.length === 0 ? (
             <>
-              <Incomplete title={t("Projects may be missing")} reasons={data.incomplete_reasons} />
-              <Empty title={t("No projects yet")}>
-                {rich('Projects appear with their first event. <link>Connect a tool or import a file</link> to get started.', { link: text => <a href={pageUrl('sources')}>{text}</a> })}</Empty>
+              <Incomplete title={t('Projects may be missing')} reasons={data.incomplete_reasons} />
+              <Empty title={t('No projects yet')}>
+                {rich(
+                  'Projects appear with their first event. <link>Connect a tool or import a file</link> to get started.',
+                  { link: text => <a href={pageUrl('sources')}>{text}</a> },
+                )}
+              </Empty>
             </>
           ) : (
             <>
               <Summary {...data} />
               <Table
-                title={t("Progress")}
-                columns={columns(data.projects, data.today, editor)} rowKey={project => project.project_id}
+                title={t('Progress')}
+                columns={columns(data.projects, data.today, editor)}
+                rowKey={project => project.project_id}
                 rows={data.projects}
                 pageSize={10}
                 empty=""
@@ -56,7 +70,7 @@ export function AllProjects(): VNode {
         }
       </Load>
       <ArchivedProjects />
-{editor.dialog}
+      {editor.dialog}
     </Page>
   );
 }
@@ -75,11 +89,26 @@ function Summary(data: Schema<'ProjectOverview'>): VNode {
   const status = projects[0]?.status ?? '';
   const values = { n: projects.filter(p => p.status === status).length, all: projects.length };
   const titles: Record<string, string> = {
-    late: t('{n, number} of {all, plural, one {# project} other {# projects}} {n, plural, one {is} other {are}} late', values),
-    at_risk: t('{n, number} of {all, plural, one {# project} other {# projects}} {n, plural, one {is} other {are}} at risk', values),
-    unknown: t('{n, number} of {all, plural, one {# project} other {# projects}} {n, plural, one {is} other {are}} ' + 'without a forecast', values),
-    on_track: t('{n, number} of {all, plural, one {# project} other {# projects}} {n, plural, one {is} other {are}} on track', values),
-    no_deadline: can('analyses') ? t('Set a deadline to see whether a project is on time') : t('No current project has a deadline'),
+    late: t(
+      '{n, number} of {all, plural, one {# project} other {# projects}} {n, plural, one {is} other {are}} late',
+      values,
+    ),
+    at_risk: t(
+      '{n, number} of {all, plural, one {# project} other {# projects}} {n, plural, one {is} other {are}} at risk',
+      values,
+    ),
+    unknown: t(
+      '{n, number} of {all, plural, one {# project} other {# projects}} {n, plural, one {is} other {are}} ' +
+        'without a forecast',
+      values,
+    ),
+    on_track: t(
+      '{n, number} of {all, plural, one {# project} other {# projects}} {n, plural, one {is} other {are}} on track',
+      values,
+    ),
+    no_deadline: can('analyses')
+      ? t('Set a deadline to see whether a project is on time')
+      : t('No current project has a deadline'),
     finished: t('All projects are finished'),
   };
   const others = Object.entries({
@@ -111,7 +140,5 @@ function MostUrgent({ projects }: { projects: Project[] }): VNode | null {
   useEffect(() => {
     if (forecast.data || forecast.error) forecast.reload();
   }, [projects]);
-  return project ? (
-    <Load query={forecast}>{data => <BurnUp namesProject forecast={data} />}</Load>
-  ) : null;
+  return project ? <Load query={forecast}>{data => <BurnUp namesProject forecast={data} />}</Load> : null;
 }

@@ -1,21 +1,21 @@
-import { t } from '../i18n/messages';
-import { lazy } from '../shell/lazy';
-import { answer } from './answer';
-import { ProgressStats } from './ProgressStats';
-import { usePlanEditor } from './usePlanEditor';
-import { hasProgress, isBehind, Outlook, REFRESH_MS, STATUSES } from './progress';
 import type { VNode } from 'preact';
 import { me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
 import { Attention } from '../attention/Attention';
+import { t } from '../i18n/messages';
 import { PeriodFilter, ProjectFilter, TimeZoneFilter } from '../shell/Filters';
+import { lazy } from '../shell/lazy';
 import { pageUrl } from '../shell/location';
 import { Page } from '../shell/Page';
 import { timeZone } from '../shell/selection';
 import { projectName } from '../ui/format';
 import { Load } from '../ui/Messages';
+import { answer } from './answer';
 import { ArchiveProject } from './archive';
 import { BurnUp } from './BurnUp';
+import { ProgressStats } from './ProgressStats';
+import { hasProgress, isBehind, Outlook, REFRESH_MS, STATUSES } from './progress';
+import { usePlanEditor } from './usePlanEditor';
 
 const Efficiency = lazy(async () => (await import('../efficiency/Efficiency')).Efficiency);
 const ProjectTasks = lazy(async () => (await import('../tasks/ProjectTasks')).ProjectTasks);
@@ -26,16 +26,18 @@ export function OneProject({ id }: { id: string }): VNode {
   const editor = usePlanEditor(forecast.reload);
   const controls = (
     <>
-      <a class="button" href={pageUrl('quality')}>{t("Label quality")}</a>
+      <a class="button" href={pageUrl('quality')}>
+        {t('Label quality')}
+      </a>
       <ProjectFilter />
-<PeriodFilter />
+      <PeriodFilter />
       <TimeZoneFilter />
     </>
   );
   return (
     <Page
-      title={forecast.data ? projectName(forecast.data.project) : forecast.error ? id : t("Project")}
-      parent={me.project_id ? undefined : { label: t("All projects"), href: pageUrl('projects', { project: null }) }}
+      title={forecast.data ? projectName(forecast.data.project) : forecast.error ? id : t('Project')}
+      parent={me.project_id ? undefined : { label: t('All projects'), href: pageUrl('projects', { project: null }) }}
       controls={controls}
     >
       <Load query={forecast}>
@@ -59,10 +61,10 @@ export function OneProject({ id }: { id: string }): VNode {
           );
         }}
       </Load>
-<Efficiency />
+      <Efficiency />
       {!!forecast.data?.project.known_tasks && <ProjectTasks />}
       <ArchiveProject id={id} />
-{editor.dialog}
+      {editor.dialog}
     </Page>
   );
 }

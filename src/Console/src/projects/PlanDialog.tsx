@@ -32,7 +32,11 @@ export function PlanDialog({ project, onChange, onClose }: PlanDialogProps): VNo
   async function save({ total, due, done = plan.done_when ?? '' }: Record<string, string>): Promise<void> {
     const path = { project_id };
     const count = total ? Number(total) : undefined;
-    const body = { ...(inObjects ? { total_objects: count } : { total_tasks: count }), due_date: due || null, done_when: done || null };
+    const body = {
+      ...(inObjects ? { total_objects: count } : { total_tasks: count }),
+      due_date: due || null,
+      done_when: done || null,
+    };
     await (total || due || done ? request('put', ROUTE, { path, body }) : request('delete', ROUTE, { path }));
     onClose();
     onChange();
@@ -49,9 +53,18 @@ export function PlanDialog({ project, onChange, onClose }: PlanDialogProps): VNo
         </Field>
         <Field
           label={inObjects ? t('Total objects') : t('Total tasks')}
-          hint={sentences(t('Include those that are done.'), reported !== undefined && t('The project has {amount} so far.', { amount: formatAmount(reported, unit) }))}
+          hint={sentences(
+            t('Include those that are done.'),
+            reported !== undefined && t('The project has {amount} so far.', { amount: formatAmount(reported, unit) }),
+          )}
         >
-          <input name="total" type="number" min={1} max={1e9} defaultValue={plan.total_tasks ?? plan.total_objects ?? ''} />
+          <input
+            name="total"
+            type="number"
+            min={1}
+            max={1e9}
+            defaultValue={plan.total_tasks ?? plan.total_objects ?? ''}
+          />
         </Field>
         <Field label={t('Deadline')}>
           <input name="due" type="date" min="2000-01-01" max="2999-12-31" defaultValue={plan.due_date ?? ''} />

@@ -16,26 +16,58 @@ export function ProgressStats(project: Project): VNode | null {
       {inObjects ? (
         <Stat label={t('Objects done')} definition={MEANINGS.objectsDone} value={formatNumber(done)} />
       ) : (
-        <Stat label={t('progress::Done')} definition={MEANINGS.tasksDone} value={formatNumber(done)}
-          note={done_when === 'accepted' ? t('Accepted or skipped') : t('Submitted or skipped')} />
+        <Stat
+          label={t('progress::Done')}
+          definition={MEANINGS.tasksDone}
+          value={formatNumber(done)}
+          note={done_when === 'accepted' ? t('Accepted or skipped') : t('Submitted or skipped')}
+        />
       )}
       {total !== null && (
-        <Stat label={t('Left')} definition={MEANINGS.left} value={formatNumber(left)}
-          note={inObjects || plan.total_tasks ? t('Of {total, number} planned', { total }) : t('Of {total, number} created so far', { total })} />
+        <Stat
+          label={t('Left')}
+          definition={MEANINGS.left}
+          value={formatNumber(left)}
+          note={
+            inObjects || plan.total_tasks
+              ? t('Of {total, number} planned', { total })
+              : t('Of {total, number} created so far', { total })
+          }
+        />
       )}
       {isTeam && !inObjects && waiting_for_review !== null && (
         <Stat label={t('Waiting for review')} definition={MEANINGS.waiting} value={formatNumber(waiting_for_review)} />
       )}
       {pace && (
-        <Stat label={inObjects ? t('Objects per day') : t('Tasks per day')} definition={MEANINGS.pace} value={formatPace(pace.per_day)}
-          note={isTeam && pace.needed_per_day !== null && t('The deadline needs {pace}', { pace: formatPace(pace.needed_per_day) })} />
+        <Stat
+          label={inObjects ? t('Objects per day') : t('Tasks per day')}
+          definition={MEANINGS.pace}
+          value={formatPace(pace.per_day)}
+          note={
+            isTeam &&
+            pace.needed_per_day !== null &&
+            t('The deadline needs {pace}', { pace: formatPace(pace.needed_per_day) })
+          }
+        />
       )}
       {forecast.finish_p50 && (
-        <Stat label={t('Expected finish')} definition={MEANINGS.finish} value={formatDate(forecast.finish_p50)} note={t('Likely {range}', { range: formatRange(forecast) })} />
+        <Stat
+          label={t('Expected finish')}
+          definition={MEANINGS.finish}
+          value={formatDate(forecast.finish_p50)}
+          note={t('Likely {range}', { range: formatRange(forecast) })}
+        />
       )}
       {!!work?.active_time_s && (
-        <Stat label={t('Hours so far')} definition={MEANINGS.work} metric="active_time_s" value={formatHours(work.active_time_s)}
-          note={!!work.annotations_per_hour && t('{pace} objects per hour', { pace: formatPace(work.annotations_per_hour) })} />
+        <Stat
+          label={t('Hours so far')}
+          definition={MEANINGS.work}
+          metric="active_time_s"
+          value={formatHours(work.active_time_s)}
+          note={
+            !!work.annotations_per_hour && t('{pace} objects per hour', { pace: formatPace(work.annotations_per_hour) })
+          }
+        />
       )}
     </Stats>
   );

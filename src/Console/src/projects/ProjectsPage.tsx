@@ -1,5 +1,5 @@
-import { lazy } from '../shell/lazy';
 import type { VNode } from 'preact';
+import { lazy } from '../shell/lazy';
 import { selectedProject } from '../shell/selection';
 import { AllProjects } from './AllProjects';
 import './projects.css';

@@ -1,7 +1,16 @@
 import { can } from '../api/identity';
 import { t } from '../i18n/messages';
 import { formatDate, sentences } from '../ui/format';
-import { formatAmount, formatChance, formatPace, hasOnlyObjects, hasProgress, type Project, STATUSES, workHeadline } from './progress';
+import {
+  formatAmount,
+  formatChance,
+  formatPace,
+  hasOnlyObjects,
+  hasProgress,
+  type Project,
+  STATUSES,
+  workHeadline,
+} from './progress';
 
 type Answer = [title: string, detail: string];
 
@@ -12,7 +21,8 @@ export function answer(project: Project, today: string): Answer {
 
   const due = formatDate(plan.due_date);
   const isOverdue = status === 'late' && (plan.due_date ?? today) < today && !hasWrongUnit(project);
-  const overdue = isOverdue && t('Late: {amount} left after the deadline of {due}', { amount: formatAmount(left ?? 0, unit), due });
+  const overdue =
+    isOverdue && t('Late: {amount} left after the deadline of {due}', { amount: formatAmount(left ?? 0, unit), due });
   if (!forecast.finish_p50) {
     const [title, detail] = withoutForecast(project);
     return overdue
@@ -23,10 +33,16 @@ export function answer(project: Project, today: string): Answer {
   const date = formatDate(forecast.finish_p50);
   if (overdue) return [overdue, t('The project is expected to finish on {date}.', { date })];
   if (!plan.due_date)
-    return [t('Expected to finish on {date}', { date }), ifPlanner(t('Set a deadline to see whether that is on time.'))];
+    return [
+      t('Expected to finish on {date}', { date }),
+      ifPlanner(t('Set a deadline to see whether that is on time.')),
+    ];
   return [
     t('{status}: expected to finish on {date}', { status: STATUSES[status]?.[0] ?? status, date }),
-    t('The chance of meeting the deadline of {due} is {chance}.', { due, chance: formatChance(forecast.on_time_chance ?? 0) }),
+    t('The chance of meeting the deadline of {due} is {chance}.', {
+      due,
+      chance: formatChance(forecast.on_time_chance ?? 0),
+    }),
   ];
 }
 
@@ -44,7 +60,11 @@ function finishedDetail({ unit, done, plan, known_tasks: known }: Project): stri
   if (unit === 'objects')
     return t('{done, plural, one {# object is} other {# objects are}} done, and none are left.', { done });
   return known > total
-    ? t('{done, plural, one {# task is} other {# tasks are}} done. The plan has only {total, number} of the ' + '{known, number} tasks that your tool has reported.', { done, total, known })
+    ? t(
+        '{done, plural, one {# task is} other {# tasks are}} done. The plan has only {total, number} of the ' +
+          '{known, number} tasks that your tool has reported.',
+        { done, total, known },
+      )
     : t('{done, plural, one {# task is} other {# tasks are}} done, and none are left.', { done });
 }
 
@@ -59,10 +79,16 @@ function withoutForecast(project: Project): Answer {
   if (forecast.code !== 'no_progress')
     return [t('Too little history for a forecast'), t('It needs a week of work, with progress on at least four days.')];
   if (unit === 'objects')
-    return [t('No object was completed in the last 14 days'), t("Check whether work has stopped, or hasn't been reported yet.")];
+    return [
+      t('No object was completed in the last 14 days'),
+      t("Check whether work has stopped, or hasn't been reported yet."),
+    ];
   return [
     t('No task was finished in the last 14 days'),
-    sentences(t('Check whether work has stopped, or tasks wait for review.'), ifPlanner(t('If you review only a sample, say so in the plan.'))),
+    sentences(
+      t('Check whether work has stopped, or tasks wait for review.'),
+      ifPlanner(t('If you review only a sample, say so in the plan.')),
+    ),
   ];
 }
 
@@ -74,7 +100,13 @@ function withoutTasks(project: Project): Answer {
   return [
     title,
     hasProgress(project)
-      ? sentences(t('The plan counts tasks, but this project has reported only objects.'), ifPlanner(t('Change the plan to objects.')))
-      : sentences(!!pace && t('That is {pace} objects per hour.', { pace: formatPace(pace) }), ifPlanner(t('Enter a total in the plan to get a finish date.'))),
+      ? sentences(
+          t('The plan counts tasks, but this project has reported only objects.'),
+          ifPlanner(t('Change the plan to objects.')),
+        )
+      : sentences(
+          !!pace && t('That is {pace} objects per hour.', { pace: formatPace(pace) }),
+          ifPlanner(t('Enter a total in the plan to get a finish date.')),
+        ),
   ];
 }

@@ -1,8 +1,8 @@
-import { t } from '../i18n/messages';
 import type { VNode } from 'preact';
 import { request, type Schema } from '../api/client';
 import { canManage } from '../api/identity';
 import { type Query, useQuery } from '../api/useQuery';
+import { t } from '../i18n/messages';
 import { ProjectLink } from '../shell/links';
 import { ActionButton } from '../ui/Form';
 import { sentences } from '../ui/format';
@@ -21,9 +21,12 @@ export function ArchiveProject({ id }: { id: string }): VNode | null {
     }).then(reload);
   return (
     <div class="row">
-      <ActionButton onClick={toggle}>{isArchived ? t("Restore project") : t("Archive project")}</ActionButton>
+      <ActionButton onClick={toggle}>{isArchived ? t('Restore project') : t('Archive project')}</ActionButton>
       <span class="muted">
-        {sentences(isArchived ? t("This project is archived.") : t("Hides it from the list of projects."), t("Its hours and pay still count."))}
+        {sentences(
+          isArchived ? t('This project is archived.') : t('Hides it from the list of projects.'),
+          t('Its hours and pay still count.'),
+        )}
       </span>
     </div>
   );
@@ -34,7 +37,9 @@ export function ArchivedProjects(): VNode | null {
   if (!projects?.length) return null;
   return (
     <details>
-      <summary>{t('{n, plural, one {# archived project} other {# archived projects}}', { n: projects.length })}</summary>
+      <summary>
+        {t('{n, plural, one {# archived project} other {# archived projects}}', { n: projects.length })}
+      </summary>
       <ul class="stack">
         {projects.map(p => (
           <li key={p.project_id}>

@@ -5,7 +5,17 @@ import { formatDate, formatHours, formatNumber, NONE, projectName, sentences } f
 import { Badge } from '../ui/Messages';
 import { Progress } from '../ui/Stat';
 import type { Column } from '../ui/Table';
-import { formatAmount, formatChance, formatPace, formatRange, hasOnlyObjects, hasProgress, MEANINGS, type Project, STATUSES } from './progress';
+import {
+  formatAmount,
+  formatChance,
+  formatPace,
+  formatRange,
+  hasOnlyObjects,
+  hasProgress,
+  MEANINGS,
+  type Project,
+  STATUSES,
+} from './progress';
 import type { PlanEditor } from './usePlanEditor';
 
 /** Why a forecast has no date. */
@@ -30,14 +40,19 @@ export function columns(projects: Project[], today: string, editor: PlanEditor):
   const all = projects.some(hasProgress)
     ? [...name, ...outlookColumns(), deadline, ...progressColumns(projects), ...workColumns(projects)]
     : [...name, ...workColumns(projects), deadline];
-  return all.map(column => column.isNumber && projects.every(p => column.value?.(p) == null) ? { ...column, isDownloadOnly: true } : column);
+  return all.map(column =>
+    column.isNumber && projects.every(p => column.value?.(p) == null) ? { ...column, isDownloadOnly: true } : column,
+  );
 }
 
 function outlookColumns(): Column<Project>[] {
   return [
     {
       label: t('Status'),
-      definition: t('The chance of meeting the deadline is below 50% if a project is late, and below 80% if it is at risk. ' + 'A project without progress for 14 days is also at risk.'),
+      definition: t(
+        'The chance of meeting the deadline is below 50% if a project is late, and below 80% if it is at risk. ' +
+          'A project without progress for 14 days is also at risk.',
+      ),
       isAnswer: true,
       value: p => STATUSES[p.status]?.[0],
       cell: p => <Badge tone={STATUSES[p.status]?.[1]}>{STATUSES[p.status]?.[0]}</Badge>,
@@ -54,7 +69,10 @@ function progressColumns(projects: Project[]): Column<Project>[] {
     { label: t('On-time chance'), value: p => p.forecast.on_time_chance, isDownloadOnly: true },
     {
       label: t('progress::Done'),
-      definition: sentences(projects.some(p => p.known_tasks) && MEANINGS.tasksDone, hasObjects && MEANINGS.objectsDone),
+      definition: sentences(
+        projects.some(p => p.known_tasks) && MEANINGS.tasksDone,
+        hasObjects && MEANINGS.objectsDone,
+      ),
       isNumber: true,
       value: p => (hasProgress(p) ? p.done : p.work?.annotations_completed || null),
       cell: p => doneCell(p, hasObjects),
@@ -62,8 +80,19 @@ function progressColumns(projects: Project[]): Column<Project>[] {
     { label: t('plan::Total'), value: p => p.total, isDownloadOnly: true },
     // The table has no room for both this and the columns of work.
     { label: t('Left'), definition: MEANINGS.left, isNumber: true, value: p => p.left, isDownloadOnly: hasObjects },
-    { label: t('In review'), definition: MEANINGS.waiting, isNumber: true, value: p => (p.unit === 'objects' ? null : p.waiting_for_review) },
-    { label: t('pace::Per day'), definition: MEANINGS.pace, isNumber: true, value: p => p.pace?.per_day, cell: p => formatPace(p.pace?.per_day) },
+    {
+      label: t('In review'),
+      definition: MEANINGS.waiting,
+      isNumber: true,
+      value: p => (p.unit === 'objects' ? null : p.waiting_for_review),
+    },
+    {
+      label: t('pace::Per day'),
+      definition: MEANINGS.pace,
+      isNumber: true,
+      value: p => p.pace?.per_day,
+      cell: p => formatPace(p.pace?.per_day),
+    },
     { label: t('Unit'), value: p => (hasProgress(p) ? p.unit : 'objects'), isDownloadOnly: true },
   ];
 }
@@ -80,32 +109,58 @@ function workColumns(projects: Project[]): Column<Project>[] {
       isDownloadOnly: projects.some(hasProgress),
       value: p => p.work?.annotations_completed || null,
     },
-    { ...shared, label: t('Objects per hour'), metric: 'annotations_per_hour', value: p => p.work?.annotations_per_hour || null, cell: p => formatPace(p.work?.annotations_per_hour || null) },
-    { ...shared, label: t('Hours'), metric: 'active_time_s', value: p => (p.work?.active_time_s ? p.work.active_time_s / 3600 : null), cell: p => formatHours(p.work?.active_time_s || null) },
+    {
+      ...shared,
+      label: t('Objects per hour'),
+      metric: 'annotations_per_hour',
+      value: p => p.work?.annotations_per_hour || null,
+      cell: p => formatPace(p.work?.annotations_per_hour || null),
+    },
+    {
+      ...shared,
+      label: t('Hours'),
+      metric: 'active_time_s',
+      value: p => (p.work?.active_time_s ? p.work.active_time_s / 3600 : null),
+      cell: p => formatHours(p.work?.active_time_s || null),
+    },
   ];
 }
 
 function finishCell(project: Project): VNode | string {
   const { forecast, plan, known_tasks } = project;
-  if (forecast.finish_p50) return withNote(<span class="strong">{formatDate(forecast.finish_p50)}</span>, formatRange(forecast));
+  if (forecast.finish_p50)
+    return withNote(<span class="strong">{formatDate(forecast.finish_p50)}</span>, formatRange(forecast));
   const withoutTasks = hasOnlyObjects(project) ? t('Needs a plan in objects') : t('No tasks yet');
   const reason = plan.total_tasks && known_tasks === 0 ? withoutTasks : REASONS[forecast.code];
   return reason ? <span class="muted">{reason}</span> : NONE;
 }
 
-function deadlineCell({ plan: { due_date: due }, forecast: { on_time_chance: chance } }: Project, today: string): VNode | null {
+function deadlineCell(
+  { plan: { due_date: due }, forecast: { on_time_chance: chance } }: Project,
+  today: string,
+): VNode | null {
   if (!due) return null;
-  return withNote(formatDate(due), chance != null && (due < today ? t('deadline::passed') : t('{chance} chance', { chance: formatChance(chance) })));
+  return withNote(
+    formatDate(due),
+    chance != null && (due < today ? t('deadline::passed') : t('{chance} chance', { chance: formatChance(chance) })),
+  );
 }
 
 function doneCell(project: Project, showsUnit: boolean): VNode | string {
   const { done, total, unit, work } = project;
-  if (!hasProgress(project)) return work?.annotations_completed ? formatAmount(work.annotations_completed, 'objects') : NONE;
+  if (!hasProgress(project))
+    return work?.annotations_completed ? formatAmount(work.annotations_completed, 'objects') : NONE;
   const format = (count: number): string => (showsUnit ? formatAmount(count, unit) : formatNumber(count));
   if (!total) return format(done);
   return (
     <div class="project-done">
-      <span>{rich('{done, number} <muted>of {total}</muted>', { done, total: format(total), muted: text => <span class="muted">{text}</span> })}</span>
+      <span>
+        {rich('{done, number} <muted>of {total}</muted>', {
+          done,
+          total: format(total),
+          muted: text => <span class="muted">{text}</span>,
+        })}
+      </span>
       <Progress value={done / total} label={t('Progress of {project}', { project: projectName(project) })} />
     </div>
   );

@@ -20,12 +20,21 @@ export const STATUSES: Record<string, [label: string, tone: Tone]> = {
 };
 
 export const MEANINGS = {
-  tasksDone: t('Tasks that are accepted or skipped. Submitted tasks are done too if the project has no reviews, or if ' + 'its plan says so.'),
-  objectsDone: t('An object is done when a person completes it, even if it is returned or deleted later. In Label ' + 'Studio, a whole annotation is one object.'),
+  tasksDone: t(
+    'Tasks that are accepted or skipped. Submitted tasks are done too if the project has no reviews, or if ' +
+      'its plan says so.',
+  ),
+  objectsDone: t(
+    'An object is done when a person completes it, even if it is returned or deleted later. In Label ' +
+      'Studio, a whole annotation is one object.',
+  ),
   left: t("The total minus what is done. The total is the plan's, or else all tasks that the tool has created."),
   waiting: t('Tasks that are submitted and have no verdict yet.'),
   pace: t('The mean number finished on a working day, over the last four weeks. Today and days off are left out.'),
-  finish: t('The median of 500 simulations that draw days from the last four weeks. 80% of them finish within the ' + 'range. It assumes the same team and the same total, and skips the days off in the calendar.'),
+  finish: t(
+    'The median of 500 simulations that draw days from the last four weeks. 80% of them finish within the ' +
+      'range. It assumes the same team and the same total, and skips the days off in the calendar.',
+  ),
   work: t('Since the project began.'),
 };
 
@@ -52,7 +61,8 @@ export function formatAmount(n: number, unit: string): string {
 /** The headline for projects without tasks or a total, unless they have no work either. */
 export function workHeadline(projects: Project[]): string | undefined {
   const objects = projects.reduce((sum, { work }) => sum + (work?.annotations_completed ?? 0), 0);
-  const hours = Math.round(projects.reduce((sum, { work }) => sum + (work?.active_time_s ?? 0), 0) / 360) / 10;
+  const exactHours = projects.reduce((sum, { work }) => sum + (work?.active_time_s ?? 0), 0) / 3600;
+  const hours = Number(exactHours.toFixed(exactHours < 10 ? 1 : 0));
   const amount = formatAmount(objects, 'objects');
   if (!hours) return objects ? t('{amount} done so far', { amount }) : undefined;
   return objects
@@ -94,7 +104,9 @@ export function Outlook({ data, ...banner }: OutlookProps): VNode {
         reasons={data.incomplete_reasons}
       />
       {from && (
-        <Banner tone="warn">{t('Work before {time} is missing, because its events have expired.', { time: formatDateTime(from) })}</Banner>
+        <Banner tone="warn">
+          {t('Work before {time} is missing, because its events have expired.', { time: formatDateTime(from) })}
+        </Banner>
       )}
     </>
   );

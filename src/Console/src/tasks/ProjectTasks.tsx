@@ -1,8 +1,8 @@
-import { t } from '../i18n/messages';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { download, type Schema } from '../api/client';
 import { useQuery } from '../api/useQuery';
+import { t } from '../i18n/messages';
 import { PersonLink, TaskLink } from '../shell/links';
 import { currentUrl, navigate, param, setParams } from '../shell/location';
 import { selectedProject, timeZone } from '../shell/selection';
@@ -37,11 +37,17 @@ function Tasks({ projectId }: { projectId: string }): VNode {
 
   const tasks = list.data?.tasks ?? [];
   const columns: Column<Task>[] = [
-    { label: t("Task"), value: task => task.task_id, cell: task => <TaskLink projectId={projectId} id={task.task_id} /> },
-    { label: t("State"), isAnswer: true, value: task => task.state, cell: task => <StateBadge state={task.state} /> },
     {
-      label: t("Annotator"),
-      definition: t("Who first submitted the task. Before that, it is the task's assignee, or who started or skipped it."),
+      label: t('Task'),
+      value: task => task.task_id,
+      cell: task => <TaskLink projectId={projectId} id={task.task_id} />,
+    },
+    { label: t('State'), isAnswer: true, value: task => task.state, cell: task => <StateBadge state={task.state} /> },
+    {
+      label: t('Annotator'),
+      definition: t(
+        "Who first submitted the task. Before that, it is the task's assignee, or who started or skipped it.",
+      ),
       value: task => annotatorOf(task).name ?? annotatorOf(task).id,
       cell: task => <PersonLink {...annotatorOf(task)} />,
     },
@@ -55,12 +61,12 @@ function Tasks({ projectId }: { projectId: string }): VNode {
     <Load query={throughput}>
       {() => (
         <Table
-          title={t("Tasks")}
-          subtitle={t("Longest in their state first")}
+          title={t('Tasks')}
+          subtitle={t('Longest in their state first')}
           actions={
             <>
               <Choice
-                label={t("State")}
+                label={t('State')}
                 options={STATES.map(name => [name, label(name)])}
                 value={search ? '' : selected}
                 onChange={state => setParams({ state, task_search: null })}
@@ -69,19 +75,25 @@ function Tasks({ projectId }: { projectId: string }): VNode {
             </>
           }
           columns={columns}
-          rows={tasks} rowKey={task => task.task_id}
+          rows={tasks}
+          rowKey={task => task.task_id}
           pageSize={10}
           onDownload={() => download(ROUTE, { path, query: { ...filter, format: 'csv', bom: true } }, 'tasks.csv')}
           empty={
             <Load query={list}>
               {() => (
-                <Empty title={search ? t("No task id contains this text") : t("No tasks in this state")}>
-                  {sentences(search ? t("Try a shorter part of the id.") : t("Choose another state."), t("A task appears when the annotation tool reports its state."))}
+                <Empty title={search ? t('No task id contains this text') : t('No tasks in this state')}>
+                  {sentences(
+                    search ? t('Try a shorter part of the id.') : t('Choose another state.'),
+                    t('A task appears when the annotation tool reports its state.'),
+                  )}
                 </Empty>
               )}
             </Load>
           }
-          footer={list.data?.next_cursor && <p class="muted">{t("There are more tasks. Search for one, or download all.")}</p>}
+          footer={
+            list.data?.next_cursor && <p class="muted">{t('There are more tasks. Search for one, or download all.')}</p>
+          }
         />
       )}
     </Load>
@@ -104,8 +116,8 @@ function SearchBox(): VNode {
   return (
     <input
       type="search"
-      aria-label={t("Search tasks")}
-      placeholder={t("Search by id")}
+      aria-label={t('Search tasks')}
+      placeholder={t('Search by id')}
       size={14}
       value={typed ?? search}
       onInput={event => setTyped(event.currentTarget.value)}

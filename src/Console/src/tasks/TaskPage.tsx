@@ -1,14 +1,13 @@
-import { rich, t } from '../i18n/messages';
-import { apiText } from '../i18n/apiText';
 import type { ComponentChildren, VNode } from 'preact';
 import { ApiError, type Schema } from '../api/client';
 import { canSeeTeam, me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
+import { apiText } from '../i18n/apiText';
+import { rich, t } from '../i18n/messages';
 import { PersonLink } from '../shell/links';
 import { pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import {
-  sentences,
   formatDate,
   formatDateTime,
   formatDuration,
@@ -16,6 +15,7 @@ import {
   formatNumber,
   localDate,
   projectName,
+  sentences,
 } from '../ui/format';
 import { Banner, Empty, Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
@@ -34,12 +34,14 @@ export function TaskPage(): VNode {
   const isMissing = !input || (details.error instanceof ApiError && [403, 404].includes(details.error.status));
   const project = details.data && projectName(details.data);
   const parent = canSeeTeam()
-    ? { label: project ?? t("Projects"), href: pageUrl('projects', { project: project_id }) }
-    : { label: t("My work"), href: pageUrl('my-work') };
+    ? { label: project ?? t('Projects'), href: pageUrl('projects', { project: project_id }) }
+    : { label: t('My work'), href: pageUrl('my-work') };
   return (
     <Page title={t('Task {id}', { id: task_id ?? '' })} parent={parent} subtitle={!canSeeTeam() && project}>
       {isMissing ? (
-        <Empty title={t("Task not found")}>{sentences(details.error && apiText(details.error.message), t("Go back and choose a task from the list."))}</Empty>
+        <Empty title={t('Task not found')}>
+          {sentences(details.error && apiText(details.error.message), t('Go back and choose a task from the list.'))}
+        </Empty>
       ) : (
         <Load query={details}>{data => <Task {...data} />}</Load>
       )}
@@ -48,14 +50,11 @@ export function TaskPage(): VNode {
 }
 
 function Task({ task, submissions, history, people }: Schema<'AnnotationTaskDetails'>): VNode {
-  const own = me.user_id && t("Only your own part is shown.");
+  const own = me.user_id && t('Only your own part is shown.');
   const comment = submissions.findLast(s => s.verdict === task.state && s.judged_at === task.since)?.comment;
   return (
     <>
-      <Banner
-        tone={stateTone(task.state)}
-title={headline(task)}
-      >
+      <Banner tone={stateTone(task.state)} title={headline(task)}>
         {comment && (
           <p>
             “<bdi>{comment}</bdi>”
@@ -63,65 +62,97 @@ title={headline(task)}
         )}
         {task.assignee && (
           <p>
-            {rich('Assigned to <person></person>', { person: () => <PersonLink id={task.assignee} name={task.assignee_name} /> })}
+            {rich('Assigned to <person></person>', {
+              person: () => <PersonLink id={task.assignee} name={task.assignee_name} />,
+            })}
           </p>
         )}
       </Banner>
       <Stats>
-        {task.annotating_s > 0 && <Stat label={t("Annotating time")} definition={sentences(ANNOTATING, own)} value={formatDuration(task.annotating_s)} />}
-        {task.reviewing_s > 0 && <Stat label={t("Reviewing time")} definition={sentences(REVIEWING, own)} value={formatDuration(task.reviewing_s)} />}
+        {task.annotating_s > 0 && (
+          <Stat
+            label={t('Annotating time')}
+            definition={sentences(ANNOTATING, own)}
+            value={formatDuration(task.annotating_s)}
+          />
+        )}
+        {task.reviewing_s > 0 && (
+          <Stat
+            label={t('Reviewing time')}
+            definition={sentences(REVIEWING, own)}
+            value={formatDuration(task.reviewing_s)}
+          />
+        )}
         <Stat
           label={t('count::Submissions')}
-          definition={sentences(t("How often the task was submitted."), own)}
+          definition={sentences(t('How often the task was submitted.'), own)}
           value={formatNumber(submissions.length)}
         />
       </Stats>
       <Table
-        title={t("list::Submissions")}
+        title={t('list::Submissions')}
         rows={submissions}
         columns={[
           timeColumn<Submission>(
-            t("time::Submitted"),
+            t('time::Submitted'),
             s => s.at,
             s => s.time_unknown,
           ),
-          ...personColumns<Submission>(t("Annotator"), s => [s.user_id, s.user_name]),
-          { label: t("Verdict"), isAnswer: true, value: s => s.verdict, cell: s => <StateBadge state={s.verdict ?? 'not_reviewed'} /> },
-          ...personColumns<Submission>(t("Reviewer"), s => s.verdict && [s.judged_by, s.judged_by_name]),
+          ...personColumns<Submission>(t('Annotator'), s => [s.user_id, s.user_name]),
+          {
+            label: t('Verdict'),
+            isAnswer: true,
+            value: s => s.verdict,
+            cell: s => <StateBadge state={s.verdict ?? 'not_reviewed'} />,
+          },
+          ...personColumns<Submission>(t('Reviewer'), s => s.verdict && [s.judged_by, s.judged_by_name]),
           timeColumn<Submission>(
-            t("time::Reviewed"),
+            t('time::Reviewed'),
             s => s.judged_at,
             s => s.judged_time_unknown,
           ),
-          { label: t("Comment"), value: s => s.comment, wraps: true, isDownloadOnly: !submissions.some(s => s.comment) },
+          {
+            label: t('Comment'),
+            value: s => s.comment,
+            wraps: true,
+            isDownloadOnly: !submissions.some(s => s.comment),
+          },
         ]}
         empty={
-          <Empty title={t("No submissions")}>{t("They appear here when the task is submitted in the annotation tool.")}</Empty>
+          <Empty title={t('No submissions')}>
+            {t('They appear here when the task is submitted in the annotation tool.')}
+          </Empty>
         }
       />
       <div class="columns">
         <Table
-          title={t("History")}
+          title={t('History')}
           rows={history}
           columns={[
             timeColumn<Change>(
-              t("Time"),
+              t('Time'),
               change => change.at,
               change => change.time_unknown,
             ),
-            { label: t("State"), isAnswer: true, value: change => change.state, cell: change => <StateBadge state={change.state} /> },
-            ...personColumns<Change>(t("By"), change => [change.user_id, change.user_name]),
+            {
+              label: t('State'),
+              isAnswer: true,
+              value: change => change.state,
+              cell: change => <StateBadge state={change.state} />,
+            },
+            ...personColumns<Change>(t('By'), change => [change.user_id, change.user_name]),
           ]}
           empty={null}
         />
         <Table
-          title={t("Time by person")}
+          title={t('Time by person')}
           rows={people}
-          columns={[
-            ...personColumns<PersonTime>(t("Person"), p => [p.user_id, p.user_name]),
-            ...timeColumns(people),
-          ]}
-          empty={<Empty title={t("No time yet")}>{t("Time appears about half a minute after the work. Reload the page.")}</Empty>}
+          columns={[...personColumns<PersonTime>(t('Person'), p => [p.user_id, p.user_name]), ...timeColumns(people)]}
+          empty={
+            <Empty title={t('No time yet')}>
+              {t('Time appears about half a minute after the work. Reload the page.')}
+            </Empty>
+          }
         />
       </div>
     </>
@@ -130,7 +161,11 @@ title={headline(task)}
 
 function headline(task: Schema<'AnnotationTask'>): ComponentChildren {
   const when = formatLatest(task.since, task.since_time_unknown);
-  const change = t('{state, select, to_do {To do, added} in_work {In work, started} other {{label}}} {when}', { state: task.state, label: stateLabel(task.state), when });
+  const change = t('{state, select, to_do {To do, added} in_work {In work, started} other {{label}}} {when}', {
+    state: task.state,
+    label: stateLabel(task.state),
+    when,
+  });
   const person = (): VNode => <PersonLink id={task.user_id} name={task.user_name} />;
   return task.user_id ? rich('{change} by <person></person>', { change, person }) : change;
 }
@@ -151,7 +186,7 @@ function timeColumn<Row>(
 function personColumns<Row>(label: string, personOf: (row: Row) => Person | '' | null): Column<Row>[] {
   function cell(row: Row): VNode | string {
     const [id, name] = personOf(row) || [];
-    return id === null ? me.user_id ? t("Someone else") : t("Erased user") : <PersonLink id={id} name={name} />;
+    return id === null ? me.user_id ? t('Someone else') : t('Erased user') : <PersonLink id={id} name={name} />;
   }
   return [
     { label, value: row => personOf(row)?.[1] ?? personOf(row)?.[0], cell },
