@@ -90,8 +90,10 @@ test("users' text and unknown sentences stay as they are", () => {
     cell => `In the column ${cell}, A and a look alike but are counted separately.`,
   ];
   for (const cell of ['No. 1', 'a. b. c.', '{0} $& {', MARKUP, 'row 3', 'Table', '甲。 乙', 'a\nb'])
-    for (const message of messages) expect(translate(message(cell))).toBe(translate(message('§')).split('§').join(cell));
+    for (const message of messages)
+      expect(translate(message(cell))).toBe(translate(message('§')).split('§').join(cell));
   expect(translate('R and D and r and d look alike but are counted separately')).toContain('R and D and r and d');
+  expect(translate('In the column N, A and a, B and b look alike but are counted separately.')).not.toContain('and');
 
   for (const text of ['', 'It is blue.', 'See the manual.', 'Tea and milk', 'The lid must be shut.', 'constructor'])
     expect(translate(text)).toBe(text);
@@ -105,7 +107,9 @@ test('long and repetitive text stays English', () => {
 });
 
 test('translations use only known tags and controls', () => {
-  const all = languages().flatMap(tag => Object.values(readCatalog(tag).api)).join('\n');
+  const all = languages()
+    .flatMap(tag => Object.values(readCatalog(tag).api))
+    .join('\n');
   expect(all.match(/<(?!(text|phrase|code|control)>)\w+>/g)).toBeNull();
   expect(all.match(/(?<=<control>)[^{<]+(?=<)/g).filter(parameter => !isControl(parameter))).toEqual([]);
 });
@@ -116,7 +120,7 @@ test.describe('in a Chinese browser', () => {
   test("an import message names the dialog's control and keeps the cell", async ({ page }) => {
     await open(page, (await createTenant()).key, 'sources');
     const buffer = Buffer.from(table(`日期,工时\n@,2\n李娜,街景,${QUOTED},3`));
-    await page.getByLabel(pages["Choose a file"]).setInputFiles({ name: 'hours.csv', mimeType: 'text/csv', buffer });
+    await page.getByLabel(pages['Choose a file']).setInputFiles({ name: 'hours.csv', mimeType: 'text/csv', buffer });
     await expect(page.getByText(`“${pages.Date}”的值“${MARKUP}”`).first()).toBeVisible();
   });
 });

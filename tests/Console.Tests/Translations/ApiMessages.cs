@@ -65,6 +65,8 @@ static class ApiMessages
         "{0} (line {1})",
         "{0} (row {1})",
         "{0} and {1} look alike but are counted separately",
+        "{0} and {1}, {2} and {3} look alike but are counted separately",
+        "{0} and {1}, {2} and {3}, {4} and {5} look alike but are counted separately",
         "items {0}",
         "lines {0}",
         "rows {0}",

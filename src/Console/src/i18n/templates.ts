@@ -84,7 +84,11 @@ function translate(message: string, templates: Template[], { format, label, list
     if (part === undefined) return text ? [] : [[]];
     if (others.length === 0) return text.endsWith(part) ? [[text.slice(0, text.length - part.length)]] : [];
     const ways: string[][] = [];
-    for (let at = text.indexOf(part); at >= 0 && at < text.length && ++steps <= STEPS_MAX; at = text.indexOf(part, at + 1))
+    for (
+      let at = text.indexOf(part);
+      at >= 0 && at < text.length && ++steps <= STEPS_MAX;
+      at = text.indexOf(part, at + 1)
+    )
       for (const rest of split(text.slice(at + part.length), others)) ways.push([text.slice(0, at), ...rest]);
     return ways;
   }
