@@ -6,6 +6,9 @@ import { scan } from './sources.js';
 
 const OPERATOR_FOLDERS = /^src\/(deadLetters|jobs|performance|replays|search|status)\//;
 
+/** src/i18n/templates.ts defines them. */
+const API_TAGS = ['text', 'phrase', 'code', 'control'];
+
 const problems = [];
 const used = new Map();
 for (const file of readdirSync('src', { recursive: true }).sort()) {
@@ -35,7 +38,7 @@ for (const tag of languages()) {
   }
   for (const text of apiTemplates) {
     // A translation may leave out advice that is meant for programs.
-    const unknown = api[text] && namesOf(api[text]).find(name => !text.includes(`{${name}}`));
+    const unknown = api[text] && namesOf(api[text]).find(name => !API_TAGS.includes(name) && !text.includes(`{${name}}`));
     if (!api[text]) problems.push(`api: ${tag} lacks "${text}"`);
     else if (unknown) problems.push(`api: "${api[text]}" has the unknown argument ${unknown}.`);
   }
