@@ -1,6 +1,17 @@
 // A team starts with an empty tenant and one source, and its first page shows the work.
 import { startLabelStudio, TOKEN } from './labelStudio.js';
-import { api, button, chooseFromMenu, createKey, createTenant, expect, expectRows, open, setting, test } from './support.js';
+import {
+  api,
+  button,
+  chooseFromMenu,
+  createKey,
+  createTenant,
+  expect,
+  expectRows,
+  open,
+  setting,
+  test,
+} from './support.js';
 
 async function start(page) {
   const team = await createTenant();
@@ -16,7 +27,9 @@ async function openFirstPage(page, key, project) {
 
 test('a team with only spreadsheets', async ({ page }) => {
   const { key } = await start(page);
-  const days = Array.from({ length: 10 }, (_, i) => new Date(Date.now() - (i + 1) * 86_400_000).toISOString().slice(0, 10));
+  const days = Array.from({ length: 10 }, (_, i) =>
+    new Date(Date.now() - (i + 1) * 86_400_000).toISOString().slice(0, 10),
+  );
   const rows = days.flatMap(day => [`张伟,街景,${day},8,40`, `李娜,街景,${day},4,20`]);
   const buffer = Buffer.from(['姓名,项目,日期,工时,标注数量', ...rows].join('\r\n'));
   await page.getByLabel('Choose a file').setInputFiles({ name: '工时.csv', mimeType: 'text/csv', buffer });
@@ -47,7 +60,9 @@ test('a team with only Label Studio', async ({ page }) => {
 
 test('a team with only the tracker', async ({ page, baseURL }) => {
   const { tenant, key } = await start(page);
-  await page.route('**/editor', route => route.fulfill({ contentType: 'text/html', body: '<script src="tracker.js"></script>' }));
+  await page.route('**/editor', route =>
+    route.fulfill({ contentType: 'text/html', body: '<script src="tracker.js"></script>' }),
+  );
   await page.goto('/editor');
   await page.evaluate(
     async options => {
@@ -59,7 +74,13 @@ test('a team with only the tracker', async ({ page, baseURL }) => {
       }
       await tracker.flush();
     },
-    { apiUrl: baseURL, apiKey: await createKey('producer', { tenant }), userId: 'ada', projectId: 'lidar', tool: 'editor' },
+    {
+      apiUrl: baseURL,
+      apiKey: await createKey('producer', { tenant }),
+      userId: 'ada',
+      projectId: 'lidar',
+      tool: 'editor',
+    },
   );
 
   await openFirstPage(page, key, { work: { annotations_completed: 30 } });

@@ -11,6 +11,7 @@ import {
   number,
   open,
   readTable,
+  sendFile,
   stat,
   test,
 } from './support.js';
@@ -206,4 +207,13 @@ test("a simulated person's numbers equal the API's", async ({ page }) => {
   const timeline = await api(adminKey, 'GET', `stats/users/${user}/timeline?to=${day}&${tz}`);
   expect(timeline.active_time_s).toBe(busiest.active_time_s);
   await expect(page.locator('.day-track > *')).toHaveCount(timeline.intervals.length);
+});
+
+test('a person whose tasks were all accepted is told that nothing is waiting', async ({ page }) => {
+  const { key } = await createTenant();
+  expect((await sendFile(key, 'Person,Project,Date,Hours,Task,Status\nada,p,2024-03-04,2,t,approved')).ok).toBe(true);
+  const march = 'from=2024-03-01&to=2024-03-31';
+  await expect.poll(async () => (await api(key, 'GET', `events/stats/ada?${march}`)).tasks_judged).toBe(1);
+  await open(page, key, `person?user=ada&${march}`);
+  await expect(page.getByText('Nothing is waiting')).toBeVisible();
 });

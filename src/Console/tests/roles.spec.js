@@ -16,10 +16,10 @@ async function clientKey() {
 const ROLES = {
   lead: [
     () => createKey('lead'),
-    `projects projects?project=${PROJECT} people person?user=${USER} manage-people quality timesheet pay rates sources tools calendar access`,
+    `projects projects?project=${PROJECT} people person?user=${USER} task?in=${PROJECT}&task=sim-task-1-13 manage-people quality timesheet pay rates sources tools calendar access`,
   ],
   analyst: [() => createKey('analyst'), 'analyses'],
-  annotator: [() => createKey('reader', { user_id: USER }), 'my-work timesheet'],
+  annotator: [() => createKey('reader', { user_id: USER }), 'my-work timesheet invitation#secret'],
   client: [clientKey, 'progress'],
 };
 

@@ -229,7 +229,7 @@ test('a reader sees what arrived, and what was rejected or not understood', asyn
   await expect(stat(page, 'Stored')).toHaveText('2');
   expect(await readTable(page, 'Problems')).toEqual([
     { Problem: 'Event rejected', Cause: 'Missing field', Count: '1' },
-    { Problem: 'Event dropped', Cause: expect.any(String), Count: '7' },
+    { Problem: 'Event dropped', Cause: "Its sender couldn't deliver it", Count: '7' },
     { Problem: 'Unknown word', Cause: `“doodle” as data.type in ${MARKUP}`, Count: '1' },
   ]);
   expect((await readTable(page, 'Latest work by project')).map(row => row.Project).sort()).toEqual([MARKUP, 'streets']);

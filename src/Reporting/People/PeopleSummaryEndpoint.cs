@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Pipeline.Reporting.Efficiency;
 using Pipeline.Reporting.Queries;
 using Pipeline.Reporting.Statistics;
 using Pipeline.Reporting.Team;
@@ -20,15 +21,16 @@ sealed record Workload(
     internal static Workload Of(IEnumerable<PersonWorkload> people)
     {
         var values = people.Select(p => p.Values).ToList();
-        var (seconds, objects) = (values.Sum(v => (long)v.ActiveTimeS!.Value), values.Sum(v => v.AnnotationsCompleted));
+        var timed = values.FindAll(v => !v.HasOnlyCounts());
+        var (seconds, objects) = (timed.Sum(v => v.ActiveTimeS), timed.Sum(v => v.AnnotationsCompleted));
         return new(
             values.Count(v => v.ActiveTimeS > 0),
-            seconds,
+            values.Sum(v => (long)v.ActiveTimeS!.Value),
             values.Sum(v => v.TasksSubmitted),
             values.Sum(v => v.TasksJudged),
             values.Sum(v => v.TasksReturned),
             values.Sum(v => v.TasksReviewed),
-            objects,
+            values.Sum(v => v.AnnotationsCompleted),
             seconds >= MetricValues.HourlyActiveSecondsMin ? objects / (seconds / 3600.0) : null
         );
     }

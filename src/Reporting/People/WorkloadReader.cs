@@ -71,13 +71,15 @@ sealed class WorkloadReader(NpgsqlDataSource database, MemberReader members, Nam
 
     static NpgsqlBatchCommand Completions(MetricsQuery query)
     {
-        const string columns = "user_id, completed, duration_outliers";
+        const string columns = "user_id, completed, timed_completions, completion_us, duration_outliers";
         var sql = new QuerySql(query);
         var rows = RollupSql.Within(sql, columns, query.Edges[0], query.Edges[^1]);
         var part = query.Split == MetricsSplit.User ? sql.Person("r.user_id") : "''";
         return sql.InBatch(
             $"""
             SELECT {part} AS part, 0 AS bucket, coalesce(sum(r.completed), 0)::bigint AS completed,
+                coalesce(sum(r.timed_completions), 0)::bigint AS timed_completions,
+                coalesce(sum(r.completion_us), 0)::bigint AS completion_us,
                 coalesce(sum(r.duration_outliers), 0)::bigint AS duration_outliers
             FROM {rows} GROUP BY 1
             """

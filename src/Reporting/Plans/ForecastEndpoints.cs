@@ -1,5 +1,6 @@
 using Pipeline.Contracts.Ids;
 using Pipeline.Reporting.Completeness;
+using Pipeline.Reporting.Efficiency;
 using Pipeline.Reporting.Queries;
 using Pipeline.Reporting.Statistics;
 using Pipeline.Reporting.Team;
@@ -185,9 +186,10 @@ static class ForecastEndpoints
             HasSessions = false,
         };
         var values = (await metrics.ReadAsync(query, http.RequestAborted)).Values();
-        var work = http.Caller().Scopes.HasFlag(Scope.Figures)
-            ? new ProjectWork(values.AnnotationsCompleted, values.ActiveTimeS, values.AnnotationsPerHour)
-            : new ProjectWork(values.AnnotationsCompleted, ActiveTimeS: null, AnnotationsPerHour: null);
+        var work =
+            http.Caller().Scopes.HasFlag(Scope.Figures) && !values.HasOnlyCounts()
+                ? new ProjectWork(values.AnnotationsCompleted, values.ActiveTimeS, values.AnnotationsPerHour)
+                : new ProjectWork(values.AnnotationsCompleted, ActiveTimeS: null, AnnotationsPerHour: null);
         return project with { Work = work };
     }
 }

@@ -28,8 +28,8 @@ sealed record ProjectProgress(
 );
 
 /// <summary>A project's metrics since its first event.</summary>
-/// <param name="ActiveTimeS">Null for a client.</param>
-/// <param name="AnnotationsPerHour">Null for a client, or with less than 60 s of active time.</param>
+/// <param name="ActiveTimeS">Null for a client, or if the objects came without any time.</param>
+/// <param name="AnnotationsPerHour">Null if active_time_s is null or below 60.</param>
 sealed record ProjectWork(long AnnotationsCompleted, double? ActiveTimeS, double? AnnotationsPerHour);
 
 /// <param name="PerDay">The mean number of tasks or objects finished on a working day.</param>

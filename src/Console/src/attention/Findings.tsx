@@ -40,7 +40,7 @@ function Finding(item: Item): VNode {
     <li>
       <div>
         <Badge tone={kind?.tone ?? 'warn'}>{label}</Badge>
-        <Definition label={label} definition={apiText(item.definition)} />
+        <Definition label={label} definition={() => apiText(item.definition)} />
       </div>
       <div>
         <p class="strong">

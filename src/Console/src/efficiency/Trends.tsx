@@ -5,7 +5,7 @@ import { t } from '../i18n/messages';
 import { Definition } from '../ui/Definition';
 import { Choice } from '../ui/Form';
 import { formatMeasure, labelWithUnit, type Measure, Notes } from './measure';
-import type { Report } from './report';
+import type { Report, Values } from './report';
 
 interface TrendsProps {
   report: Report;
@@ -48,8 +48,12 @@ export function Trends({ report, measures, preferred }: TrendsProps): VNode {
 function Days({ report, measure }: { report: Report; measure: Measure }): VNode {
   const [showsSlow, setShowsSlow] = useState(false);
   const charted = (showsSlow && measure.slow) || measure;
-  const { label, read, format, isTotal } = charted;
-  const values = report.series.map(day => read(day) ?? null);
+  const { label, read, format, isTotal, hidesZero } = charted;
+  // No objects means no work. But no errors is a result, if the tool was in use.
+  const isWorkTotal = isTotal && hidesZero;
+  const values = report.series.map(day =>
+    isTotal && !isWorkTotal && !isInUse(day) ? read(day) || null : (read(day) ?? null),
+  );
   const options: [boolean, string][] = [
     [false, t('Median')],
     [true, t('Slowest 5%')],
@@ -66,9 +70,13 @@ function Days({ report, measure }: { report: Report; measure: Measure }): VNode 
         description={t('By day: {label}', { label })}
         dates={report.dates}
         series={{ label: labelWithUnit(charted), kind: isTotal ? 'bars' : 'line', values }}
-        measure={isTotal ? 'total' : 'rate'}
+        measure={isWorkTotal ? 'total' : 'rate'}
         format={format}
       />
     </>
   );
+}
+
+function isInUse(day: Values): boolean {
+  return !!(day.active_time_s || day.annotations_completed || day.load_p50_ms || day.save_p50_ms || day.fps_p50);
 }

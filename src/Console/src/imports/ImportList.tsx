@@ -54,7 +54,7 @@ interface ImportListProps {
 
 export function ImportList({ hasWork, onUndo }: ImportListProps): VNode {
   const [cursor, setCursor] = useState<string>();
-  const [dialog, setDialog] = useState<VNode>();
+  const [dialog, setDialog] = useState<{ render: () => VNode }>();
   const list = useLiveQuery('/api/v1/imports', { query: { limit: 100, cursor } });
   const close = (): void => setDialog(undefined);
   const columns: Column<Import>[] = [
@@ -69,7 +69,7 @@ export function ImportList({ hasWork, onUndo }: ImportListProps): VNode {
           <button
             type="button"
             aria-label={t('{rows} rejected in {name}', { rows: countRows(item.rejected_rows), name: importName(item) })}
-            onClick={() => setDialog(<RejectedDialog item={item} onClose={close} />)}
+            onClick={() => setDialog({ render: () => <RejectedDialog item={item} onClose={close} /> })}
           >
             {countRows(item.rejected_rows)}
           </button>
@@ -81,7 +81,7 @@ export function ImportList({ hasWork, onUndo }: ImportListProps): VNode {
       cell: item =>
         !['undoing', 'undone'].includes(item.state) &&
         rowButton(t('Undo'), importName(item), () =>
-          setDialog(<UndoDialog item={item} onUndo={() => onUndo(item.id)} onClose={close} />),
+          setDialog({ render: () => <UndoDialog item={item} onUndo={() => onUndo(item.id)} onClose={close} /> }),
         ),
     },
   ];
@@ -94,7 +94,11 @@ export function ImportList({ hasWork, onUndo }: ImportListProps): VNode {
               title={t('Imports')}
               subtitle={imports.length === 0 && t('Files and entries appear here, and you can undo each.')}
               actions={
-                <button type="button" class="quiet" onClick={() => setDialog(<EarlierImports onClose={close} />)}>
+                <button
+                  type="button"
+                  class="quiet"
+                  onClick={() => setDialog({ render: () => <EarlierImports onClose={close} /> })}
+                >
                   {t('Earlier imports')}
                 </button>
               }
@@ -119,7 +123,7 @@ export function ImportList({ hasWork, onUndo }: ImportListProps): VNode {
           )
         }
       </Load>
-      {dialog}
+      {dialog?.render()}
     </>
   );
 }

@@ -114,6 +114,7 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
       )}
       {changes && differs && <Changes changes={changes} />}
       {differs && !canCorrect() && <CorrectionHint />}
+      {report?.totals[0] && <PersonTotals totals={report.totals} />}
       {sheet && <SheetColumns sheet={sheet} onReset={reset} {...editing} />}
       {/* The key clears the text inputs when the settings start over. */}
       <ImportSettings
@@ -124,7 +125,6 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
         {...editing}
       />
       {report && !hasOnlyLabels(report) && <Reconciliation report={report} />}
-      {report?.totals[0] && <PersonTotals totals={report.totals} />}
       <div class="stack import-buttons">
         {isReplacing && changes && <ReplaceEffect changes={changes} />}
         {!isReplacing && differs && <p>{t('The earlier rows keep counting, and this file can only add to them.')}</p>}

@@ -35,7 +35,10 @@ export function SetRateDialog({
       >
         <input name="start_date" type="date" required min="2000-01-01" defaultValue={initial.start_date} />
       </Field>
-      <Field label={t('verb::Pay')}>
+      <Field
+        label={t('verb::Pay')}
+        hint={unit === 'annotation' && t('In Label Studio, a whole annotation counts as one object.')}
+      >
         <select value={unit} onChange={event => setUnit(event.currentTarget.value)}>
           {Object.entries(UNITS).map(([value, { label }]) => (
             <option key={value} value={value}>

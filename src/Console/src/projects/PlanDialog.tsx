@@ -61,6 +61,7 @@ export function PlanDialog({ project, onChange, onClose }: PlanDialogProps): VNo
           <input
             name="total"
             type="number"
+            required={inObjects && known_tasks > 0}
             min={1}
             max={1e9}
             defaultValue={plan.total_tasks ?? plan.total_objects ?? ''}

@@ -51,7 +51,7 @@ function ifPlanner(advice: string): string {
   return can('analyses') ? advice : '';
 }
 
-function hasWrongUnit(project: Project): boolean {
+export function hasWrongUnit(project: Project): boolean {
   return !!project.plan.total_tasks && hasOnlyObjects(project);
 }
 

@@ -5,6 +5,7 @@ import { formatDate, formatHours, formatNumber, NONE, projectName, sentences } f
 import { Badge } from '../ui/Messages';
 import { Progress } from '../ui/Stat';
 import type { Column } from '../ui/Table';
+import { hasWrongUnit } from './answer';
 import {
   formatAmount,
   formatChance,
@@ -45,6 +46,10 @@ export function columns(projects: Project[], today: string, editor: PlanEditor):
   );
 }
 
+function showsProgress(project: Project): boolean {
+  return hasProgress(project) && !hasWrongUnit(project);
+}
+
 function outlookColumns(): Column<Project>[] {
   return [
     {
@@ -74,12 +79,18 @@ function progressColumns(projects: Project[]): Column<Project>[] {
         hasObjects && MEANINGS.objectsDone,
       ),
       isNumber: true,
-      value: p => (hasProgress(p) ? p.done : p.work?.annotations_completed || null),
+      value: p => (showsProgress(p) ? p.done : p.work?.annotations_completed || null),
       cell: p => doneCell(p, hasObjects),
     },
     { label: t('plan::Total'), value: p => p.total, isDownloadOnly: true },
     // The table has no room for both this and the columns of work.
-    { label: t('Left'), definition: MEANINGS.left, isNumber: true, value: p => p.left, isDownloadOnly: hasObjects },
+    {
+      label: t('Left'),
+      definition: MEANINGS.left,
+      isNumber: true,
+      value: p => p.left,
+      isDownloadOnly: hasObjects && projects.every(p => p.work),
+    },
     {
       label: t('In review'),
       definition: MEANINGS.waiting,
@@ -93,11 +104,13 @@ function progressColumns(projects: Project[]): Column<Project>[] {
       value: p => p.pace?.per_day,
       cell: p => formatPace(p.pace?.per_day),
     },
-    { label: t('Unit'), value: p => (hasProgress(p) ? p.unit : 'objects'), isDownloadOnly: true },
+    { label: t('Unit'), value: p => (showsProgress(p) ? p.unit : 'objects'), isDownloadOnly: true },
   ];
 }
 
 function workColumns(projects: Project[]): Column<Project>[] {
+  // A project that is counted in tasks has these numbers only on its own page, and a dash would suggest that it has none.
+  if (!projects.every(p => p.work)) return [];
   const shared = { definition: MEANINGS.work, isNumber: true };
   return [
     {
@@ -148,7 +161,7 @@ function deadlineCell(
 
 function doneCell(project: Project, showsUnit: boolean): VNode | string {
   const { done, total, unit, work } = project;
-  if (!hasProgress(project))
+  if (!showsProgress(project))
     return work?.annotations_completed ? formatAmount(work.annotations_completed, 'objects') : NONE;
   const format = (count: number): string => (showsUnit ? formatAmount(count, unit) : formatNumber(count));
   if (!total) return format(done);

@@ -42,7 +42,7 @@ export function Classes({ question: { classes, confusions } }: { question: Quest
             { label: t('Class'), wraps: true, value: row => className(row.class) },
             { label: t('Confused with'), wraps: true, value: row => className(row.other_class) },
             {
-              label: t('Tasks'),
+              label: t('count::Tasks'),
               isAnswer: true,
               definition: t(
                 'The tasks on which someone used one of the classes where the consensus has the other. A frequent ' +

@@ -41,7 +41,7 @@ export function PeopleScores({ group, question: { people } }: { group: Group; qu
     { label: t('May need help'), isDownloadOnly: true, value: person => !!person.needs_help },
     ...SCORES.filter(([field]) => people.some(person => person[field])).flatMap(scoreColumns),
     ...(people.some(person => person.time_per_task_s != null) ? [TIME] : []),
-    { label: t('Labels'), isNumber: true, value: person => person.labels },
+    { label: t('count::Labels'), isNumber: true, value: person => person.labels },
   ];
   return (
     <Table

@@ -81,7 +81,7 @@ export function ConnectDialog({ connector, others, onClose }: ConnectDialogProps
             <input
               name="projects"
               placeholder={t('All projects')}
-              pattern="[\d, ]*"
+              pattern="[\d,，、 ]*"
               title={t('Numbers, such as 3, 7')}
               defaultValue={connector?.projects.join(', ')}
             />

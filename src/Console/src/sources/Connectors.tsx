@@ -41,8 +41,18 @@ const COLUMNS: Column<Connector>[] = [
   { label: t('Address'), value: c => c.url, isDownloadOnly: true },
   { label: t('State'), isAnswer: true, value: c => c.state, cell: c => <State connector={c} /> },
   { label: t('Last sync'), value: c => c.last_sync_at, cell: c => formatAgo(c.last_sync_at) },
-  { label: t('Projects'), definition: t('Projects that it pulls.'), isNumber: true, value: c => c.counts.projects },
-  { label: t('Tasks'), definition: t('Their tasks after the last sync.'), isNumber: true, value: c => c.counts.tasks },
+  {
+    label: t('count::Projects'),
+    definition: t('Projects that it pulls.'),
+    isNumber: true,
+    value: c => c.counts.projects,
+  },
+  {
+    label: t('count::Tasks'),
+    definition: t('Their tasks after the last sync.'),
+    isNumber: true,
+    value: c => c.counts.tasks,
+  },
   { label: t('To do'), definition: t('Tasks that are still to do.'), isNumber: true, value: c => c.counts.to_do },
 ];
 

@@ -69,7 +69,7 @@ export function TimesheetPage(): VNode {
         {data => (
           <>
             {data.people.length > 0 && <Totals summary={data} />}
-            {(data.people.length > 0 || !data.is_complete || user || !!data.events_not_accepted) && (
+            {!summary.error && (data.people.length > 0 || !data.is_complete || user || !!data.events_not_accepted) && (
               <Completeness summary={data} />
             )}
             {canSeeTeam()

@@ -71,7 +71,7 @@ export function Table<Row>(props: TableProps<Row>): VNode {
       aria-expanded={showsHeader}
       onClick={() => setShowsHeader(!showsHeader)}
     >
-      {t('Sort')}
+      {t('Columns')}
     </button>
   );
 

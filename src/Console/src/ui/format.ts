@@ -80,7 +80,10 @@ export function formatDateTime(time: Maybe<Time>): string {
 
 /** The days of a response's window, whose end is exclusive. */
 export function formatWindow({ from, to }: { from: string | null; to: string | null }): string {
-  const [first, last] = [formatDate(from), formatDate(to && Date.parse(to) - 1)];
+  const end = to && Date.parse(to) - 1;
+  const spansYears = from && end && localDate(from).slice(0, 4) !== localDate(end).slice(0, 4);
+  const options: Intl.DateTimeFormatOptions = spansYears ? { year: 'numeric' } : {};
+  const [first, last] = [formatDate(from, options), formatDate(end, options)];
   return first === last ? first : `${first} – ${last}`;
 }
 

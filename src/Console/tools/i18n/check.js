@@ -38,7 +38,8 @@ for (const tag of languages()) {
   }
   for (const text of apiTemplates) {
     // A translation may leave out advice that is meant for programs.
-    const unknown = api[text] && namesOf(api[text]).find(name => !API_TAGS.includes(name) && !text.includes(`{${name}}`));
+    const unknown =
+      api[text] && namesOf(api[text]).find(name => !API_TAGS.includes(name) && !text.includes(`{${name}}`));
     if (!api[text]) problems.push(`api: ${tag} lacks "${text}"`);
     else if (unknown) problems.push(`api: "${api[text]}" has the unknown argument ${unknown}.`);
   }

@@ -12,6 +12,7 @@ import { acceptsMissingValues } from './parameters';
 
 /** The only stored input with several columns. */
 const FEATURES = 'user_features';
+const FEATURES_HINT = t('This needs events from the tracker. Imported work lacks some of the metrics, such as rework.');
 
 const BUCKETS = { day: t('By day'), week: t('By week'), month: t('By month'), hour: t('By hour') };
 
@@ -27,7 +28,7 @@ export function EventFields({ algorithm }: { algorithm: Algorithm }): VNode {
   const hint = definition?.over_nothing === 0 ? t('Days without work count as 0.') : apiText(definition?.text ?? '');
   return (
     <div class="analysis-fields">
-      <Field label={t('Metric')} hint={hint}>
+      <Field label={t('Metric')} hint={metric === FEATURES ? FEATURES_HINT : hint}>
         <select name="metric" value={metric} onChange={event => setChosen(event.currentTarget.value)}>
           {options(metrics.map(name => [name, metricName(name)]))}
         </select>
