@@ -55,9 +55,9 @@ test('a lead finds unusual days on a chart, and adds a forecast that skips days 
   await open(page, lead, 'person?user=ada');
   const chart = page.getByRole('img', { name: /^Hours by day/ }).locator('..');
   await button(chart, 'Find unusual days').click();
-  await expect(chart).toContainText(`1 unusual day: ${shown(9)} (low, 2.00).`);
+  await expect(chart).toContainText(`1 unusual day: ${shown(9)} (low, 2.00 h).`);
   await button(chart, 'Add forecast').click();
-  await expect(chart).toContainText(`Expect about 8.01 on each working day from ${shown(-4)} to ${shown(-14)}.`);
+  await expect(chart).toContainText(`Expect about 8.01 h on each working day from ${shown(-4)} to ${shown(-14)}.`);
   await expect(chart.locator('.u-legend')).toContainText(/Unusual day.*Forecast.*Likely range/);
   await button(chart, 'Hide forecast').click();
   await expect(chart).not.toContainText('Likely range');

@@ -10,6 +10,7 @@ import {
   expectRows,
   open,
   setting,
+  stat,
   test,
 } from './support.js';
 
@@ -86,5 +87,5 @@ test('a team with only the tracker', async ({ page, baseURL }) => {
   await openFirstPage(page, key, { work: { annotations_completed: 30 } });
   await expectRows(page, 'Progress', [{ Project: 'lidar', Objects: '30' }]);
   await chooseFromMenu(page, 'Tools');
-  await expect(page.getByRole('row', { name: 'editor' })).toContainText(/2(\.0)? s/);
+  await expect(stat(page, 'Load time')).toHaveText(/^2(\.0)? s$/);
 });

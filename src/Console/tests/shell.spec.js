@@ -70,11 +70,11 @@ const ROLES = [
     'Projects',
   ],
   ['producer', {}, ['Sources'], 'Sources'],
-  ['operator', {}, [...WORK, 'Dead letters', 'Analysis jobs', 'Search'], 'Dead letters'],
+  ['operator', {}, [...WORK, 'Analyses', 'Dead letters', 'Analysis jobs', 'Search'], 'Dead letters'],
   [
     'operator',
     { tenant: '*' },
-    [...WORK, 'Status', 'Performance', 'Dead letters', 'Analysis jobs', 'Replays', 'Search'],
+    [...WORK, 'Analyses', 'Status', 'Performance', 'Dead letters', 'Analysis jobs', 'Replays', 'Search'],
     'Status',
   ],
 ];

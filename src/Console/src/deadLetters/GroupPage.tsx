@@ -26,7 +26,12 @@ const COLUMNS: Column<DeadLetter>[] = [
     value: d => bytesText(d.key),
     cell: d => <bdi>{bytesText(d.key)}</bdi>,
   },
-  { label: 'Record', value: recordText, cell: d => <code class="record-preview">{recordText(d).slice(0, 200)}</code> },
+  {
+    label: 'Record',
+    wraps: true,
+    value: recordText,
+    cell: d => <code class="record-preview">{recordText(d).slice(0, 200)}</code>,
+  },
   { label: 'Attempts', definition: 'How often the record has failed.', isNumber: true, value: d => d.attempts },
   { label: 'State', value: stateOf, isAnswer: true },
   ...(['truncated', 'message', 'tenant', 'topic', 'topic_id', 'partition', 'offset'] as const).map(label => ({

@@ -79,7 +79,7 @@ function HoursChart({ days }: { days: Schema<'BucketStatistics'>[] }): VNode {
       description={t("Hours by day. The timesheet has each day's payable hours as a table.")}
       dates={days.map(day => localDate(day.start))}
       series={{ label: t('Hours by day'), kind: 'bars', values: days.map(day => (day.active_time_s ?? 0) / 3600) }}
-      format={hours => formatNumber(hours, 2)}
+      format={hours => t('{n} h', { n: formatNumber(hours, 2) })}
     />
   );
 }

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
 import { me } from '../api/identity';
 import { useAsync } from '../api/useQuery';
@@ -7,12 +7,14 @@ import { t } from '../i18n/messages';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import { compareText, formatDate, localDate, projectName } from '../ui/format';
-import { currentUrl, navigate, setParams } from './location';
+import { currentUrl, navigate, pageName, setParams } from './location';
 import { PERIODS, periodParams, rangeParams, selectedProject, selectedWindow, timeZone } from './selection';
 
 const PROJECTS_MAX = 2000;
 const ALL_ZONES_AFTER_MS = 1500;
 const [SELECTED_RANGE, NEW_RANGE] = ['range', 'custom'];
+
+let choice: { page: string; project: string } | undefined;
 
 /** Selects the project, the period and the time zone. */
 export function Filters({ defaultPeriod }: { defaultPeriod?: string }): VNode {
@@ -28,21 +30,21 @@ export function Filters({ defaultPeriod }: { defaultPeriod?: string }): VNode {
 export function ProjectFilter(): VNode | null {
   const selected = selectedProject();
   const projects = useAsync(me.project_id ? null : 'projects', listProjects).data ?? [];
+  const list = useRef<HTMLSelectElement>(null);
+  // After a choice, the page may replace this list with its own, and arrow keys must go on working.
+  useLayoutEffect(() => {
+    if (choice?.page === pageName() && choice.project === (selected ?? '')) list.current?.focus();
+    choice = undefined;
+  }, [selected]);
   if (me.project_id) return null;
 
   function select(project: string): void {
     setParams({ project });
-    // The page may replace this list with its own, and arrow keys must go on working.
-    setTimeout(() => document.getElementById('project-filter')?.focus());
+    choice = { page: pageName(), project };
   }
 
   return (
-    <select
-      id="project-filter"
-      aria-label={t('Project')}
-      value={selected ?? ''}
-      onChange={e => select(e.currentTarget.value)}
-    >
+    <select ref={list} aria-label={t('Project')} value={selected ?? ''} onChange={e => select(e.currentTarget.value)}>
       <option value="">{t('All projects')}</option>
       {selected && !projects.some(p => p.project_id === selected) && <option value={selected}>{selected}</option>}
       {options(projects.filter(p => !p.archived))}

@@ -45,7 +45,7 @@ interface TableProps<Row> extends Omit<CardProps, 'children'> {
 
 const MORE_ROWS = 100;
 
-/** A table with more columns shows each row as a block on a phone. */
+/** A table with more columns, or with long text, shows each row as a block on a phone. */
 const PHONE_COLUMNS_MAX = 2;
 
 /** A card with a sortable table that can be downloaded. */
@@ -63,7 +63,7 @@ export function Table<Row>(props: TableProps<Row>): VNode {
       <Icon name="download" /> CSV
     </ActionButton>
   );
-  const isStacked = columns.length > PHONE_COLUMNS_MAX;
+  const isStacked = columns.length > PHONE_COLUMNS_MAX || columns.some(column => column.wraps);
   const headerButton = isStacked && rows.length > 0 && (
     <button
       type="button"
@@ -71,7 +71,7 @@ export function Table<Row>(props: TableProps<Row>): VNode {
       aria-expanded={showsHeader}
       onClick={() => setShowsHeader(!showsHeader)}
     >
-      {t('Columns')}
+      {t('header::Columns')}
     </button>
   );
 
