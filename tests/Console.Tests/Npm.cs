@@ -8,7 +8,7 @@ static class Npm
     const string Folder = "src/Console";
 
     /// <summary>It only ends a script that hangs.</summary>
-    static readonly TimeSpan Deadline = TimeSpan.FromMinutes(20);
+    static readonly TimeSpan Deadline = TimeSpan.FromMinutes(40);
 
     public static Task RequireAsync() => NodeJs.RequirePackagesAsync(Folder);
 

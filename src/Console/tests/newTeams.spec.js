@@ -38,6 +38,7 @@ test('a team with only spreadsheets', async ({ page }) => {
 
   await openFirstPage(page, key, { work: { annotations_completed: 600 } });
   await expectRows(page, 'Progress', [{ Project: '街景', Objects: '600' }]);
+  await expect(stat(page, 'Objects per hour')).toHaveText('5.0');
   await expect(page.getByRole('main')).not.toContainText(/import a file|waiting for review/i);
 });
 
@@ -86,6 +87,7 @@ test('a team with only the tracker', async ({ page, baseURL }) => {
 
   await openFirstPage(page, key, { work: { annotations_completed: 30 } });
   await expectRows(page, 'Progress', [{ Project: 'lidar', Objects: '30' }]);
+  await expect(stat(page, 'Time per object')).toHaveText('20 s');
   await chooseFromMenu(page, 'Tools');
   await expect(stat(page, 'Load time')).toHaveText(/^2(\.0)? s$/);
 });

@@ -5,7 +5,7 @@ import { can } from '../api/identity';
 import { useQuery } from '../api/useQuery';
 import { Attention } from '../attention/Attention';
 import { rich, t } from '../i18n/messages';
-import { ProjectFilter, TimeZoneFilter } from '../shell/Filters';
+import { PeriodFilter, ProjectFilter, TimeZoneFilter } from '../shell/Filters';
 import { Incomplete } from '../shell/Incomplete';
 import { lazy } from '../shell/lazy';
 import { pageUrl } from '../shell/location';
@@ -28,13 +28,18 @@ import {
 import { usePlanEditor } from './usePlanEditor';
 
 const BurnUp = lazy(async () => (await import('./BurnUp')).BurnUp);
+const Efficiency = lazy(async () => (await import('../efficiency/Efficiency')).Efficiency);
 
 export function AllProjects(): VNode {
   const overview = useQuery('/api/v1/stats/projects', { query: { tz: timeZone() } }, REFRESH_MS);
   const editor = usePlanEditor(overview.reload);
+  // A new team has no forecast to chart yet, so it sees its daily work.
+  const projects = overview.data?.projects ?? [];
+  const showsWork = projects.length > 0 && !projects.some(p => p.forecast.code === 'ok');
   const controls = (
     <>
       <ProjectFilter />
+      {showsWork && <PeriodFilter />}
       <TimeZoneFilter />
     </>
   );
@@ -64,7 +69,7 @@ export function AllProjects(): VNode {
                 empty=""
               />
               <Attention isBehind={data.projects.some(isBehind)} />
-              <MostUrgent projects={data.projects} />
+              {showsWork ? <Efficiency /> : <MostUrgent projects={projects} />}
             </>
           )
         }

@@ -96,7 +96,8 @@ function options(
       },
       {
         ...axis,
-        size: 56,
+        // The labels are null until uPlot has chosen them. The last one is the longest.
+        size: (_, labels) => Math.max(40, 12 + 8 * (labels?.at(-1)?.length ?? 0)),
         space: 48,
         grid: { stroke: color('border'), width: 1 },
         values: (_, ticks) =>
