@@ -44,11 +44,15 @@ static class EfficiencyEndpoint
             return invalidBuckets;
         var before = Periods.PreviousQuery(query, parameters.Period, zone);
 
-        var current = await reader.ReadAsync(query, cancellationToken);
-        var previous = before is null ? null : await reader.ReadAsync(before, cancellationToken);
-        var (groups, omitted) = groupBy is null
-            ? ([], 0)
-            : await ReadGroupsAsync(reader, query, before, groupBy, cancellationToken);
+        var split = groupBy switch
+        {
+            null => MetricsSplit.None,
+            "tool" => MetricsSplit.Tool,
+            _ => MetricsSplit.AnnotationType,
+        };
+        var current = await reader.ReadAsync(query, split, cancellationToken);
+        var previous = before is null ? null : await reader.ReadAsync(before, split, cancellationToken);
+        var (groups, omitted) = groupBy is null ? ([], 0) : LargestGroups(current, previous, split);
         var starts = query.Edges.Take(bucket is null ? 0 : query.Edges.Count - 1).ToList();
         return TypedResults.Json(
             new EfficiencyReport(
@@ -66,37 +70,27 @@ static class EfficiencyEndpoint
         );
     }
 
-    static async Task<(List<EfficiencyGroup> Groups, int Omitted)> ReadGroupsAsync(
-        EfficiencyReader reader,
-        MetricsQuery query,
-        MetricsQuery? before,
-        string groupBy,
-        CancellationToken cancellationToken
+    static (List<EfficiencyGroup> Groups, int Omitted) LargestGroups(
+        MetricsResult current,
+        MetricsResult? previous,
+        MetricsSplit split
     )
     {
-        var split = groupBy == "tool" ? MetricsSplit.Tool : MetricsSplit.AnnotationType;
-        var current = await ReadAsync(query);
-        var previous = before is null ? null : await ReadAsync(before);
-        var all = current.Work.Where(group => split == MetricsSplit.Tool || group.Value.Annotations > 0).ToList();
-        var groups = all.OrderByDescending(group => group.Value.Events)
-            .ThenBy(group => group.Key.Part, StringComparer.Ordinal)
+        var all = current
+            .Work.Keys.Select(key => key.Part)
+            .Distinct()
+            .Select(name => (Name: name, Work: current.OfPart(name)))
+            .Where(group => split == MetricsSplit.Tool || group.Work.Annotations > 0)
+            .ToList();
+        var groups = all.OrderByDescending(group => group.Work.Events)
+            .ThenBy(group => group.Name, StringComparer.Ordinal)
             .Take(GroupsMax)
             .Select(group => new EfficiencyGroup(
-                group.Key.Part,
-                EfficiencyValues.Of(group.Value),
-                previous is null ? null : EfficiencyValues.Of(previous.OfPart(group.Key.Part))
+                group.Name,
+                EfficiencyValues.Of(group.Work),
+                previous is null ? null : EfficiencyValues.Of(previous.OfPart(group.Name))
             ))
             .ToList();
         return (groups, all.Count - groups.Count);
-
-        Task<MetricsResult> ReadAsync(MetricsQuery window) =>
-            reader.ReadAsync(
-                window with
-                {
-                    Split = split,
-                    Edges = [window.Edges[0], window.Edges[^1]],
-                },
-                cancellationToken
-            );
     }
 }

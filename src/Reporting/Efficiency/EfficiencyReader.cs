@@ -17,12 +17,17 @@ sealed class EfficiencyReader(NpgsqlDataSource database)
             FILTER (WHERE time_kind IS NOT NULL), 0)::bigint AS untimed_objects
         """;
 
-    public async Task<MetricsResult> ReadAsync(MetricsQuery query, CancellationToken cancellationToken)
+    /// <param name="split">It splits the work but not the time, so that one scan gives the groups and the totals.</param>
+    public async Task<MetricsResult> ReadAsync(
+        MetricsQuery query,
+        MetricsSplit split,
+        CancellationToken cancellationToken
+    )
     {
         query = query with { HasSessions = false, HasAllSums = false };
         await using var batch = database.CreateBatch();
         MetricsReader.AddStatements(batch, query, withTasks: false);
-        batch.BatchCommands.Add(MetricsSql.Work(query, ObjectTimeSums));
+        batch.BatchCommands.Add(MetricsSql.Work(query with { Split = split }, ObjectTimeSums));
         return await MetricsReader.ExecuteAsync(batch, query, cancellationToken);
     }
 
