@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { readColumns, readLabels } from '../src/analyses/form/pasted.ts';
 import { learnWorkingDays } from '../src/analyses/trend/workingDays.ts';
 import {
@@ -153,17 +154,23 @@ test('pasted numbers are read as a spreadsheet shows them', () => {
     ['2026-03-02\t4\n2026-03-03\t', { c1: [4, null] }],
     ['x,x\n"1,200",2', { x: [1200], 'x (2)': [2] }],
     ['a;b\n1,5;2', { a: [1.5], b: [2] }],
+    ['a;b\r7,5;1.200', { a: [7.5], b: [1200] }],
+    ['Hours\n7,5\n8,25', { Hours: [7.5, 8.25] }],
+    ['Name,Total\nAda,3\n\nBo,4\nTotal,7\n,', { Total: [3, 4] }],
   ])
     expect(Object.fromEntries(readColumns(text)), text).toEqual(columns);
   expect(() => readColumns('1\n8 hours\n3')).toThrow("isn't a number");
+  expect(() => readColumns('7,5\n8,25')).toThrow('one number or two');
   expect(() => readColumns(' \n')).toThrow('No numbers');
   expect(() => readLabels('1,ada')).toThrow('three cells');
 });
 
 test('any pasted text gives finite columns of equal length, or an error message', () => {
   const parts = [...'019,.;"\t\n\n -%x', '000', 'e999'];
+  const seed = process.env.PIPELINE_TEST_SEED ?? '1';
   for (let i = 0; i < 300; i++) {
-    const text = Array.from({ length: i % 20 }, () => parts[Math.floor(Math.random() * parts.length)]).join('');
+    const bytes = createHash('sha256').update(`${seed} ${i}`).digest();
+    const text = Array.from(bytes.subarray(0, i % 20), byte => parts[byte % parts.length]).join('');
     let isValid;
     try {
       const columns = readColumns(text).map(([, values]) => values);
@@ -171,7 +178,7 @@ test('any pasted text gives finite columns of equal length, or an error message'
         values => values.length === columns[0].length && values.every(n => Number.isFinite(n ?? 0)),
       );
     } catch (error) {
-      isValid = /isn't a number|No numbers/.test(error.message);
+      isValid = /isn't a number|No numbers|one number or two/.test(error.message);
     }
     expect(isValid, JSON.stringify(text)).toBe(true);
   }

@@ -45,6 +45,12 @@ test.describe('in a Chinese browser', () => {
     await expect(page.locator(':popover-open span').last()).toHaveText(/\p{Script=Han}。$/u);
   });
 
+  test('a warning about incomplete data needs no further download', async ({ page }) => {
+    await page.route('**/api-zh-CN-*.js', route => route.abort());
+    await open(page, adminKey, 'timesheet?period=this_month');
+    await expect(page.getByText('此时段尚未结束，可能还会有新的工作。')).toBeVisible();
+  });
+
   test('a failed download gives an English page, or says what to do', async ({ page }) => {
     await page.route('**/*zh-CN*.js', route => route.abort());
     await open(page, adminKey, 'calendar');

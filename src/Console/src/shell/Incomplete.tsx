@@ -1,9 +1,9 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { Schema } from '../api/client';
 import { canOperate, canOperateAllTenants } from '../api/identity';
-import { apiText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { Banner } from '../ui/Messages';
+import { describeReason } from './incompleteReasons';
 import { pageUrl } from './location';
 
 const STATUS_CODES = [
@@ -31,7 +31,7 @@ export function Incomplete({ title, reasons, isHeadline, isStatusPage, children 
       {!isHeadline && <p class="strong">{title}</p>}
       {reasons.map(({ code, detail }) => (
         <p key={code}>
-          {apiText(detail)}{' '}
+          {describeReason({ code, detail })}{' '}
           {canOperate() && code === 'open_dead_letters' && (
             <a href={pageUrl('dead-letters')}>{t('Open dead letters')}</a>
           )}

@@ -6,22 +6,28 @@ const MISSING = /^(|-|–|—|#?n\/?a|nan|null|#div\/0!)$/i;
 const NUMBER = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
 const THOUSANDS = /^[+-]?[1-9]\d{0,2}(,\d{3})+(\.\d+)?$/;
 const DECIMAL_COMMA = /^[+-]?(\d+|\d{1,3}(\.\d{3})+),\d+$/;
+const THOUSANDS_POINTS = /^[+-]?[1-9]\d{0,2}(\.\d{3})+$/;
+const TOTAL = /^((grand |sub)?totals?|sum|合计|总计|小计):?$/i;
 
 /** Columns by name. A header is optional, and columns without numbers, such as dates and names, are left out. */
 export function readColumns(text: string): [name: string, values: Numbers][] {
   const cells = splitNumbers(text);
   // A single line is one series.
-  const rows = cells.length === 1 ? cells.flat().map(cell => [cell]) : cells;
+  const rows = cells.length === 1 ? cells.flat().map(cell => [cell]) : withoutTotals(cells);
   const width = rows.reduce((widest, row) => Math.max(widest, row.length), 0);
   const columns = Array.from({ length: width }, (_, i) => rows.map(row => row[i] ?? '')).filter(column =>
     column.some(cell => typeof parseNumber(cell) === 'number'),
   );
   if (columns.length === 0) throw new Error(t('No numbers were found. Paste one number per line.'));
   const hasHeader = columns.some(([first = '']) => parseNumber(first) === undefined);
+  const hasDecimalComma = usesDecimalComma(columns.flat());
   const names = columns.map(([first], i) => (hasHeader && first) || `c${i + 1}`);
   return columns.map((column, i) => {
     const name = names[i] as string;
-    return [names.indexOf(name) < i ? `${name} (${i + 1})` : name, readNumbers(column.slice(Number(hasHeader)))];
+    return [
+      names.indexOf(name) < i ? `${name} (${i + 1})` : name,
+      readNumbers(column.slice(Number(hasHeader)), hasDecimalComma),
+    ];
   });
 }
 
@@ -54,7 +60,7 @@ export function readJson(text: string, field: string): unknown {
 
 /** Empty lines between others are kept, because they are the empty cells of a column. */
 export function lines(text: string): string[] {
-  const all = text.split(/\r?\n/);
+  const all = text.split(/\r\n?|\n/);
   return all.slice(
     all.findIndex(line => line.trim()),
     all.findLastIndex(line => line.trim()) + 1,
@@ -70,6 +76,10 @@ function splitNumbers(text: string): string[][] {
       .replaceAll('、', ';'),
   );
   const filled = rows.filter(row => row.trim());
+  if (filled.length > 1 && filled.every(row => DECIMAL_COMMA.test(row.trim())) && usesDecimalComma(filled))
+    throw new Error(
+      t('“{text}” could be one number or two. Add a line with the names of the columns.', { text: filled[0] ?? '' }),
+    );
   // In 1,200 or 7,5, the comma is part of the number. A comma between columns is in every line.
   const hasCommas =
     filled.every(row => row.includes(',')) && (filled.length === 1 || !filled.every(row => THOUSANDS.test(row.trim())));
@@ -85,9 +95,18 @@ function splitLine(line: string, separator: string): string[] {
   );
 }
 
-function readNumbers(cells: string[]): Numbers {
-  // Next to 7,5, the cell 1,250 also has a decimal comma.
-  const hasDecimalComma = cells.some(cell => DECIMAL_COMMA.test(cell) && !THOUSANDS.test(cell));
+/** A table's empty rows are left out too. In a single column, they are missing values. */
+function withoutTotals(rows: string[][]): string[][] {
+  if (rows.every(row => row.length < 2)) return rows;
+  return rows.filter((row, i) => row.some(Boolean) && (i === 0 || !row.some(cell => TOTAL.test(cell))));
+}
+
+/** Next to 7,5, the cell 1,250 also has a decimal comma, and 1.250 is a whole number. */
+function usesDecimalComma(cells: string[]): boolean {
+  return cells.some(cell => DECIMAL_COMMA.test(cell) && !THOUSANDS.test(cell));
+}
+
+function readNumbers(cells: string[], hasDecimalComma = usesDecimalComma(cells)): Numbers {
   return cells.map(text => {
     const value = parseNumber(text, hasDecimalComma);
     if (value === undefined) throw new Error(t("“{text}” isn't a number. Correct it or leave it empty.", { text }));
@@ -103,7 +122,8 @@ function parseNumber(cell: string, hasDecimalComma = false): number | null | und
     .replace('−', '-')
     .trim();
   if (THOUSANDS.test(text) && !hasDecimalComma) text = text.replaceAll(',', '');
-  else if (DECIMAL_COMMA.test(text)) text = text.replaceAll('.', '').replace(',', '.');
+  else if (DECIMAL_COMMA.test(text) || (hasDecimalComma && THOUSANDS_POINTS.test(text)))
+    text = text.replaceAll('.', '').replace(',', '.');
   const value = Number(text) / (cell.endsWith('%') ? 100 : 1);
   return NUMBER.test(text) && Number.isFinite(value) ? value : undefined;
 }

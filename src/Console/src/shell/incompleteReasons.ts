@@ -1,0 +1,45 @@
+import type { Schema } from '../api/client';
+import { canOperate } from '../api/identity';
+import { apiText } from '../i18n/apiText';
+import { t } from '../i18n/messages';
+
+/** A first page can show these, and must not need the large catalog of the API's text for them. */
+const REASONS: Record<string, string> = {
+  period_not_over: t("The period isn't over, so more work may be added."),
+  events_waiting: t("Some events have arrived but aren't stored yet. Check again in a few minutes."),
+  partition_stopped: t('Pipeline has stopped storing some events. An operator needs to run pipeline doctor.'),
+  backlog_unknown: t(
+    "Pipeline can't tell whether events are waiting. If this lasts, an operator needs to run pipeline doctor.",
+  ),
+  connector_behind: t("A connected tool hasn't delivered all of its work yet. Check its connector."),
+  connector_own_work_only: t(
+    "A connector's account sees only its own work. Connect the tool with an administrator's token.",
+  ),
+  tasks_behind: t('Task counts or times are still being computed. Check again in a few minutes.'),
+  tasks_expired: t('Retention removed events of this period before their tasks were counted. Hours are not affected.'),
+  unacknowledged_incident: t(
+    'Kafka lost records, so some accepted events may be missing. An operator can tell which period to send again.',
+  ),
+  events_compacted: t(
+    'Kafka may have removed events from a compacted topic before they were stored. An operator needs to run pipeline doctor.',
+  ),
+  events_dropped: t('A traffic rule dropped events that may count here. An operator can tell what it matched.'),
+  open_dead_letters: t(
+    "Some events that may count here couldn't be stored. An operator can redrive or discard these dead letters.",
+  ),
+  uncounted_work: t("Some imported rows that may belong here don't count. A team lead can correct or dismiss them."),
+  import_unfinished: t(
+    "An import or a correction hasn't finished. If it has stopped, a team lead can send it again or undo it.",
+  ),
+  undo_in_progress: t(
+    'An import is being undone, so some of its work may still be counted. Check again in a few minutes.',
+  ),
+  erasure_in_progress: t("A person's data is being erased, so adjustments may be wrong. Check again in a few minutes."),
+  awaiting_review: t('Some submissions have no verdict yet. Once accepted, they count for this period.'),
+};
+
+export function describeReason({ code, detail }: Schema<'IncompleteReason'>): string {
+  // For an operator, the text can include why an undo failed.
+  const hasCause = code === 'undo_in_progress' && canOperate();
+  return (!hasCause && REASONS[code]) || apiText(detail);
+}
