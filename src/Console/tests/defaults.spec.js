@@ -9,9 +9,10 @@ test('every page opens without signing in, and the console names the setting for
   const failures = [];
   page.on('response', response => response.status() >= 400 && failures.push(response.url()));
   const menu = page.getByRole('navigation').locator('a:not([target])');
-  const pages = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources', 'Tools', 'Analyses'];
+  const pages = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources', 'Tools'];
   await page.goto('/');
-  await expect(menu).toHaveText(pages);
+  // This pipeline has no engine, so Analyses has a test of its own.
+  await expect(menu).toHaveText([...pages, 'Analyses']);
   for (const name of pages) {
     await chooseFromMenu(page, name);
     await expect(page.getByRole('heading', { level: 1 })).toHaveText(name);
