@@ -8,7 +8,7 @@ namespace Pipeline.Reporting.Plans;
 /// <param name="ReportsCreation">Whether the tool reports tasks before someone starts them.</param>
 /// <param name="Done">The tasks or objects that were done at the end of each day.</param>
 /// <param name="Finished">The tasks or objects that the team finished on each day.</param>
-/// <param name="FirstDay">The first day with any: -1 if it is before the history, and null if there is none.</param>
+/// <param name="FirstDay">The day of the first task or object: -1 if before the history, null if none.</param>
 sealed record ProjectHistory(
     string Id,
     string? Name,

@@ -13,7 +13,7 @@ export function apiText(text: string): string {
 }
 
 /** Downloads the translations once. If that fails, the text stays English. */
-export function loadApiText(): Promise<void> {
+function loadApiText(): Promise<void> {
   if (language === ENGLISH) return Promise.resolve();
   download ??= import('./apiCatalog')
     .then(async ({ loadTranslator }) => {

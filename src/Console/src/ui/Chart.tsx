@@ -11,7 +11,7 @@ export interface Series {
   label: string;
   /** One value for each date. Null leaves a gap. */
   values: (number | null)[];
-  kind: 'area' | 'line' | 'dashed' | 'bars' | 'points';
+  kind: 'line' | 'dashed' | 'bars' | 'points';
   /** A color of base.css. The default is the accent. */
   color?: 'accent' | 'accent-fill' | 'muted' | 'faint' | 'bad';
 }
@@ -113,7 +113,7 @@ function options(
           label,
           class: `legend-${kind}`,
           stroke: color(name),
-          fill: kind === 'bars' ? color(name) : kind === 'area' ? color('accent-fill') : undefined,
+          fill: kind === 'bars' ? color(name) : undefined,
           width: kind === 'bars' || kind === 'points' ? 0 : kind === 'dashed' ? 1.5 : 2,
           dash: kind === 'dashed' ? [5, 4] : undefined,
           paths: kind === 'bars' ? uPlot.paths.bars?.({ size: [0.7, 40], radius: [0.15, 0] }) : undefined,
