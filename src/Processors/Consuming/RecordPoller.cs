@@ -27,6 +27,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
     readonly HashSet<TopicPartition> _unpaused = [];
     readonly BrokerConnections _connections = new();
     IReadOnlyList<PartitionWorker> _last = [];
+    volatile bool _hasStopped;
     volatile GroupState _group = GroupState.Unknown;
 
     public RecordPoller(
@@ -76,6 +77,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
         }
         finally
         {
+            _hasStopped = true;
             _last = [.. _workers.Values];
             End(_workers.Keys.Select(p => new TopicPartitionOffset(p, Offset.Unset)));
         }
@@ -235,6 +237,9 @@ sealed class RecordPoller : IRecordSource, IDisposable
 
     TopicPartitionOffset Assign(TopicPartition partition)
     {
+        // Closing the client delivers a pending assignment. A worker that started then would outlive the host.
+        if (_hasStopped)
+            return new TopicPartitionOffset(partition, Offset.Unset);
         var worker = _newWorker(partition, this);
         _workers[partition] = worker;
         // Nothing is read before the log is acquired: the partition waits, paused after this callback. It waits where

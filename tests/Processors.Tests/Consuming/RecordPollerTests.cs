@@ -91,6 +91,30 @@ public sealed class RecordPollerTests
         Assert.Equal(5, group.Committed([place], Patience)[0].Offset.Value);
     }
 
+    [Fact]
+    public async Task An_assignment_that_arrives_after_the_last_poll_starts_no_worker()
+    {
+        TestServers.NeedsRealKafka("describing a consumer group");
+        await using var topic = await TestTopic.CreateAsync($"poller-late-{Environment.ProcessId}", 1);
+        var consumer = new CountingProcessor(topic.Name);
+        var kafka = new KafkaOptions
+        {
+            BootstrapServers = TestServers.Kafka,
+            GroupPrefix = $"t{Guid.NewGuid():N}.",
+        }.Consumer(consumer.Name, TimeSpan.Zero);
+        using var admin = new AdminClientBuilder(
+            new AdminClientConfig { BootstrapServers = TestServers.Kafka }
+        ).Build();
+
+        var member = new Member(consumer, kafka, isStopped: true);
+        await using (member)
+            await Until.TrueAsync("the client has joined in the background", Patience, () =>
+                admin.ListGroup(kafka.GroupId, Patience) is { State: "Stable" }
+            );
+
+        Assert.Equal(0, member.WorkersCreated);
+    }
+
     /// <summary>A member of a group, as a host runs it.</summary>
     sealed class Member : IAsyncDisposable
     {
@@ -98,8 +122,10 @@ public sealed class RecordPollerTests
         readonly CancellationTokenSource _stop = new();
         readonly RecordPoller _poller;
 
-        public Member(CountingProcessor consumer, ConsumerConfig kafka)
+        public Member(CountingProcessor consumer, ConsumerConfig kafka, bool isStopped = false)
         {
+            if (isStopped)
+                _stop.Cancel();
             var metrics = ActivatorUtilities.CreateInstance<ProcessorMetrics>(_services, TimeProvider.System);
             var settings = new WorkerSettings(
                 consumer.Name,
@@ -114,7 +140,11 @@ public sealed class RecordPollerTests
             _poller = new RecordPoller(
                 consumer,
                 kafka,
-                (partition, owner) => new PartitionWorker(partition, consumer, owner, settings),
+                (partition, owner) =>
+                {
+                    WorkersCreated++;
+                    return new PartitionWorker(partition, consumer, owner, settings);
+                },
                 metrics,
                 Log
             );
@@ -124,6 +154,8 @@ public sealed class RecordPollerTests
         public CollectingLog<RecordPoller> Log { get; } = new();
 
         public Task Polling { get; }
+
+        public int WorkersCreated { get; private set; }
 
         public async ValueTask DisposeAsync()
         {
