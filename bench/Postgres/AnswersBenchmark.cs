@@ -25,6 +25,9 @@ static class AnswersBenchmark
         "people/summary?days=30",
     ];
 
+    /// <summary>Release 0.2.0 doesn't have this route, so it isn't compared.</summary>
+    const string EfficiencyQuery = "efficiency?days=30&bucket=day&group_by=annotation_type";
+
     static readonly string[] DerivedRows =
     [
         "TABLE pipeline.annotation_tasks",
@@ -92,12 +95,13 @@ static class AnswersBenchmark
             }
         );
 
-    /// <param name="hosts">This build's, and optionally the earlier one's. They take turns.</param>
-    static async Task QueryAsync(Report report, params HostProcess[] hosts)
+    /// <param name="builds">This build's, and optionally the earlier one's. They take turns.</param>
+    static async Task QueryAsync(Report report, params HostProcess[] builds)
     {
         using var http = new HttpClient();
-        foreach (var query in Queries)
+        foreach (var query in Queries.Append(EfficiencyQuery))
         {
+            var hosts = query == EfficiencyQuery ? builds[..1] : builds;
             var times = Array.ConvertAll(hosts, _ => new List<double>());
             for (var round = -WarmUpRounds; round < Rounds; round++)
                 foreach (var (build, host) in hosts.Index())
