@@ -157,6 +157,11 @@ test('pasted numbers are read as a spreadsheet shows them', () => {
     ['a;b\r7,5;1.200', { a: [7.5], b: [1200] }],
     ['Hours\n7,5\n8,25', { Hours: [7.5, 8.25] }],
     ['Name,Total\nAda,3\n\nBo,4\nTotal,7\n,', { Total: [3, 4] }],
+    ['Ada\t8\nTotal Energy\t7\nTotal hours\t15\n汇总\t15\nAverage\t7.5', { c1: [8, 7] }],
+    ['March report\t\n\t\nName\tHours\nAda\t\nBo\t4', { Hours: [null, 4] }],
+    ['Ada\t\nBo\t4', { c1: [null, 4] }],
+    ['Ada\t7,5 €\nBo\t1.250 €', { c1: [7.5, 1250] }],
+    ['1,200, 1,300, 950', { c1: [1200, 1300, 950] }],
   ])
     expect(Object.fromEntries(readColumns(text)), text).toEqual(columns);
   expect(() => readColumns('1\n8 hours\n3')).toThrow("isn't a number");

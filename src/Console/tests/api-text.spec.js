@@ -3,6 +3,7 @@ import { formatMessage } from '../src/i18n/messages.ts';
 import { createTranslator } from '../src/i18n/templates.ts';
 import { CHOICES, LABELS } from '../src/imports/settings.ts';
 import { compileMessage, languages, readCatalog } from '../tools/i18n/catalogs.js';
+import { scan } from '../tools/i18n/sources.js';
 import { adminKey, api, createTenant, dryRun, expect, MARKUP, open, QUOTED, test } from './support.js';
 
 const { api: templates, pages } = readCatalog('zh-CN');
@@ -123,4 +124,11 @@ test.describe('in a Chinese browser', () => {
     await page.getByLabel(pages['Choose a file']).setInputFiles({ name: 'hours.csv', mimeType: 'text/csv', buffer });
     await expect(page.getByText(`“${pages.Date}”的值“${MARKUP}”`).first()).toBeVisible();
   });
+});
+
+test("the console's copy of the reasons for incomplete data has the API's text", () => {
+  const path = 'src/shell/incompleteReasons.ts';
+  const sentences = scan(path, readFileSync(path, 'utf8')).messages.flatMap(({ text }) => text.split(/(?<=\.) /));
+  expect(sentences).not.toEqual([]);
+  expect(sentences.filter(sentence => !(sentence in templates))).toEqual([]);
 });

@@ -80,6 +80,10 @@ test('an annotator sees tracked work by type, and assisted beside manual work', 
   await card(page).getByRole('combobox', { name: 'Annotation type' }).selectOption(MARKUP);
   await expect(card(page).locator('.stat-value')).toHaveText(['8', '30 s']);
   await expect(page.getByRole('img', { name: 'By day: Time per object' })).toBeVisible();
+  await card(page).getByRole('combobox', { name: 'Annotation type' }).selectOption('box');
+  await button(card(page), 'With a model').click();
+  await expect(stat(page, 'By hand')).toHaveText('20 s');
+  await expect(page.getByRole('img', { name: 'By day: With a model' })).toBeVisible();
 });
 
 test('an old spreadsheet is one click away, and shows only what its columns supply', async ({ page }) => {
@@ -105,6 +109,8 @@ test('an old spreadsheet is one click away, and shows only what its columns supp
   await open(page, key, `people?${WEEK}`);
   await expect(stat(page, 'Objects')).toHaveText('95');
   // 60 objects in 18 hours. The objects without hours don't count.
+  await expect(stat(page, 'Objects per hour')).toHaveText('3.3');
+  await open(page, key, `projects?${WEEK}`);
   await expect(stat(page, 'Objects per hour')).toHaveText('3.3');
 
   // This period is too long for a chart.

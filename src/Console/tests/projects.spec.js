@@ -184,9 +184,18 @@ test('a team with only spreadsheets sees its objects and hours, and plans in obj
   await expect(stat(page, 'Objects done')).toHaveText('120');
   await expect(main).not.toContainText(/task|hour/i);
 
-  await api(key, 'PUT', 'projects/barns/plan', { total_tasks: 240 });
+  await api(key, 'PUT', 'projects/barns/plan', { total_tasks: 240, due_date: day(-2) });
   await open(page, key, `projects?project=barns&${inZone}`);
   await expect(main).toContainText('Change the plan to objects.');
+  await expect(stat(page, 'Left')).toHaveCount(0);
+  await open(page, client, `progress?${inZone}`);
+  await expect(answer).toHaveText('120 objects done so far');
+  await expect(main).not.toContainText(/task|\blate/i);
+
+  await sendFile(key, `Person,Project,Date,Hours,Task,Status\nbo,roads,${day(-1)},1,t1,submitted`, { time_zone: tz });
+  await expect.poll(async () => (await api(key, 'GET', 'projects/roads/forecast')).project.known_tasks).toBe(1);
+  await open(page, key, `projects?${inZone}`);
+  await expectRows(page, 'Progress', [{ Status: 'No forecast', Done: '120 objects\n20.0 hours' }, { Done: '1 task' }]);
 });
 
 test('an open plan keeps its input and the focus while the list is sorted again', async ({ page }) => {

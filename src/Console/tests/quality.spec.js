@@ -11,6 +11,7 @@ import {
   number,
   open,
   readTable,
+  setting,
   sql,
   stat,
   test,
@@ -104,6 +105,15 @@ test('a lead links copies, confirms gold, and sees what to trust, who needs help
   expect(await downloadedText(page, button(page, 'Consensus XLSX'))).toMatch(/^PK/);
   await page.getByLabel('Question').selectOption({ label: `${MARKUP} (boxes): High agreement` });
   await expect(stat(page, 'Agreement')).toHaveText('100%');
+
+  await open(page, lead, 'analyses?project=pets');
+  await setting(page, 'Algorithm').selectOption('krippendorff_alpha');
+  await expect(setting(page, 'Project')).toHaveValue('pets');
+  await setting(page, 'Question').fill('animal');
+  await button(page, 'Run analysis').click();
+  await expect(page.getByRole('region', { name: 'Result', exact: true })).toContainText(
+    `${Number(animal.alpha.toPrecision(4))}`,
+  );
 
   await open(page, await createKey('reader', { tenant }), 'projects?project=pets');
   await expect(page.getByRole('link', { name: 'Label quality' })).toBeVisible();

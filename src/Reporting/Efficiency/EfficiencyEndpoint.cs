@@ -52,16 +52,16 @@ static class EfficiencyEndpoint
         };
         var current = await reader.ReadAsync(query, split, cancellationToken);
         var previous = before is null ? null : await reader.ReadAsync(before, split, cancellationToken);
-        var (groups, omitted) = groupBy is null ? ([], 0) : LargestGroups(current, previous, split);
+        var (groups, omitted) = groupBy is null ? ([], 0) : LargestGroups(current.Groups, previous?.Groups, split);
         var starts = query.Edges.Take(bucket is null ? 0 : query.Edges.Count - 1).ToList();
         return TypedResults.Json(
             new EfficiencyReport(
                 ReportWindow.Of(query),
                 before is null ? null : ReportWindow.Of(before),
-                EfficiencyValues.Of(current.TotalWork, current.TotalTime),
-                previous is null ? null : EfficiencyValues.Of(previous.TotalWork, previous.TotalTime),
+                current.Total(),
+                previous?.Total(),
                 [.. starts.Select(start => DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(start, zone)))],
-                [.. starts.Select((_, i) => EfficiencyValues.Of(current.OfBucket(i), current.TimeOf(i)))],
+                current.Series(starts.Count),
                 groups,
                 omitted,
                 await reader.ReadEarlierWorkAsync(query, cancellationToken)

@@ -2,8 +2,23 @@ using Pipeline.Reporting.Queries;
 
 namespace Pipeline.Reporting.Efficiency;
 
+/// <param name="People">The same work by person, if some people may have only counts.</param>
+sealed record EfficiencySums(MetricsResult Groups, MetricsResult? People)
+{
+    public EfficiencyValues Total() =>
+        EfficiencyValues.Of(Groups.TotalWork, Groups.TotalTime, People?.Parts.Select(id => People.Values(id)));
+
+    public List<EfficiencyValues> Series(int buckets)
+    {
+        var ids = People?.Parts.ToList();
+        EfficiencyValues At(int i) =>
+            EfficiencyValues.Of(Groups.OfBucket(i), Groups.TimeOf(i), ids?.Select(id => People!.ValuesAt(id, i)));
+        return [.. Enumerable.Range(0, buckets).Select(At)];
+    }
+}
+
 /// <summary>Like <see cref="MetricsReader"/>, but with <see cref="ObjectTimes"/> and without verdicts.</summary>
-sealed class EfficiencyReader(NpgsqlDataSource database)
+sealed class EfficiencyReader(NpgsqlDataSource database, MetricsReader metrics)
 {
     /// <summary>
     /// Durations aren't stored by source, so a whole row counts as assisted, as manual or as neither. A row is one
@@ -18,17 +33,22 @@ sealed class EfficiencyReader(NpgsqlDataSource database)
         """;
 
     /// <param name="split">It splits the work but not the time, so that one scan gives the groups and the totals.</param>
-    public async Task<MetricsResult> ReadAsync(
+    public async Task<EfficiencySums> ReadAsync(
         MetricsQuery query,
         MetricsSplit split,
         CancellationToken cancellationToken
     )
     {
-        query = query with { HasSessions = false, HasAllSums = false };
+        query = query with { HasSessions = false };
         await using var batch = database.CreateBatch();
-        MetricsReader.AddStatements(batch, query, withTasks: false);
+        MetricsReader.AddStatements(batch, query with { HasAllSums = false }, withTasks: false);
         batch.BatchCommands.Add(MetricsSql.Work(query with { Split = split }, ObjectTimeSums));
-        return await MetricsReader.ExecuteAsync(batch, query, cancellationToken);
+        var groups = await MetricsReader.ExecuteAsync(batch, query, cancellationToken);
+        var people =
+            query is { UserId: null, HasTime: true } && groups.Work.Values.Any(work => work.ObjectTimes.Untimed > 0)
+                ? await metrics.ReadAsync(query with { Split = MetricsSplit.User }, cancellationToken)
+                : null;
+        return new(groups, people);
     }
 
     /// <summary>The last 15-minute bucket with active time before the window, with any tool and annotation type.</summary>

@@ -32,11 +32,11 @@ sealed record TimePerObject(long Count, double? P50Ms)
 }
 
 /// <summary>A selection of <see cref="MetricValues"/>, and the values that docs/metrics.md defines for this report.</summary>
-sealed class EfficiencyValues(MetricValues values, WorkSums work)
+sealed class EfficiencyValues(MetricValues values, WorkSums work, IEnumerable<MetricValues>? people)
 {
     public double? ActiveTimeS { get; } = values.ActiveTimeS;
     public long AnnotationsCompleted { get; } = values.AnnotationsCompleted;
-    public double? AnnotationsPerHour { get; } = values.AnnotationsPerHour;
+    public double? AnnotationsPerHour { get; } = ObjectPace.PerHour(people ?? [values]);
     public double? ReworkRate { get; } = values.ReworkRate;
     public double? FirstPassRate { get; } = values.FirstPassRate;
     public double? AssistRate { get; } = values.AssistRate;
@@ -57,5 +57,9 @@ sealed class EfficiencyValues(MetricValues values, WorkSums work)
     public TimePerObject Assisted { get; } = TimePerObject.Of(work.ObjectTimes.Assisted);
     public TimePerObject Manual { get; } = TimePerObject.Of(work.ObjectTimes.Manual);
 
-    internal static EfficiencyValues Of(WorkSums work, TimeSums? time = null) => new(new(work, time), work);
+    internal static EfficiencyValues Of(
+        WorkSums work,
+        TimeSums? time = null,
+        IEnumerable<MetricValues>? people = null
+    ) => new(new(work, time), work, people);
 }

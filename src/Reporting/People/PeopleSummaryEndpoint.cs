@@ -21,8 +21,6 @@ sealed record Workload(
     internal static Workload Of(IEnumerable<PersonWorkload> people)
     {
         var values = people.Select(p => p.Values).ToList();
-        var timed = values.FindAll(v => !v.HasOnlyCounts());
-        var (seconds, objects) = (timed.Sum(v => v.ActiveTimeS), timed.Sum(v => v.AnnotationsCompleted));
         return new(
             values.Count(v => v.ActiveTimeS > 0),
             values.Sum(v => (long)v.ActiveTimeS!.Value),
@@ -31,7 +29,7 @@ sealed record Workload(
             values.Sum(v => v.TasksReturned),
             values.Sum(v => v.TasksReviewed),
             values.Sum(v => v.AnnotationsCompleted),
-            seconds >= MetricValues.HourlyActiveSecondsMin ? objects / (seconds / 3600.0) : null
+            ObjectPace.PerHour(values)
         );
     }
 }

@@ -184,11 +184,13 @@ static class ForecastEndpoints
         {
             Edges = [TimeLimits.Beginning, moment.Until],
             HasSessions = false,
+            Split = MetricsSplit.User,
         };
-        var values = (await metrics.ReadAsync(query, http.RequestAborted)).Values();
+        var people = await metrics.ReadAsync(query, http.RequestAborted);
+        var (values, pace) = (people.Values(), ObjectPace.PerHour(people.Parts.Select(id => people.Values(id))));
         var work =
             http.Caller().Scopes.HasFlag(Scope.Figures) && !values.HasOnlyCounts()
-                ? new ProjectWork(values.AnnotationsCompleted, values.ActiveTimeS, values.AnnotationsPerHour)
+                ? new ProjectWork(values.AnnotationsCompleted, values.ActiveTimeS, pace)
                 : new ProjectWork(values.AnnotationsCompleted, ActiveTimeS: null, AnnotationsPerHour: null);
         return project with { Work = work };
     }

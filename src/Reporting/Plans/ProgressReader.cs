@@ -23,9 +23,14 @@ sealed record ProjectHistory(
 )
 {
     public WorkSchedule Schedule { get; init; } = WorkSchedule.Empty;
+
+    /// <summary>Whether the plan counts tasks, but the project has only objects. Its progress is then unknown.</summary>
+    public bool HasWrongUnit { get; init; }
 }
 
-/// <summary>Reads the progress of all projects with four statements, and one more for each plan in objects.</summary>
+/// <summary>
+/// Reads the progress of all projects with four statements, and one more for each plan in objects or without tasks.
+/// </summary>
 sealed class ProgressReader(NpgsqlDataSource database)
 {
     public const int DaysMax = 90;
@@ -104,10 +109,16 @@ sealed class ProgressReader(NpgsqlDataSource database)
         foreach (var project in projects)
         {
             var history = Combine(project, [.. counts[project.Id]], prefilled[project.Id], days.Length);
-            if (project.TotalObjects is not null)
+            if (project.TotalObjects is not null || history is { KnownTasks: 0, Plan.TotalTasks: not null })
             {
                 var query = new MetricsQuery(tenant, UserId: null, project.Id) { Edges = [.. days, until] };
-                history = history.InObjects(await ObjectCounts.ReadAsync(database, query, cancellationToken));
+                var objects = await ObjectCounts.ReadAsync(database, query, cancellationToken);
+                history = project.TotalObjects is null
+                    ? history with
+                    {
+                        HasWrongUnit = objects.Count > 0,
+                    }
+                    : history.InObjects(objects);
             }
             histories.Add(history with { Schedule = schedule });
         }

@@ -50,7 +50,7 @@ sealed class ProjectOutlook
     DateOnly? DueDate => _project.Plan.DueDate;
 
     double? OnTimeChance =>
-        DueDate is not { } due || Left is null or 0 ? null
+        DueDate is not { } due || Left is null or 0 || _project.HasWrongUnit ? null
         : due < _today ? 0
         : _simulation?.ChanceBy(due);
 

@@ -77,6 +77,25 @@ public sealed class EfficiencyTests(TeamHost host)
     }
 
     [Fact]
+    public async Task Every_report_leaves_people_with_only_counts_out_of_the_pace()
+    {
+        var counts = Repeat(40, i => Work(March(10 + (i % 2), 8), 0, $"{i}") with { UserId = "ben" }).ToList();
+        counts.ForEach(count => count.Data["statedMs"] = 0);
+        var team = await host.AddTeamAsync([Work(March(10, 9), 355, "timed"), .. counts]);
+
+        var report = await team.GetAsync($"{Report}&bucket=day&group_by=annotation_type");
+
+        const string fields = "annotations_completed annotations_per_hour";
+        AssertValues([41, 10], report, "current", fields);
+        AssertValues([21, 10], report, "series.0", fields);
+        AssertValues([20, null], report, "series.1", fields);
+        AssertValues([40, null], await team.GetAsync($"{Report}&user_id=ben"), "current", fields);
+        AssertValues([41, 10], await team.GetAsync("stats/projects"), "projects.0.work", fields);
+        var people = await team.GetAsync("stats/people/summary?from=2025-03-10&to=2025-03-11");
+        AssertValues([41, 10], people, "total", fields);
+    }
+
+    [Fact]
     public async Task Tools_have_percentiles_and_errors()
     {
         var team = await host.AddTeamAsync([

@@ -4,7 +4,15 @@ import { useQuery } from '../api/useQuery';
 import { t } from '../i18n/messages';
 import { BurnUp } from '../projects/BurnUp';
 import { ProgressStats } from '../projects/ProgressStats';
-import { formatAmount, hasProgress, type Project, REFRESH_MS, STATUSES, workHeadline } from '../projects/progress';
+import {
+  formatAmount,
+  hasWrongUnit,
+  type Project,
+  REFRESH_MS,
+  STATUSES,
+  showsProgress,
+  workHeadline,
+} from '../projects/progress';
 import { pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import { timeZone } from '../shell/selection';
@@ -49,7 +57,7 @@ function Overview({ projects, is_complete }: Schema<'ProjectOverview'>): VNode {
                 <Badge tone={is_complete ? STATUSES[status]?.[1] : 'neutral'}>{STATUSES[status]?.[0]}</Badge>
               </div>
               <p class="row">
-                {!!total && (
+                {!!total && showsProgress(project) && (
                   <Progress
                     value={done / total}
                     label={t('Progress of {project}', { project: projectName(project) })}
@@ -82,9 +90,9 @@ function Details({ id }: { id: string }): VNode {
           <>
             <Banner
               tone={data.is_complete ? tone : 'neutral'}
-              title={hasProgress(data.project) ? outlook(data.project) : amountDone(data.project)}
+              title={showsProgress(data.project) ? outlook(data.project) : amountDone(data.project)}
             >
-              {!hasProgress(data.project) && <p>{outlook(data.project)}</p>}
+              {!showsProgress(data.project) && <p>{outlook(data.project)}</p>}
               {plan.due_date &&
                 (status === 'unknown' ? deadline : t('{title}. {detail}', { title: label, detail: deadline }))}
             </Banner>
@@ -106,13 +114,14 @@ function Provisional(): VNode {
 
 function amountDone(project: Project): string {
   const { done, total, unit } = project;
+  if (!showsProgress(project)) return workHeadline([project]) ?? t('No progress reported yet');
   if (total) return t('{done, number} of {total} done', { done, total: formatAmount(total, unit) });
-  if (hasProgress(project)) return t('{amount} done so far', { amount: formatAmount(done, unit) });
-  return workHeadline([project]) ?? t('No progress reported yet');
+  return t('{amount} done so far', { amount: formatAmount(done, unit) });
 }
 
-function outlook({ forecast }: Project): string {
+function outlook(project: Project): string {
+  const { forecast } = project;
   return forecast.finish_p50
     ? t('Expected to finish on {date}', { date: formatDate(forecast.finish_p50) })
-    : (NO_FORECAST[forecast.code] ?? t('Too early for a forecast'));
+    : (NO_FORECAST[hasWrongUnit(project) ? 'no_total' : forecast.code] ?? t('Too early for a forecast'));
 }

@@ -12,6 +12,12 @@ export const COMMON_METRICS = new Map([
   ['active_time_s', t('Active time (s)')],
   ['time_per_object_p50_ms', t('Time per object (ms)')],
   ['tasks_submitted', t('Tasks submitted')],
+  ['rework_rate', t('Rework')],
+  ['assist_rate', t('From a model')],
+  ['fps_p50', t('Frame rate')],
+  ['load_p50_ms', t('Load time (ms)')],
+  ['save_p50_ms', t('Save time (ms)')],
+  ['errors', t('Errors')],
   ['durations', t('Duration of each annotation (ms)')],
   ['user_features', t('Work pattern of each person')],
 ]);

@@ -31,13 +31,13 @@ export function Efficiency({ userId }: { userId?: string }): VNode {
 function Work({ report, userId }: { report: Report; userId?: string }): VNode | null {
   const [type, setType] = useState('');
   const ofType = useReport(type ? { user_id: userId, annotation_type: type } : null);
-  // A person's page shows the hours elsewhere.
-  const measures = workMeasures(report, !userId);
-  if (measures.length === 0) return null;
-
   const types = report.groups
     .filter(group => group.current.annotations_completed > 0)
     .sort((a, b) => b.current.annotations_completed - a.current.annotations_completed);
+  // A person's page shows the hours elsewhere.
+  const measures = workMeasures(report, { withHours: !userId, isOneType: types.length === 1 });
+  if (measures.length === 0) return null;
+
   const typeFilter = types.length > 1 && (
     <select aria-label={t('Annotation type')} value={type} onChange={e => setType(e.currentTarget.value)}>
       <option value="">{t('All annotation types')}</option>
@@ -54,7 +54,7 @@ function Work({ report, userId }: { report: Report; userId?: string }): VNode | 
       <Card title={t('Efficiency')} subtitle={describeWindows(report, measures)} actions={typeFilter}>
         {type ? (
           <Load query={ofType}>
-            {data => <Trends report={data} measures={workMeasures(data, false)} preferred={TIME} />}
+            {data => <Trends report={data} measures={workMeasures(data, { isOneType: true })} preferred={TIME} />}
           </Load>
         ) : (
           <Trends report={report} measures={measures} preferred={OBJECTS} />

@@ -2,31 +2,15 @@ import type { VNode } from 'preact';
 import { t } from '../i18n/messages';
 import { formatPercent } from '../ui/format';
 import { type Column, Table } from '../ui/Table';
-import { duration, isSupplied, type Measure, measureColumns } from './measure';
+import { isSupplied, measureColumns } from './measure';
 import { describeOmitted, type Group, type Report } from './report';
-import { ASSISTED, OBJECTS, REWORK, TIME } from './workMeasures';
-
-/** The median of fewer objects says little. */
-const COMPARED_OBJECTS_MIN = 10;
+import { ASSISTED, COMPARED, isComparable, OBJECTS, REWORK, TIME } from './workMeasures';
 
 const TYPE: Column<Group> = {
   label: t('Annotation type'),
   value: group => group.name,
   cell: group => <bdi>{group.name}</bdi>,
 };
-
-const COMPARED = [
-  compared(
-    'assisted',
-    t('With a model'),
-    t("From the 15-minute periods in which most of a person's objects of this type came from a model."),
-  ),
-  compared(
-    'manual',
-    t('By hand'),
-    t("From the 15-minute periods in which none of a person's objects of this type came from a model."),
-  ),
-];
 
 const DIFFERENCE: Column<Group> = {
   label: t('Difference'),
@@ -41,9 +25,8 @@ const DIFFERENCE: Column<Group> = {
   },
 };
 
-/** Annotation types take different times, so assisted and manual work are compared only within one type. */
 export function TypeTables({ report, types }: { report: Report; types: Group[] }): VNode {
-  const comparable = types.filter(group => COMPARED.every(measure => isSupplied(measure, group)));
+  const comparable = types.filter(isComparable);
   const answer = isSupplied(TIME, report) ? TIME : OBJECTS;
   return (
     <>
@@ -69,15 +52,6 @@ export function TypeTables({ report, types }: { report: Report; types: Group[] }
       )}
     </>
   );
-}
-
-function compared(kind: 'assisted' | 'manual', label: string, definition: string): Measure {
-  return {
-    label,
-    definition,
-    ...duration(values => (values[kind].count >= COMPARED_OBJECTS_MIN ? values[kind].p50_ms : null)),
-    note: values => t('{count, plural, one {# object} other {# objects}}', { count: values[kind].count }),
-  };
 }
 
 function difference({ current: { assisted, manual } }: Group): number {

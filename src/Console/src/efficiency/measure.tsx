@@ -65,9 +65,9 @@ export function Notes({ measure, periods }: { measure: Measure; periods: Periods
   const { slow, note } = measure;
   return (
     <div class="muted small measure-notes">
+      {note && <div>{note(periods.current)}</div>}
       {comparison(measure, periods)}
       {slow && <div>{t('Slowest 5%: {value}', { value: formatMeasure(slow, periods.current) })}</div>}
-      {note && <div>{note(periods.current)}</div>}
     </div>
   );
 }

@@ -1,12 +1,9 @@
 import { t } from '../i18n/messages';
 import { formatNumber } from '../ui/format';
 import { duration, isSupplied, type Measure, type Periods, percentage } from './measure';
-import type { Values } from './report';
 
-/** A spreadsheet row without hours still adds this much active time, which would give an absurd pace. */
+/** A spreadsheet row without hours still adds this much active time. */
 const SLOT_S = 10;
-
-const hasPace = (values: Values): boolean => 2 * values.objects_without_time <= values.annotations_completed;
 
 const HOURS: Measure = {
   label: t('Hours'),
@@ -30,7 +27,7 @@ export const OBJECTS: Measure = {
 const PACE: Measure = {
   label: t('Objects per hour'),
   metric: 'annotations_per_hour',
-  read: values => (hasPace(values) ? values.annotations_per_hour : null),
+  read: values => values.annotations_per_hour,
   format: pace => formatNumber(pace, 1),
   hidesZero: true,
 };
@@ -72,11 +69,45 @@ const CHANGED: Measure = {
   note: () => t('Of the objects from a model'),
 };
 
+/** The median of fewer objects says little. */
+const COMPARED_OBJECTS_MIN = 10;
+
+/** Annotation types take different times, so these are compared only within one type. */
+export const COMPARED = [
+  compared(
+    'assisted',
+    t('With a model'),
+    t("From the 15-minute periods in which most of a person's objects of this type came from a model."),
+  ),
+  compared(
+    'manual',
+    t('By hand'),
+    t("From the 15-minute periods in which none of a person's objects of this type came from a model."),
+  ),
+];
+
+function compared(kind: 'assisted' | 'manual', label: string, definition: string): Measure {
+  return {
+    label,
+    definition,
+    ...duration(values => (values[kind].count >= COMPARED_OBJECTS_MIN ? values[kind].p50_ms : null)),
+    note: values => t('{count, plural, one {# object} other {# objects}}', { count: values[kind].count }),
+  };
+}
+
+export function isComparable(periods: Periods): boolean {
+  return COMPARED.every(measure => isSupplied(measure, periods));
+}
+
 /** The headline numbers that the sources of this work supply. */
-export function workMeasures(periods: Periods, withHours: boolean): Measure[] {
+export function workMeasures(
+  periods: Periods,
+  { withHours = false, isOneType = false }: Partial<Record<'withHours' | 'isOneType', boolean>>,
+): Measure[] {
   const { active_time_s, objects_without_time } = periods.current;
   const hasOnlyCounts = (active_time_s ?? 0) <= objects_without_time * SLOT_S;
   const hours = withHours && !hasOnlyCounts ? [HOURS] : [];
   const rework = isSupplied(REWORK, periods) ? REWORK : RESUBMITTED;
-  return [...hours, OBJECTS, PACE, TIME, rework, ASSISTED, CHANGED].filter(measure => isSupplied(measure, periods));
+  const times = isOneType && isComparable(periods) ? [TIME, ...COMPARED] : [TIME];
+  return [...hours, OBJECTS, PACE, ...times, rework, ASSISTED, CHANGED].filter(measure => isSupplied(measure, periods));
 }

@@ -3,12 +3,12 @@ import { isClient } from '../api/identity';
 import { t } from '../i18n/messages';
 import { formatDate, formatHours, formatNumber } from '../ui/format';
 import { Stat, Stats } from '../ui/Stat';
-import { formatPace, formatRange, hasProgress, MEANINGS, type Project } from './progress';
+import { formatPace, formatRange, MEANINGS, type Project, showsProgress } from './progress';
 
 /** A project's headline numbers, without those that are unknown. */
 export function ProgressStats(project: Project): VNode | null {
   const { done, total, left, plan, pace, forecast, work, waiting_for_review, done_when } = project;
-  if (!hasProgress(project)) return null;
+  if (!showsProgress(project)) return null;
   const inObjects = project.unit === 'objects';
   const isTeam = !isClient();
   return (

@@ -20,7 +20,7 @@ export function answer(project: Project, today: string): Answer {
   if (status === 'finished') return [t('project::Finished'), finishedDetail(project)];
 
   const due = formatDate(plan.due_date);
-  const isOverdue = status === 'late' && (plan.due_date ?? today) < today && !hasWrongUnit(project);
+  const isOverdue = status === 'late' && (plan.due_date ?? today) < today;
   const overdue =
     isOverdue && t('Late: {amount} left after the deadline of {due}', { amount: formatAmount(left ?? 0, unit), due });
   if (!forecast.finish_p50) {
@@ -49,10 +49,6 @@ export function answer(project: Project, today: string): Answer {
 /** Only those who can change the plan are told to. */
 function ifPlanner(advice: string): string {
   return can('analyses') ? advice : '';
-}
-
-export function hasWrongUnit(project: Project): boolean {
-  return !!project.plan.total_tasks && hasOnlyObjects(project);
 }
 
 function finishedDetail({ unit, done, plan, known_tasks: known }: Project): string {

@@ -5,7 +5,6 @@ import { formatDate, formatHours, formatNumber, NONE, projectName, sentences } f
 import { Badge } from '../ui/Messages';
 import { Progress } from '../ui/Stat';
 import type { Column } from '../ui/Table';
-import { hasWrongUnit } from './answer';
 import {
   formatAmount,
   formatChance,
@@ -16,6 +15,7 @@ import {
   MEANINGS,
   type Project,
   STATUSES,
+  showsProgress,
 } from './progress';
 import type { PlanEditor } from './usePlanEditor';
 
@@ -44,10 +44,6 @@ export function columns(projects: Project[], today: string, editor: PlanEditor):
   return all.map(column =>
     column.isNumber && projects.every(p => column.value?.(p) == null) ? { ...column, isDownloadOnly: true } : column,
   );
-}
-
-function showsProgress(project: Project): boolean {
-  return hasProgress(project) && !hasWrongUnit(project);
 }
 
 function outlookColumns(): Column<Project>[] {
@@ -80,7 +76,7 @@ function progressColumns(projects: Project[]): Column<Project>[] {
       ),
       isNumber: true,
       value: p => (showsProgress(p) ? p.done : p.work?.annotations_completed || null),
-      cell: p => doneCell(p, hasObjects),
+      cell: p => (showsProgress(p) ? doneCell(p, hasObjects) : workCell(p, !projects.every(({ work }) => work))),
     },
     { label: t('plan::Total'), value: p => p.total, isDownloadOnly: true },
     // The table has no room for both this and the columns of work.
@@ -88,7 +84,7 @@ function progressColumns(projects: Project[]): Column<Project>[] {
       label: t('Left'),
       definition: MEANINGS.left,
       isNumber: true,
-      value: p => p.left,
+      value: p => (showsProgress(p) ? p.left : null),
       isDownloadOnly: hasObjects && projects.every(p => p.work),
     },
     {
@@ -109,9 +105,9 @@ function progressColumns(projects: Project[]): Column<Project>[] {
 }
 
 function workColumns(projects: Project[]): Column<Project>[] {
+  if (!projects.some(p => p.work)) return [];
   // A project that is counted in tasks has these numbers only on its own page, and a dash would suggest that it has none.
-  if (!projects.every(p => p.work)) return [];
-  const shared = { definition: MEANINGS.work, isNumber: true };
+  const shared = { definition: MEANINGS.work, isNumber: true, isDownloadOnly: !projects.every(p => p.work) };
   return [
     {
       ...shared,
@@ -159,10 +155,15 @@ function deadlineCell(
   );
 }
 
+function workCell({ work }: Project, showsHours: boolean): VNode | string {
+  const hours = showsHours && !!work?.active_time_s && t('{hours} hours', { hours: formatHours(work.active_time_s) });
+  return work?.annotations_completed
+    ? withNote(formatAmount(work.annotations_completed, 'objects'), hours)
+    : hours || NONE;
+}
+
 function doneCell(project: Project, showsUnit: boolean): VNode | string {
-  const { done, total, unit, work } = project;
-  if (!showsProgress(project))
-    return work?.annotations_completed ? formatAmount(work.annotations_completed, 'objects') : NONE;
+  const { done, total, unit } = project;
   const format = (count: number): string => (showsUnit ? formatAmount(count, unit) : formatNumber(count));
   if (!total) return format(done);
   return (

@@ -47,6 +47,14 @@ export function hasOnlyObjects(project: Project): boolean {
   return project.known_tasks === 0 && !!project.work?.annotations_completed;
 }
 
+export function hasWrongUnit(project: Project): boolean {
+  return !!project.plan.total_tasks && hasOnlyObjects(project);
+}
+
+export function showsProgress(project: Project): boolean {
+  return hasProgress(project) && !hasWrongUnit(project);
+}
+
 export function isBehind({ status }: Project): boolean {
   return status === 'late' || status === 'at_risk';
 }

@@ -25,7 +25,7 @@ export function LabelSources(): VNode {
       title={t('Labels')}
       subtitle={t('Import the classes and positions that people chose, to see how well they agree.')}
       actions={
-        <button type="button" class="quiet" onClick={() => setIsAdding(true)}>
+        <button type="button" onClick={() => setIsAdding(true)}>
           {t('Another source')}
         </button>
       }

@@ -88,6 +88,7 @@ function options(
       {
         ...axis,
         size: 32,
+        gap: 10,
         space: isLong ? 120 : 70,
         grid: { show: false },
         incrs: [1, 2, 4, 7, 14, 28, 56, 91, 182, 364, 1820].map(days => days * DAY_S),

@@ -7,13 +7,14 @@ const NUMBER = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
 const THOUSANDS = /^[+-]?[1-9]\d{0,2}(,\d{3})+(\.\d+)?$/;
 const DECIMAL_COMMA = /^[+-]?(\d+|\d{1,3}(\.\d{3})+),\d+$/;
 const THOUSANDS_POINTS = /^[+-]?[1-9]\d{0,2}(\.\d{3})+$/;
-const TOTAL = /^((grand |sub)?totals?|sum|合计|总计|小计):?$/i;
+const TOTAL =
+  /^((.+ |sub)?totals?( (hours|time|objects|for .+))?|sum|average|.*([合小总共累] ?计|汇总|总和|总工时)|平均值?):?$/i;
 
 /** Columns by name. A header is optional, and columns without numbers, such as dates and names, are left out. */
 export function readColumns(text: string): [name: string, values: Numbers][] {
   const cells = splitNumbers(text);
   // A single line is one series.
-  const rows = cells.length === 1 ? cells.flat().map(cell => [cell]) : withoutTotals(cells);
+  const rows = cells.length === 1 ? cells.flat().map(cell => [cell]) : withoutTotals(withoutTitles(cells));
   const width = rows.reduce((widest, row) => Math.max(widest, row.length), 0);
   const columns = Array.from({ length: width }, (_, i) => rows.map(row => row[i] ?? '')).filter(column =>
     column.some(cell => typeof parseNumber(cell) === 'number'),
@@ -76,6 +77,10 @@ function splitNumbers(text: string): string[][] {
       .replaceAll('、', ';'),
   );
   const filled = rows.filter(row => row.trim());
+  const listed = (filled[0] ?? '').trim().split(/,? +/);
+  // In “1,200, 1,300”, only a comma before a space separates numbers.
+  if (filled.length === 1 && listed.length > 1 && listed.every(cell => THOUSANDS.test(cell) || NUMBER.test(cell)))
+    return [listed];
   if (filled.length > 1 && filled.every(row => DECIMAL_COMMA.test(row.trim())) && usesDecimalComma(filled))
     throw new Error(
       t('“{text}” could be one number or two. Add a line with the names of the columns.', { text: filled[0] ?? '' }),
@@ -95,6 +100,13 @@ function splitLine(line: string, separator: string): string[] {
   );
 }
 
+/** A title fills only one cell, and is above a header that fills several. */
+function withoutTitles(rows: string[][]): string[][] {
+  const header = rows.findIndex(row => row.filter(Boolean).length > 1);
+  const cells = rows.slice(0, header + 1).flat();
+  return header > 0 && cells.every(cell => !cell || parseNumber(cell) === undefined) ? rows.slice(header) : rows;
+}
+
 /** A table's empty rows are left out too. In a single column, they are missing values. */
 function withoutTotals(rows: string[][]): string[][] {
   if (rows.every(row => row.length < 2)) return rows;
@@ -103,7 +115,7 @@ function withoutTotals(rows: string[][]): string[][] {
 
 /** Next to 7,5, the cell 1,250 also has a decimal comma, and 1.250 is a whole number. */
 function usesDecimalComma(cells: string[]): boolean {
-  return cells.some(cell => DECIMAL_COMMA.test(cell) && !THOUSANDS.test(cell));
+  return cells.map(withoutSymbols).some(cell => DECIMAL_COMMA.test(cell) && !THOUSANDS.test(cell));
 }
 
 function readNumbers(cells: string[], hasDecimalComma = usesDecimalComma(cells)): Numbers {
@@ -114,13 +126,17 @@ function readNumbers(cells: string[], hasDecimalComma = usesDecimalComma(cells))
   });
 }
 
-/** Null for a missing value, and undefined for text. */
-function parseNumber(cell: string, hasDecimalComma = false): number | null | undefined {
-  if (MISSING.test(cell)) return null;
-  let text = cell
+function withoutSymbols(cell: string): string {
+  return cell
     .replace(/\p{Sc}|%$/gu, '')
     .replace('−', '-')
     .trim();
+}
+
+/** Null for a missing value, and undefined for text. */
+function parseNumber(cell: string, hasDecimalComma = false): number | null | undefined {
+  if (MISSING.test(cell)) return null;
+  let text = withoutSymbols(cell);
   if (THOUSANDS.test(text) && !hasDecimalComma) text = text.replaceAll(',', '');
   else if (DECIMAL_COMMA.test(text) || (hasDecimalComma && THOUSANDS_POINTS.test(text)))
     text = text.replaceAll('.', '').replace(',', '.');

@@ -1,23 +1,30 @@
 // The fields that select stored events or labels.
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { canSeeTeam, me } from '../../api/identity';
 import { useQuery } from '../../api/useQuery';
 import { apiText } from '../../i18n/apiText';
 import { t } from '../../i18n/messages';
 import { selectedProject, timeZone } from '../../shell/selection';
 import { Field } from '../../ui/Form';
+import { projectName } from '../../ui/format';
 import type { Algorithm, AnalysisInput } from '../engine';
 import { COMMON_METRICS, metricName, usePersonNames, useProjectNames } from '../names';
 import { acceptsMissingValues } from './parameters';
 
 /** The only stored input with several columns. */
 const FEATURES = 'user_features';
-const FEATURES_HINT = t('This needs events from the tracker. Imported work lacks some of the metrics, such as rework.');
+
+const HINTS: Record<string, string> = {
+  [FEATURES]: t('This needs events from the tracker. Imported work lacks some of the metrics, such as rework.'),
+  annotations_per_hour: t('If your spreadsheets have no hours, choose Objects.'),
+};
 
 const BUCKETS = { day: t('By day'), week: t('By week'), month: t('By month'), hour: t('By hour') };
 
 export function EventFields({ algorithm }: { algorithm: Algorithm }): VNode {
   const definitions = useQuery('/api/v1/metrics/definitions', {}).data?.metrics ?? [];
+  const projects = useProjectNames();
   const people = usePersonNames(true);
   const [chosen, setChosen] = useState('');
   const metrics = [...new Set([...COMMON_METRICS.keys(), ...definitions.map(({ name }) => name)])].filter(name =>
@@ -28,12 +35,12 @@ export function EventFields({ algorithm }: { algorithm: Algorithm }): VNode {
   const hint = definition?.over_nothing === 0 ? t('Days without work count as 0.') : apiText(definition?.text ?? '');
   return (
     <div class="analysis-fields">
-      <Field label={t('Metric')} hint={metric === FEATURES ? FEATURES_HINT : hint}>
+      <Field label={t('Metric')} hint={HINTS[metric ?? ''] ?? hint}>
         <select name="metric" value={metric} onChange={event => setChosen(event.currentTarget.value)}>
           {options(metrics.map(name => [name, metricName(name)]))}
         </select>
       </Field>
-      <ProjectField isRequired={metric === FEATURES} />
+      <ProjectField names={projects} isRequired={metric === FEATURES} />
       {metric !== FEATURES && (
         <Field label={t('Person')}>
           <select name="user_id">{options([['', t('Everyone')], ...people])}</select>
@@ -68,9 +75,13 @@ export function readEvents(form: Record<string, string>, algorithm: Algorithm): 
 }
 
 export function LabelFields(): VNode {
+  // A project can have labels but no work, so the usual list of projects may lack it.
+  const query = { project_id: me.project_id ?? undefined };
+  const groups = useQuery('/api/v1/stats/agreement', canSeeTeam() ? { query } : null).data?.projects;
+  const names = new Map(groups?.flatMap(group => group.projects).map(p => [p.project_id, projectName(p)]));
   return (
     <div class="analysis-fields">
-      <ProjectField isRequired />
+      <ProjectField names={names} isRequired hint={groups?.length === 0 ? t('No labels yet') : undefined} />
       <Field label={t('Question')} hint={t('Leave it empty if the project has only one.')}>
         <input name="question" />
       </Field>
@@ -78,13 +89,20 @@ export function LabelFields(): VNode {
   );
 }
 
-function ProjectField({ isRequired }: { isRequired: boolean }): VNode {
-  const projects = [...useProjectNames()];
+interface ProjectFieldProps {
+  /** By id. */
+  names: Map<string, string>;
+  isRequired: boolean;
+  hint?: string;
+}
+
+function ProjectField({ names, isRequired, hint }: ProjectFieldProps): VNode {
+  const projects = [...names];
   const [chosen, setChosen] = useState(selectedProject);
   if (!isRequired) projects.push(['', t('All projects')]);
   const [value] = projects.find(([id]) => id === chosen) ?? projects[0] ?? [];
   return (
-    <Field label={t('Project')}>
+    <Field label={t('Project')} hint={hint}>
       <select name="project_id" required={isRequired} value={value} onChange={e => setChosen(e.currentTarget.value)}>
         {options(projects)}
       </select>
