@@ -94,11 +94,7 @@ export function ImportList({ hasWork, onUndo }: ImportListProps): VNode {
               title={t('Imports')}
               subtitle={imports.length === 0 && t('Files and entries appear here, and you can undo each.')}
               actions={
-                <button
-                  type="button"
-                  class="quiet"
-                  onClick={() => setDialog({ render: () => <EarlierImports onClose={close} /> })}
-                >
+                <button type="button" onClick={() => setDialog({ render: () => <EarlierImports onClose={close} /> })}>
                   {t('Earlier imports')}
                 </button>
               }
