@@ -94,6 +94,9 @@ record MetricValues(WorkSums Work, TimeSums? Time)
     [Metric(Annotation, Milliseconds, Formula = "total duration / completions with a duration above 0")]
     public double? TimePerObjectMeanMs { get; } = Divide(Work.CompletionUs / UsPerMs, Work.TimedCompletions);
 
+    /// <summary>The number of durations in that mean. It isn't a metric.</summary>
+    internal long TimedCompletions { get; } = Work.TimedCompletions;
+
     [Description("Share of annotation events that succeeded.")]
     [Metric(Annotation, Ratio, Formula = "successful annotation events / annotation events")]
     public double? SuccessRate { get; } = Divide(Work.AnnotationsSucceeded, Work.Annotations);

@@ -161,11 +161,14 @@ test('pasted numbers are read as a spreadsheet shows them', () => {
     ['March report\t\n\t\nName\tHours\nAda\t\nBo\t4', { Hours: [null, 4] }],
     ['Ada\t\nBo\t4', { c1: [null, 4] }],
     ['Ada\t7,5 €\nBo\t1.250 €', { c1: [7.5, 1250] }],
-    ['1,200, 1,300, 950', { c1: [1200, 1300, 950] }],
+    ['Ada\tGood\t8\nBo\tAverage\t7\nCy\tInvoice total\t6', { c1: [8, 7, 6] }],
+    ['Report 2026\nName,Hours\nAda,8\nBo,4', { Hours: [8, 4] }],
   ])
     expect(Object.fromEntries(readColumns(text)), text).toEqual(columns);
   expect(() => readColumns('1\n8 hours\n3')).toThrow("isn't a number");
   expect(() => readColumns('7,5\n8,25')).toThrow('one number or two');
+  expect(() => readColumns('1,200, 1,300')).toThrow('numbers or thousands');
+  expect(() => readColumns('\tHours\nAda\tsick\nBo\t4')).toThrow("isn't a number");
   expect(() => readColumns(' \n')).toThrow('No numbers');
   expect(() => readLabels('1,ada')).toThrow('three cells');
 });
@@ -183,7 +186,7 @@ test('any pasted text gives finite columns of equal length, or an error message'
         values => values.length === columns[0].length && values.every(n => Number.isFinite(n ?? 0)),
       );
     } catch (error) {
-      isValid = /isn't a number|No numbers|one number or two/.test(error.message);
+      isValid = /isn't a number|No numbers|one number or two|numbers or thousands/.test(error.message);
     }
     expect(isValid, JSON.stringify(text)).toBe(true);
   }

@@ -2,7 +2,7 @@ using Pipeline.Reporting.Queries;
 
 namespace Pipeline.Reporting.Efficiency;
 
-/// <param name="People">The same work by person, if some people may have only counts.</param>
+/// <param name="People">The same work by person, if some objects came without any time.</param>
 sealed record EfficiencySums(MetricsResult Groups, MetricsResult? People)
 {
     public EfficiencyValues Total() =>

@@ -36,7 +36,8 @@ sealed class EfficiencyValues(MetricValues values, WorkSums work, IEnumerable<Me
 {
     public double? ActiveTimeS { get; } = values.ActiveTimeS;
     public long AnnotationsCompleted { get; } = values.AnnotationsCompleted;
-    public double? AnnotationsPerHour { get; } = ObjectPace.PerHour(people ?? [values]);
+    public double? AnnotationsPerHour { get; } =
+        work.ObjectTimes.Untimed > 0 ? ObjectPace.PerHour(people ?? [values]) : values.AnnotationsPerHour;
     public double? ReworkRate { get; } = values.ReworkRate;
     public double? FirstPassRate { get; } = values.FirstPassRate;
     public double? AssistRate { get; } = values.AssistRate;

@@ -29,7 +29,7 @@ sealed record ProjectProgress(
 
 /// <summary>A project's metrics since its first event.</summary>
 /// <param name="ActiveTimeS">Null for a client, or if the objects came without any time.</param>
-/// <param name="AnnotationsPerHour">Without the people who have only counts. Null if active_time_s is null.</param>
+/// <param name="AnnotationsPerHour">Without the people who have mostly counts. Null if active_time_s is null.</param>
 sealed record ProjectWork(long AnnotationsCompleted, double? ActiveTimeS, double? AnnotationsPerHour);
 
 /// <param name="PerDay">The mean number of tasks or objects finished on a working day.</param>

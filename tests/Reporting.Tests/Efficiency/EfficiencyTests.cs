@@ -77,10 +77,11 @@ public sealed class EfficiencyTests(TeamHost host)
     }
 
     [Fact]
-    public async Task Every_report_leaves_people_with_only_counts_out_of_the_pace()
+    public async Task Every_report_leaves_people_with_mostly_counts_out_of_the_pace()
     {
-        var counts = Repeat(40, i => Work(March(10 + (i % 2), 8), 0, $"{i}") with { UserId = "ben" }).ToList();
-        counts.ForEach(count => count.Data["statedMs"] = 0);
+        var counts = Repeat(40, i => Work(March(10 + (i % 2), 8), i == 0 ? 600 : 0, $"{i}") with { UserId = "ben" })
+            .ToList();
+        counts.ForEach(count => count.Data["statedMs"] = (int)count.Data["duration"]!);
         var team = await host.AddTeamAsync([Work(March(10, 9), 355, "timed"), .. counts]);
 
         var report = await team.GetAsync($"{Report}&bucket=day&group_by=annotation_type");
@@ -93,6 +94,14 @@ public sealed class EfficiencyTests(TeamHost host)
         AssertValues([41, 10], await team.GetAsync("stats/projects"), "projects.0.work", fields);
         var people = await team.GetAsync("stats/people/summary?from=2025-03-10&to=2025-03-11");
         AssertValues([41, 10], people, "total", fields);
+    }
+
+    [Fact]
+    public async Task Fast_work_without_durations_has_a_pace()
+    {
+        var team = await host.AddTeamAsync(Repeat(24, i => Work(March(10, 9).AddSeconds(5 * i), 0, $"{i}")));
+
+        AssertValues([720], await team.GetAsync(Report), "current", "annotations_per_hour");
     }
 
     [Fact]

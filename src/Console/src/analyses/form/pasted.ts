@@ -7,8 +7,10 @@ const NUMBER = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
 const THOUSANDS = /^[+-]?[1-9]\d{0,2}(,\d{3})+(\.\d+)?$/;
 const DECIMAL_COMMA = /^[+-]?(\d+|\d{1,3}(\.\d{3})+),\d+$/;
 const THOUSANDS_POINTS = /^[+-]?[1-9]\d{0,2}(\.\d{3})+$/;
-const TOTAL =
-  /^((.+ |sub)?totals?( (hours|time|objects|for .+))?|sum|average|.*([合小总共累] ?计|汇总|总和|总工时)|平均值?):?$/i;
+const TOTAL = /^((grand |sub)?totals?( hours| time| objects| for .+)?|sum|[合小总共累] ?计|汇总|总和|总工时):?$/i;
+
+/** These can also be a rating or a task's name, so they mark a total only at the start of a row. */
+const SUMMARY = /^(average|平均值?|.+ total|.+[合小总]计):?$/i;
 
 /** Columns by name. A header is optional, and columns without numbers, such as dates and names, are left out. */
 export function readColumns(text: string): [name: string, values: Numbers][] {
@@ -77,17 +79,18 @@ function splitNumbers(text: string): string[][] {
       .replaceAll('、', ';'),
   );
   const filled = rows.filter(row => row.trim());
-  const listed = (filled[0] ?? '').trim().split(/,? +/);
-  // In “1,200, 1,300”, only a comma before a space separates numbers.
-  if (filled.length === 1 && listed.length > 1 && listed.every(cell => THOUSANDS.test(cell) || NUMBER.test(cell)))
-    return [listed];
+  if (filled.length === 1 && /\d,\d{3}\b/.test(text) && /\d, /.test(text) && !/[\t;"]/.test(text))
+    throw new Error(t('A comma here could separate numbers or thousands. Paste one number per line.'));
   if (filled.length > 1 && filled.every(row => DECIMAL_COMMA.test(row.trim())) && usesDecimalComma(filled))
     throw new Error(
       t('“{text}” could be one number or two. Add a line with the names of the columns.', { text: filled[0] ?? '' }),
     );
-  // In 1,200 or 7,5, the comma is part of the number. A comma between columns is in every line.
+  // In 1,200 or 7,5, the comma is part of the number. A comma between columns is in every line below the titles.
+  const firstComma = filled.findIndex(row => row.includes(','));
+  const titles = firstComma > 0 && !/\d/.test(filled[firstComma] ?? '') ? firstComma : 0;
   const hasCommas =
-    filled.every(row => row.includes(',')) && (filled.length === 1 || !filled.every(row => THOUSANDS.test(row.trim())));
+    filled.slice(titles).every(row => row.includes(',')) &&
+    (filled.length === 1 || !filled.every(row => THOUSANDS.test(row.trim())));
   const hasSpaces = filled.every(row => row.trim().includes(' '));
   const separator = ['\t', ';'].find(mark => rows.some(row => row.includes(mark))) ?? (hasCommas && ',');
   return rows.map(row => (separator ? splitLine(row, separator) : hasSpaces ? row.trim().split(/ +/) : [row.trim()]));
@@ -100,9 +103,9 @@ function splitLine(line: string, separator: string): string[] {
   );
 }
 
-/** A title fills only one cell, and is above a header that fills several. */
+/** A title fills only the first cell, and is above a header. */
 function withoutTitles(rows: string[][]): string[][] {
-  const header = rows.findIndex(row => row.filter(Boolean).length > 1);
+  const header = rows.findIndex(row => row.slice(1).some(Boolean));
   const cells = rows.slice(0, header + 1).flat();
   return header > 0 && cells.every(cell => !cell || parseNumber(cell) === undefined) ? rows.slice(header) : rows;
 }
@@ -110,7 +113,8 @@ function withoutTitles(rows: string[][]): string[][] {
 /** A table's empty rows are left out too. In a single column, they are missing values. */
 function withoutTotals(rows: string[][]): string[][] {
   if (rows.every(row => row.length < 2)) return rows;
-  return rows.filter((row, i) => row.some(Boolean) && (i === 0 || !row.some(cell => TOTAL.test(cell))));
+  const isTotal = (row: string[]): boolean => row.some(cell => TOTAL.test(cell)) || SUMMARY.test(row[0] ?? '');
+  return rows.filter((row, i) => row.some(Boolean) && (i === 0 || !isTotal(row)));
 }
 
 /** Next to 7,5, the cell 1,250 also has a decimal comma, and 1.250 is a whole number. */

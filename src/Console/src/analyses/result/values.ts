@@ -21,6 +21,14 @@ const FIELDS = new Map([
   ['agreement', t('Agreement')],
   ['consensus', t('Consensus')],
   ['accuracy', t('Accuracy')],
+  ['tasks', t('count::Tasks')],
+  ['tasks_compared', t('Tasks compared')],
+  ['workers', t('People')],
+  ['probabilities', t('Probabilities')],
+  ['shares', t('Shares')],
+  ['model', t('Model')],
+  ['rounds', t('Rounds')],
+  ['converged', t('Converged')],
 ]);
 
 export function fieldName(field: string): string {
