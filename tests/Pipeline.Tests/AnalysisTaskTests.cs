@@ -106,6 +106,10 @@ public sealed class AnalysisTaskTests
             .Where(l => l.StartsWith("curl ", StringComparison.Ordinal))
             .ToList();
         Assert.Equal(3, typed.Count);
+        // Jobs go through Kafka, but the last call needs an engine, which Ingest finds by polling the registry.
+        await Until.TrueAsync("Ingest has found the engine", TimeSpan.FromSeconds(60), async () =>
+            (await SendAsync(HttpMethod.Get, new Uri(api, "api/v1/algorithms"))).Status == HttpStatusCode.OK
+        );
         foreach (
             var (line, text) in typed.Zip(
                 (string[])["\"task_id\":\"try-1\"", "\"result\":{\"value\":2,\"n\":3}", "\"consensus\":{\"1\":\"cat\"}"]
