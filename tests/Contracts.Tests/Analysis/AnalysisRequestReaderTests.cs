@@ -130,6 +130,10 @@ public sealed class AnalysisRequestReaderTests
     [InlineData("""{""", "malformed_request", "")]
     [InlineData("""{"algorithm":"a"} x""", "malformed_request", "")]
     [InlineData("""{"algorithm":"\ud800"}""", "malformed_request", "")]
+    [InlineData("x5/Qm", "malformed_request", "")]
+    [InlineData("5Qm", "malformed_request", "")]
+    // The first error counts: 5 is a complete JSON value, but not an object.
+    [InlineData("5/Qm", "invalid_request", "")]
     [InlineData("""[]""", "invalid_request", "")]
     [InlineData("""{}""", "invalid_request", "/algorithm")]
     [InlineData("""{"algorithm":""}""", "invalid_request", "/algorithm")]

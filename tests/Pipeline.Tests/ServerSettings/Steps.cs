@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Pipeline.Tests.Smoke;
@@ -14,8 +13,14 @@ static class Steps
         ("Pipeline__Analysis__Python", "off"),
     ];
 
-    /// <summary>Text that LZ4 can't compress.</summary>
-    public static string Noise(int length) => Convert.ToBase64String(RandomNumberGenerator.GetBytes(length))[..length];
+    /// <summary>Text that LZ4 can't compress, and that doesn't start with a JSON value.</summary>
+    /// <param name="seed">Texts in one Kafka batch need different seeds, because they are compressed together.</param>
+    public static string Noise(int length, int seed = 0)
+    {
+        var bytes = new byte[length];
+        new Random(seed).NextBytes(bytes);
+        return $"x{Convert.ToBase64String(bytes)}"[..length];
+    }
 
     public static JsonObject Event(string user = "ada", string padding = "")
     {

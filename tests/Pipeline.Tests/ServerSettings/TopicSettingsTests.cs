@@ -40,7 +40,7 @@ public sealed class TopicSettingsTests
         {
             (_, body) = await SendAsync(
                 ingest,
-                Enumerable.Range(0, 1000).Select(i => Event(padding: Noise(i == 500 ? 200_000 : 1000)))
+                Enumerable.Range(0, 1000).Select(i => Event(padding: Noise(i == 500 ? 200_000 : 1000, seed: i)))
             );
             Assert.Equal(
                 ["500 too_large"],
