@@ -86,7 +86,7 @@ sealed class AnalysisEngine(
                 );
             // 3. The work, if there is room, within the request's timeout.
             if (!runs.TryEnter())
-                return runs.Full with { Metadata = metadata };
+                return StoredOutcomes.Complete(runs.Full with { Metadata = metadata }, chosen.Description);
             var outcome = await runs.RunTracedAsync(chosen, request, metadata, time.Left, stop);
             // 4. A result is what would come out again; a fault may not be.
             var took = time.Elapsed;

@@ -38,8 +38,14 @@ sealed record AnalysedEvents(IReadOnlyList<string>? Rows, IReadOnlyList<string>?
     /// <summary>The metric's value in each of <see cref="Rows"/>. A missing value is NaN.</summary>
     public IReadOnlyList<double>? Values { get; init; }
 
-    /// <summary>The positions in <see cref="Rows"/> that the result points to, such as those of outliers.</summary>
-    public IReadOnlyList<int>? Indexes { get; init; }
+    /// <summary>When each duration's event occurred. There can be a million, so a finished outcome omits them.</summary>
+    public DateTime[]? EventTimes { get; init; }
+
+    /// <summary>The times of the input values that the result points to, such as those of outliers.</summary>
+    public IReadOnlyList<string>? IndexRows { get; init; }
+
+    /// <summary>The local date of each of <see cref="IndexRows"/>. Null for hours.</summary>
+    public IReadOnlyList<string>? IndexDates { get; init; }
 
     /// <summary>The start of the bucket of each value in the result's <c>forecast</c>.</summary>
     public IReadOnlyList<string>? ForecastRows { get; init; }
@@ -52,8 +58,12 @@ sealed record AnalysedEvents(IReadOnlyList<string>? Rows, IReadOnlyList<string>?
     public IEnumerable<string> Texts => [.. Rows ?? [], .. Users ?? [], UserId ?? ""];
 
     /// <summary>The size in JSON of the dates that <see cref="Texts"/> omits. They need no escaping.</summary>
-    public int DateBytes =>
-        new[] { Dates, ForecastRows, ForecastDates }.Sum(texts => texts?.Sum(t => t.Length + 3) ?? 0);
+    public int DateBytes => JsonBytes(Dates, ForecastRows, ForecastDates);
+
+    public int IndexBytes => JsonBytes(IndexRows, IndexDates);
+
+    static int JsonBytes(params IReadOnlyList<string>?[] lists) =>
+        lists.Sum(texts => texts?.Sum(t => t.Length + 3) ?? 0);
 }
 
 /// <summary>What came of a request: a result or a fault.</summary>
@@ -63,6 +73,18 @@ sealed record AnalysisOutcome(ReadOnlyMemory<byte> Result, AnalysisFault? Fault,
 {
     public static AnalysisOutcome Failed(AnalysisFaultCode code, string message, string path = "") =>
         new(default, new AnalysisFault(code, message, path), null);
+
+    /// <summary>The size in JSON of the times of unusual durations, which can exceed that of the result.</summary>
+    public int DurationTimeBytes => Metadata?.Events is { Rows: null } events ? events.IndexBytes : 0;
+
+    /// <summary>At a size limit, callers omit these times rather than fail the request.</summary>
+    public AnalysisOutcome WithoutDurationTimes() =>
+        Metadata?.Events is { Rows: null } events
+            ? this with
+            {
+                Metadata = Metadata with { Events = events with { IndexRows = null, IndexDates = null } },
+            }
+            : this;
 }
 
 /// <summary>Whoever executes analyses: the engine of this process.</summary>

@@ -206,10 +206,14 @@ sealed class StoredInputs(
             s => durations.ReadAsync(tenant, input.ProjectId, input.UserId, window, DurationsMax + 1, s),
             stop
         );
+        var known = values.Where(value => !double.IsNaN(value.Ms));
         return values.Length <= DurationsMax
             ? new StoredInput(
-                new ValuesInput(Array.FindAll(values, ms => !double.IsNaN(ms))),
+                new ValuesInput(known.Select(value => value.Ms).ToArray()),
                 new AnalysedEvents(null, null, input.UserId)
+                {
+                    EventTimes = [.. known.Select(value => value.OccurredAt)],
+                }
             )
             : throw TooMany($"There are more than {DurationsMax} durations. Choose a shorter time range.");
     }

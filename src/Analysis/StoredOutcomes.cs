@@ -18,29 +18,47 @@ static class StoredOutcomes
     /// <summary>The fields in which algorithms return positions in their input.</summary>
     static readonly string[] IndexFields = ["indexes", "anomalies"];
 
-    public static AnalysisOutcome Complete(AnalysisOutcome outcome, AlgorithmDescription algorithm) =>
-        outcome switch
-        {
-            { Metadata.Events: null } or { Metadata: null } => outcome,
-            { Fault: null } => outcome with
-            {
-                Metadata = outcome.Metadata with { Events = WithTimes(outcome.Metadata.Events, outcome.Result) },
-            },
-            { Fault: { Reason: AnalysisFaultCode.InvalidInput } fault }
-                when fault.Message.Contains(NotFinite, StringComparison.Ordinal) => outcome with
-            {
-                Fault = MissingValues(outcome.Metadata.Events, algorithm),
-            },
-            _ => outcome,
-        };
+    public static AnalysisOutcome Complete(AnalysisOutcome outcome, AlgorithmDescription algorithm)
+    {
+        if (outcome.Metadata?.Events is not { } events)
+            return outcome;
+        var fault = outcome.Fault;
+        if (fault is null)
+            events = WithTimes(events, outcome.Result);
+        else if (
+            fault.Reason == AnalysisFaultCode.InvalidInput
+            && fault.Message.Contains(NotFinite, StringComparison.Ordinal)
+        )
+            fault = MissingValues(events, algorithm);
+        return new(outcome.Result, fault, outcome.Metadata with { Events = events with { EventTimes = null } });
+    }
 
     static AnalysedEvents WithTimes(AnalysedEvents events, ReadOnlyMemory<byte> result)
     {
-        if (events.Rows is null)
+        if ((events.Rows?.Count ?? events.EventTimes?.Length) is not { } count)
             return events;
         using var parsed = JsonDocument.Parse(result, new JsonDocumentOptions { MaxDepth = int.MaxValue });
-        var indexes = FindIndexes(parsed.RootElement, events.Rows.Count);
-        return WithForecastDates(events with { Indexes = indexes }, parsed.RootElement);
+        if (FindIndexes(parsed.RootElement, count) is { } indexes)
+            events = WithIndexTimes(events, indexes);
+        return events.Rows is null ? events : WithForecastDates(events, parsed.RootElement);
+    }
+
+    static AnalysedEvents WithIndexTimes(AnalysedEvents events, int[] indexes)
+    {
+        return Pick(events.EventTimes) is { } times
+            ? events with
+            {
+                IndexRows = Array.ConvertAll(times, StoredInputs.Text),
+                IndexDates = events.Window?.Dates(times),
+            }
+            : events with
+            {
+                IndexRows = Pick(events.Rows),
+                IndexDates = Pick(events.Dates),
+            };
+
+        T[]? Pick<T>(IReadOnlyList<T>? items) =>
+            items is null ? null : Array.ConvertAll(indexes, index => items[index]);
     }
 
     /// <summary>A custom algorithm may use the same field names for something else.</summary>

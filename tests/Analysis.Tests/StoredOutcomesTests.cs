@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using Pipeline.Analysis.Http;
+using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Native;
 
 namespace Pipeline.Analysis.Tests;
@@ -34,15 +35,33 @@ public sealed class StoredOutcomesTests
     public void An_hourly_series_has_values_and_times_but_no_dates(string field, string? expected) =>
         Assert.Equal(expected, MetadataField(Days with { Dates = null }, """{"indexes":[1]}""", field));
 
-    static string? MetadataField(AnalysedEvents events, string result, string field)
+    [Theory]
+    [InlineData(20_000, 20_000)]
+    [InlineData(40_000, null)]
+    public void A_job_keeps_its_result_if_the_times_of_its_durations_do_not_fit(int outliers, int? times)
     {
-        var outcome = StoredOutcomes.Complete(
+        var result = JsonSerializer.Serialize(new { indexes = Enumerable.Range(0, outliers) });
+
+        var outcome = JobLimits.Bounded(
+            Complete(new(null, null, null) { EventTimes = new DateTime[outliers] }, result)
+        );
+
+        Assert.Equal(result, Encoding.UTF8.GetString(outcome.Result.Span));
+        Assert.Equal(times, outcome.Metadata!.Events!.IndexRows?.Count);
+        Assert.Null(outcome.Metadata.Events.EventTimes);
+    }
+
+    static AnalysisOutcome Complete(AnalysedEvents events, string result) =>
+        StoredOutcomes.Complete(
             new(Encoding.UTF8.GetBytes(result), null, new("native", "1.0", TimeSpan.Zero, 2) { Events = events }),
             NativeAlgorithms.ByName["anomalies"].Description
         );
+
+    static string? MetadataField(AnalysedEvents events, string result, string field)
+    {
         var buffer = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(buffer))
-            AnalysisAnswer.Write(json, null, outcome, withMetadata: false);
+            AnalysisAnswer.Write(json, null, Complete(events, result), withMetadata: false);
         var metadata = JsonElement.Parse(buffer.WrittenSpan).GetProperty("metadata");
         return metadata.TryGetProperty(field, out var value) ? value.GetRawText() : null;
     }

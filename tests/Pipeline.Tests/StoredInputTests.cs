@@ -194,6 +194,13 @@ public sealed class StoredInputTests
             Work.Replace("1000", "\" 3000 \"", StringComparison.Ordinal),
             Work.Replace("1000", "1e-400", StringComparison.Ordinal),
             Work.Replace("1000", "0,\"durationUnknown\":true", StringComparison.Ordinal),
+            // A second day, on which the annotation at 20:00 is slow.
+            .. Enumerable
+                .Range(0, 24)
+                .Select(hour =>
+                    Work.Replace("05T10", $"06T{hour:00}", StringComparison.Ordinal)
+                        .Replace("1000", hour == 20 ? "90000" : $"{100 * hour}", StringComparison.Ordinal)
+                ),
         ];
         await pipeline.Topic.PublishAsync(
             written.Select(w => new TopicRecord("José"u8.ToArray(), Encoding.UTF8.GetBytes(w)))
@@ -217,6 +224,15 @@ public sealed class StoredInputTests
                 series.Body.GetProperty("metadata").GetProperty("user_id").GetString()
             )
         );
+
+        // The unknown duration must not shift the times.
+        foreach (var (zone, date) in new[] { ("UTC", "2024-03-06"), ("Asia/Shanghai", "2024-03-07") })
+        {
+            var events = $$"""{"metric":"durations","project_id":"p","to":"2024-03-08","tz":"{{zone}}"}""";
+            var metadata = (await AnalyzeAsync(api, "anomalies", events)).Body.GetProperty("metadata");
+            Assert.Equal("""["2024-03-06T20:00:00Z"]""", metadata.GetProperty("index_rows").GetRawText());
+            Assert.Equal($"[\"{date}\"]", metadata.GetProperty("index_dates").GetRawText());
+        }
     }
 
     /// <summary>

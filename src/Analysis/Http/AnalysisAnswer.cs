@@ -85,8 +85,8 @@ static class AnalysisAnswer
         Write(json, "rows", metadata.Events?.Rows);
         Write(json, "dates", metadata.Events?.Dates);
         Write(json, "values", metadata.Events?.Values);
-        Write(json, "index_rows", AtIndexes(metadata.Events?.Rows, metadata.Events?.Indexes));
-        Write(json, "index_dates", AtIndexes(metadata.Events?.Dates, metadata.Events?.Indexes));
+        Write(json, "index_rows", metadata.Events?.IndexRows);
+        Write(json, "index_dates", metadata.Events?.IndexDates);
         Write(json, "forecast_rows", metadata.Events?.ForecastRows);
         Write(json, "forecast_dates", metadata.Events?.ForecastDates);
         Write(json, "users", metadata.Events?.Users);
@@ -94,9 +94,6 @@ static class AnalysisAnswer
             json.WriteString("user_id", user);
         json.WriteEndObject();
     }
-
-    static string[]? AtIndexes(IReadOnlyList<string>? texts, IReadOnlyList<int>? indexes) =>
-        texts is null ? null : indexes?.Select(index => texts[index]).ToArray();
 
     static void Write(Utf8JsonWriter json, string name, IReadOnlyList<double>? values)
     {

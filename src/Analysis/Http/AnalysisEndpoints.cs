@@ -10,6 +10,8 @@ static class AnalysisEndpoints
 {
     const long BatchAnswerBytesMax = 64L << 20;
 
+    const int BatchTimeBytesMax = 8 * 1024 * 1024;
+
     static readonly JsonSerializerOptions Listing = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
@@ -107,6 +109,7 @@ static class AnalysisEndpoints
                 }
                 var tenant = http.AskedTenant();
                 var (answers, bytes) = (new (string?, AnalysisOutcome, bool)[requests.Count], 0L);
+                var timeBytes = 0L;
                 await Parallel.ForEachAsync(
                     Enumerable.Range(0, requests.Count),
                     new ParallelOptions
@@ -117,6 +120,8 @@ static class AnalysisEndpoints
                     async (i, stop) =>
                     {
                         answers[i] = await ExecuteAsync(engine, tenant, body[requests[i]], stop);
+                        if (Interlocked.Add(ref timeBytes, answers[i].Item2.DurationTimeBytes) > BatchTimeBytesMax)
+                            answers[i].Item2 = answers[i].Item2.WithoutDurationTimes();
                         // A thousand small requests can have a thousand large results.
                         if (Interlocked.Add(ref bytes, answers[i].Item2.Result.Length) > BatchAnswerBytesMax)
                             answers[i].Item2 = AnalysisOutcome.Failed(

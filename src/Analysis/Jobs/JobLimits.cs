@@ -20,6 +20,8 @@ static class JobLimits
         var bytes =
             outcome.Result.Length
             + (events is null ? 0 : events.Texts.Sum(t => (6L * t.Length) + 3) + events.DateBytes);
+        if (bytes + outcome.DurationTimeBytes > ResultBytesMax)
+            outcome = outcome.WithoutDurationTimes();
         return bytes <= ResultBytesMax
             ? outcome
             : AnalysisOutcome.Failed(

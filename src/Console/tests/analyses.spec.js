@@ -116,6 +116,14 @@ test('results over stored events have dates, and the browser remembers the jobs'
   await expectRows(page, 'Your analyses', [{ Algorithm: 'Median', Project: 'streets' }]);
 });
 
+test('unusual durations are shown with their times', async ({ page }) => {
+  await open(page, lead, 'analyses');
+  await setting(page, 'Algorithm').selectOption('anomalies');
+  await setting(page, 'Metric').selectOption('durations');
+  await button(page, 'Run analysis').click();
+  await expect(page.getByRole('table', { name: 'Unusual values' })).toContainText(shown(9));
+});
+
 test("the form offers every algorithm's inputs and parameters, and runs pasted data", async ({ page }) => {
   const inputs = { values: 'numbers', columns: 'numbers', texts: 'texts', labels: 'labels' };
   await open(page, lead, 'analyses');
@@ -146,6 +154,7 @@ test('pasted numbers are read as a spreadsheet shows them', () => {
     ['1, 2,3', { c1: [1, 2, 3] }],
     ['1 -2.5  3e2', { c1: [1, -2.5, 300] }],
     ['１，２，３', { c1: [1, 2, 3] }],
+    ['100，200， 300', { c1: [100, 200, 300] }],
     ['Hours\t7\t8', { Hours: [7, 8] }],
     ['Hours worked\r\n8\r\n\r\n#N/A\r\n7\r\n', { 'Hours worked': [8, null, null, 7] }],
     ['1,200\n3,400.5', { c1: [1200, 3400.5] }],
@@ -158,6 +167,8 @@ test('pasted numbers are read as a spreadsheet shows them', () => {
     ['Hours\n7,5\n8,25', { Hours: [7.5, 8.25] }],
     ['Name,Total\nAda,3\n\nBo,4\nTotal,7\n,', { Total: [3, 4] }],
     ['Ada\t8\nTotal Energy\t7\nTotal hours\t15\n汇总\t15\nAverage\t7.5', { c1: [8, 7] }],
+    ['Ada;8\nSummer;7\nSumme;15\nTotal général :;15\nИТОГО;15\n合計;15\nTổng cộng;15', { c1: [8, 7] }],
+    ['x;Ada;8\n;Ada 汇总;8\nx;Bo;4\n;Weekly total hours;12\n本月累计;;12\nSubtotale;;12\nSumma;;12', { c1: [8, 4] }],
     ['March report\t\n\t\nName\tHours\nAda\t\nBo\t4', { Hours: [null, 4] }],
     ['Ada\t\nBo\t4', { c1: [null, 4] }],
     ['Ada\t7,5 €\nBo\t1.250 €', { c1: [7.5, 1250] }],
@@ -167,7 +178,8 @@ test('pasted numbers are read as a spreadsheet shows them', () => {
     expect(Object.fromEntries(readColumns(text)), text).toEqual(columns);
   expect(() => readColumns('1\n8 hours\n3')).toThrow("isn't a number");
   expect(() => readColumns('7,5\n8,25')).toThrow('one number or two');
-  expect(() => readColumns('1,200, 1,300')).toThrow('numbers or thousands');
+  for (const text of ['1,200, 1,300', '1,200， 1,300', '1,200，1,300', '1,200 1,300 950'])
+    expect(() => readColumns(text), text).toThrow('numbers or thousands');
   expect(() => readColumns('\tHours\nAda\tsick\nBo\t4')).toThrow("isn't a number");
   expect(() => readColumns(' \n')).toThrow('No numbers');
   expect(() => readLabels('1,ada')).toThrow('three cells');

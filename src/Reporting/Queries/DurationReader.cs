@@ -10,7 +10,7 @@ sealed class DurationReader(NpgsqlDataSource database)
 {
     /// <summary>No event occurs more than a day after it is logged, so PostgreSQL can skip earlier weeks.</summary>
     const string Sql = $"""
-        SELECT value, grown_us FROM pipeline.events
+        SELECT value, grown_us, occurred_at FROM pipeline.events
         WHERE tenant = $1 AND event_type = 1
             AND ($2::text IS NULL OR project_id = $2) AND ($3::text IS NULL OR user_id = $3)
             AND occurred_at >= $4 AND occurred_at < $5 AND logged_at >= $4 - {EventSql.SkewMax}
@@ -18,13 +18,13 @@ sealed class DurationReader(NpgsqlDataSource database)
         ORDER BY occurred_at, event_id LIMIT $6
         """;
 
-    sealed record Row(byte[] Value, long? GrownUs);
+    sealed record Row(byte[] Value, long? GrownUs, DateTime OccurredAt);
 
     /// <summary>
     /// Reads the durations of annotation events in milliseconds, in the order in which the events occurred. For a
     /// running total, the duration is its increase. A duration that is marked as unknown is NaN.
     /// </summary>
-    public async Task<double[]> ReadAsync(
+    public async Task<(DateTime OccurredAt, double Ms)[]> ReadAsync(
         string tenant,
         string? projectId,
         string? userId,
@@ -37,7 +37,7 @@ sealed class DurationReader(NpgsqlDataSource database)
         command.CommandTimeout = 0;
         return await command
             .StreamAsync<Row>(cancellationToken)
-            .Select(row => row.GrownUs / 1000.0 ?? DurationMs(row.Value))
+            .Select(row => (row.OccurredAt, row.GrownUs / 1000.0 ?? DurationMs(row.Value)))
             .ToArrayAsync(cancellationToken);
     }
 

@@ -40,6 +40,7 @@ export interface Metadata {
   rows?: string[];
   dates?: string[];
   values?: Numbers;
+  index_rows?: string[];
   forecast_rows?: string[];
   forecast_dates?: string[];
   users?: string[];

@@ -9,8 +9,17 @@ const DECIMAL_COMMA = /^[+-]?(\d+|\d{1,3}(\.\d{3})+),\d+$/;
 const THOUSANDS_POINTS = /^[+-]?[1-9]\d{0,2}(\.\d{3})+$/;
 const TOTAL = /^((grand |sub)?totals?( hours| time| objects| for .+)?|sum|[合小总共累] ?计|汇总|总和|总工时):?$/i;
 
+/** Covers the same languages as the importer's `TotalLabels`. */
+const TOTAL_TRANSLATIONS = [
+  '(sub|sous[- ])?(total( général| general| geral)?|totale|totales|totaux|totaal|totalt)',
+  '(gesamt|zwischen|tages|wochen|monats)?summe|(ins)?gesamt|gesamtergebnis',
+  'razem|celkem|toplam|yhteensä|összesen|jumlah|tổng( cộng)?|(общий )?итого?|всего|всього|разом',
+  '[合小總総共累] ?計|[匯彙]總|總和|總工時|합계|소계|총계|المجموع',
+];
+const TRANSLATED_TOTAL = new RegExp(`^(${TOTAL_TRANSLATIONS.join('|')}) ?:?$`, 'i');
+
 /** These can also be a rating or a task's name, so they mark a total only at the start of a row. */
-const SUMMARY = /^(average|平均值?|.+ total|.+[合小总]计):?$/i;
+const SUMMARY = /^(average|summa|somme|сумма|平均值?|.+ total( hours| time| objects)?|.+([合小总累]计|汇总)):?$/i;
 
 /** Columns by name. A header is optional, and columns without numbers, such as dates and names, are left out. */
 export function readColumns(text: string): [name: string, values: Numbers][] {
@@ -79,7 +88,7 @@ function splitNumbers(text: string): string[][] {
       .replaceAll('、', ';'),
   );
   const filled = rows.filter(row => row.trim());
-  if (filled.length === 1 && /\d,\d{3}\b/.test(text) && /\d, /.test(text) && !/[\t;"]/.test(text))
+  if (filled.length === 1 && /\d,\d{3}\b/.test(text) && /\d(, |，| +\d)/.test(text) && !/[\t;"]/.test(text))
     throw new Error(t('A comma here could separate numbers or thousands. Paste one number per line.'));
   if (filled.length > 1 && filled.every(row => DECIMAL_COMMA.test(row.trim())) && usesDecimalComma(filled))
     throw new Error(
@@ -113,7 +122,8 @@ function withoutTitles(rows: string[][]): string[][] {
 /** A table's empty rows are left out too. In a single column, they are missing values. */
 function withoutTotals(rows: string[][]): string[][] {
   if (rows.every(row => row.length < 2)) return rows;
-  const isTotal = (row: string[]): boolean => row.some(cell => TOTAL.test(cell)) || SUMMARY.test(row[0] ?? '');
+  const isTotal = (row: string[]): boolean =>
+    row.some(cell => TOTAL.test(cell) || TRANSLATED_TOTAL.test(cell)) || SUMMARY.test(row.find(Boolean) ?? '');
   return rows.filter((row, i) => row.some(Boolean) && (i === 0 || !isTotal(row)));
 }
 

@@ -79,7 +79,7 @@ function rowsAt(indexes: number[], analysis: Analysis): Axis {
 }
 
 function findOutliers(analysis: Analysis): Group | undefined {
-  const { algorithm, result } = analysis;
+  const { algorithm, result, metadata } = analysis;
   const indexes = algorithm === 'anomalies' ? result.indexes : result.anomalies;
   const rowCount = inputAxis(analysis)?.keys.length ?? Infinity;
   if (!Array.isArray(indexes) || !indexes.every(i => Number.isInteger(i) && i >= 0 && i < rowCount)) return undefined;
@@ -89,7 +89,8 @@ function findOutliers(analysis: Analysis): Group | undefined {
       ? { values: result.values, scores: result.scores }
       : { values: pick(inputValues(analysis)) };
   return {
-    axis: rowsAt(indexes, analysis),
+    // For `durations`, the response has times only for the outliers.
+    axis: metadata.index_rows && !metadata.rows ? timeAxis(metadata.index_rows) : rowsAt(indexes, analysis),
     fields: Object.entries(fields).filter(([, items]) => Array.isArray(items)) as Group['fields'],
   };
 }
