@@ -9,6 +9,9 @@ const DECIMAL_COMMA = /^[+-]?(\d+|\d{1,3}(\.\d{3})+),\d+$/;
 const THOUSANDS_POINTS = /^[+-]?[1-9]\d{0,2}(\.\d{3})+$/;
 const TOTAL = /^((grand |sub)?totals?( hours| time| objects| for .+)?|sum|[合小总共累] ?计|汇总|总和|总工时):?$/i;
 
+/** It can contain line breaks and separators. A quotation mark alone in a cell means “ditto”, and doesn't start one. */
+const QUOTED_CELL = /(?<=^|[\t;,])"(?![\r\n\t;,])(?:[^"]|"")*"(?=$|[\t;,])/gm;
+
 /** Covers the same languages as the importer's `TotalLabels`. */
 const TOTAL_TRANSLATIONS = [
   '(sub|sous[- ])?(total( général| general| geral)?|totale|totales|totaux|totaal|totalt)',
@@ -85,7 +88,9 @@ function splitNumbers(text: string): string[][] {
     text
       .replace(/(?<=\d)[\u00a0\u202f](?=\d{3})/g, '')
       .normalize('NFKC')
-      .replaceAll('、', ';'),
+      .replaceAll('、', ';')
+      .replace(/^```\w*$/gm, '')
+      .replace(QUOTED_CELL, cell => cell.replace(/[\r\n\t;]+/g, ' ')),
   );
   const filled = rows.filter(row => row.trim());
   if (filled.length === 1 && /\d,\d{3}\b/.test(text) && /\d(, |，| +\d)/.test(text) && !/[\t;"]/.test(text))
