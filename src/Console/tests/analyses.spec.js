@@ -172,6 +172,8 @@ test('pasted numbers are read as a spreadsheet shows them', () => {
     ['Note,"Hours\r\nworked"\n"late;\tsaid ""sorry""\n3",8\n"",4', { 'Hours worked': [8, 4] }],
     ['Ada\t8\n"\t7\n"\t6', { c1: [8, 7, 6] }],
     ['```csv\nAda,8\nBo,4\n```', { c1: [8, 4] }],
+    ['Note,Hours\nlate; sorry,8\na\tb,4', { Hours: [8, 4] }],
+    ['Ada;7,5\nBo;8,25', { c1: [7.5, 8.25] }],
     ['March report\t\n\t\nName\tHours\nAda\t\nBo\t4', { Hours: [null, 4] }],
     ['Ada\t\nBo\t4', { c1: [null, 4] }],
     ['Ada\t7,5 €\nBo\t1.250 €', { c1: [7.5, 1250] }],

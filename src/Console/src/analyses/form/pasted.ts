@@ -106,7 +106,10 @@ function splitNumbers(text: string): string[][] {
     filled.slice(titles).every(row => row.includes(',')) &&
     (filled.length === 1 || !filled.every(row => THOUSANDS.test(row.trim())));
   const hasSpaces = filled.every(row => row.trim().includes(' '));
-  const separator = ['\t', ';'].find(mark => rows.some(row => row.includes(mark))) ?? (hasCommas && ',');
+  // In a few lines of a CSV file, a tab or semicolon is part of a cell.
+  const separates = (mark: string): boolean =>
+    rows.filter(row => row.includes(mark)).length >= (hasCommas ? filled.length / 2 : 1);
+  const separator = ['\t', ';'].find(separates) ?? (hasCommas && ',');
   return rows.map(row => (separator ? splitLine(row, separator) : hasSpaces ? row.trim().split(/ +/) : [row.trim()]));
 }
 
