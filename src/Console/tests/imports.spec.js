@@ -152,11 +152,15 @@ test('a lead resolves and dismisses rejected rows, and adds, corrects and remove
     { Day: '5 Mar 2024', Hours: '6.00', Objects: '30', Project: 'streets', From: 'Entry: Asked Ada' },
     { Day: '8 Mar 2024', Hours: '2.00', Objects: '0', From: `Entry: ${MARKUP}` },
   ]);
+  await expectRows(page, 'Days', [{}, {}, {}]);
+  const dayLink = await page.getByRole('link', { name: /5 Mar/ }).elementHandle();
   await button(page, 'Remove Entry: Left early').click();
   await submit({ Reason: 'Was on leave' }, 'Remove');
   await expect(hours).toHaveText('8.00');
 
-  await page.getByRole('link', { name: /5 Mar/ }).click();
+  // A link must keep its day when a refresh removes the row above it.
+  await expectRows(page, 'Days', [{}, {}]);
+  await dayLink.press('Enter');
   await expect(page.getByText('6 hours without a time of day.')).toBeVisible();
   await expect(page.getByText('Last event on 8 Mar 2024')).toBeVisible();
   await expect(page.getByRole('main')).not.toContainText(/\d\d:\d\d/);

@@ -32,7 +32,7 @@ interface TableProps<Row> extends Omit<CardProps, 'children'> {
   columns: Column<Row>[];
   /** Their order is the default order. */
   rows: Row[];
-  /** Rows that have state, such as an open dialog, need it to keep that state when they move. */
+  /** Identifies a row, so that it keeps its focus and state when it moves. The default is its first value. */
   rowKey?: (row: Row) => string;
   /** Shown instead of a table without rows. It should say what to do next. */
   empty: ComponentChildren;
@@ -105,8 +105,8 @@ export function Table<Row>(props: TableProps<Row>): VNode {
               <tr>{columns.map(header)}</tr>
             </thead>
             <tbody>
-              {sorted.slice(0, limit).map((row, index) => (
-                <tr key={props.rowKey?.(row) ?? index}>{columns.map(column => cell(column, row))}</tr>
+              {withKeys(sorted.slice(0, limit), props.rowKey ?? columns[0]?.value).map(([key, row]) => (
+                <tr key={key}>{columns.map(column => cell(column, row))}</tr>
               ))}
             </tbody>
           </table>
@@ -123,6 +123,16 @@ export function Table<Row>(props: TableProps<Row>): VNode {
       {footer}
     </Card>
   );
+}
+
+/** Rows with the same id are numbered, because keys must be unique. */
+function withKeys<Row>(rows: Row[], idOf?: (row: Row) => CellValue): [key: string, row: Row][] {
+  const counts = new Map<string, number>();
+  return rows.map(row => {
+    const id = `${idOf?.(row)}`;
+    counts.set(id, (counts.get(id) ?? 0) + 1);
+    return [`${id} ${counts.get(id)}`, row];
+  });
 }
 
 function cell<Row>(column: Column<Row>, row: Row): VNode {
