@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { ApiError, request, type Schema } from '../api/client';
+import { ApiError } from '../api/ApiError';
+import { request, type Schema } from '../api/client';
 import { type Query, useAsync, useQuery } from '../api/useQuery';
 import { apiText } from '../i18n/apiText';
 import { t } from '../i18n/messages';

@@ -1,5 +1,6 @@
 // Ingest relays the engine's responses as they are, so the OpenAPI document doesn't have their types.
-import { ApiError, request } from '../api/client';
+import { ApiError } from '../api/ApiError';
+import { request } from '../api/client';
 import { t } from '../i18n/messages';
 
 /** The part of JSON Schema that the form uses. The engine validates the rest. */

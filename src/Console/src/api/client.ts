@@ -1,7 +1,8 @@
-import { loadCompanySignIn } from '../company/settings';
+import { loadCompanySignIn } from '../company/load';
 import { t } from '../i18n/messages';
 import { param, rootUrl } from '../shell/location';
 import { saveFile } from '../ui/files';
+import { ApiError } from './ApiError';
 import { type CompanySession, forgetRejectedCredential, readCompanySession, readCredential } from './credential';
 import type { components, paths } from './schema';
 
@@ -28,18 +29,6 @@ interface UntypedInput {
   path?: Record<string, unknown>;
   query?: Record<string, unknown>;
   body?: unknown;
-}
-
-/** An error response of the API. The status is 0 if there was no response. */
-export class ApiError extends Error {
-  constructor(
-    readonly status: number,
-    readonly code: string,
-    message: string,
-    readonly problem: Record<string, unknown> = {},
-  ) {
-    super(message);
-  }
 }
 
 /** Dispatched on `window` when the API rejects the key or token, for example because it has expired. */

@@ -1,23 +1,17 @@
 import type { VNode } from 'preact';
-import { request, type Schema } from '../api/client';
+import { request } from '../api/client';
 import { me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
 import { t } from '../i18n/messages';
 import { currentUrl, navigate } from '../shell/location';
 import { Page } from '../shell/Page';
 import { Load } from '../ui/Messages';
+import type { CalendarProps } from './props';
 import { SpecialDays } from './SpecialDays';
 import { WorkingWeek } from './WorkingWeek';
 import './calendar.css';
 
 const ROUTE = '/api/v1/team/calendar';
-
-type Calendar = Schema<'TeamCalendar'>;
-
-export interface CalendarProps {
-  calendar: Calendar;
-  save: (change: (current: Calendar) => Partial<Calendar>) => Promise<void>;
-}
 
 export function CalendarPage(): VNode {
   const query = useQuery(ROUTE, {});

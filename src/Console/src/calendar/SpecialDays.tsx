@@ -7,7 +7,7 @@ import { Dialog } from '../ui/Dialog';
 import { ActionButton, Field, Form } from '../ui/Form';
 import { addDays, formatDate, localDate } from '../ui/format';
 import { Badge, Empty } from '../ui/Messages';
-import type { CalendarProps } from './CalendarPage';
+import type { CalendarProps } from './props';
 
 type Entry = Schema<'SpecialDays'>;
 

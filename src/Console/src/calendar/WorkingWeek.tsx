@@ -6,7 +6,7 @@ import { Card, Properties } from '../ui/Card';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import { DATE_LOCALE, formatList } from '../ui/format';
-import type { CalendarProps } from './CalendarPage';
+import type { CalendarProps } from './props';
 
 const WEEK = ['monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday', 'sunday'];
 const NO_ZONE = t("Each viewer's own");

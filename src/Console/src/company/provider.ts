@@ -1,6 +1,6 @@
 // The requests to the identity provider: OpenID Connect's authorization code flow with PKCE, as a public client.
 import * as oauth from 'oauth4webapi';
-import { ApiError } from '../api/client';
+import { ApiError } from '../api/ApiError';
 import { t } from '../i18n/messages';
 import { rootUrl } from '../shell/location';
 import { type CompanySettings, companySettings, REDIRECT_PAGE } from './settings';

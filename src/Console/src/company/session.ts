@@ -1,5 +1,5 @@
 // Starts, refreshes and ends the session of a company account.
-import { ApiError } from '../api/client';
+import { ApiError } from '../api/ApiError';
 import { type CompanySession, readCredential, saveCompanySession } from '../api/credential';
 import { t } from '../i18n/messages';
 import { navigate, pageUrl } from '../shell/location';

@@ -1,5 +1,3 @@
-import { t } from '../i18n/messages';
-
 export interface CompanySettings {
   issuer: string;
   client_id: string;
@@ -14,10 +12,3 @@ export const REDIRECT_PAGE = 'sign-in';
 export const companySettings: CompanySettings | null = JSON.parse(
   document.querySelector<HTMLMetaElement>('meta[name=company-sign-in]')?.content ?? 'null',
 );
-
-/** Only people who use a company account download its code. */
-export function loadCompanySignIn(): Promise<typeof import('./session')> {
-  return import('./session').catch(() => {
-    throw new Error(t("The code for signing in couldn't be downloaded. Reload the page."));
-  });
-}

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiError } from '../api/client';
+import type { ApiError } from '../api/ApiError';
 import { canCorrect } from '../api/identity';
 import { apiText } from '../i18n/apiText';
 import { t } from '../i18n/messages';

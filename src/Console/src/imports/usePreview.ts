@@ -1,5 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { type ApiError, request, type Schema } from '../api/client';
+import type { ApiError } from '../api/ApiError';
+import { request, type Schema } from '../api/client';
 import { type Query, useAsync } from '../api/useQuery';
 import { timeZone } from '../shell/selection';
 import { recallSettings } from './remembered';

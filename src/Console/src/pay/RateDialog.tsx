@@ -1,6 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { ApiError, request, type Schema } from '../api/client';
+import { ApiError } from '../api/ApiError';
+import { request, type Schema } from '../api/client';
 import { t } from '../i18n/messages';
 import { PersonAndProjectFields } from '../shell/IdFields';
 import { Dialog } from '../ui/Dialog';

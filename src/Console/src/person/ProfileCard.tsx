@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, request, type Schema } from '../api/client';
+import { ApiError } from '../api/ApiError';
+import { request, type Schema } from '../api/client';
 import { useQuery } from '../api/useQuery';
 import { rich, t } from '../i18n/messages';
 import { EditDialog } from '../people/EditDialog';

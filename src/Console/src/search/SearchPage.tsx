@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { ApiError, request, type Schema } from '../api/client';
+import { ApiError } from '../api/ApiError';
+import { request, type Schema } from '../api/client';
 import { canSeeTeam, me } from '../api/identity';
 import { useAsync } from '../api/useQuery';
 import { currentUrl, param, setParams } from '../shell/location';

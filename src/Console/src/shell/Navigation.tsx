@@ -3,11 +3,12 @@ import { useEffect, useState } from 'preact/hooks';
 import { readCompanySession, readCredential } from '../api/credential';
 import { lacksOperationsApi, me } from '../api/identity';
 import { LanguageSwitch } from '../i18n/LanguageSwitch';
-import { rich, t } from '../i18n/messages';
+import { t } from '../i18n/messages';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import { Icon } from '../ui/Icon';
 import { navigate, pageName, pageUrl, rootUrl } from './location';
+import { OperationsHint } from './OperationsHint';
 import { PAGES, type Section } from './pages';
 import { toggleTheme } from './theme';
 
@@ -18,17 +19,6 @@ export function Brand(): VNode {
       Pipeline
     </span>
   );
-}
-
-export function OperationsHint(): VNode {
-  const setting = (): VNode => (
-    <code>
-      Pipeline__Ingest__
-      <wbr />
-      Operations=true
-    </code>
-  );
-  return <>{rich("For connectors and the operator's pages, start Ingest with <setting></setting>.", { setting })}</>;
 }
 
 export function Navigation({ onSignOut }: { onSignOut: () => void }): VNode {

@@ -1,9 +1,10 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { ApiError } from '../api/client';
+import type { ApiError } from '../api/ApiError';
 import { saveCredential } from '../api/credential';
 import { useAction } from '../api/useAction';
-import { companySettings, loadCompanySignIn } from '../company/settings';
+import { loadCompanySignIn } from '../company/load';
+import { companySettings } from '../company/settings';
 import { LanguageSwitch } from '../i18n/LanguageSwitch';
 import { t } from '../i18n/messages';
 import { Field, Form } from '../ui/Form';

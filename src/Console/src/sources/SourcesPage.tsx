@@ -10,7 +10,7 @@ import { FileImport } from '../imports/FileImport';
 import { ImportList } from '../imports/ImportList';
 import { listProjects } from '../shell/Filters';
 import { rootUrl } from '../shell/location';
-import { OperationsHint } from '../shell/Navigation';
+import { OperationsHint } from '../shell/OperationsHint';
 import { Page } from '../shell/Page';
 import { timeZone } from '../shell/selection';
 import { Card, Code } from '../ui/Card';

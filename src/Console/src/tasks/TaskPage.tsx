@@ -1,5 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
-import { ApiError, type Schema } from '../api/client';
+import { ApiError } from '../api/ApiError';
+import type { Schema } from '../api/client';
 import { canSeeTeam, me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
 import { apiText } from '../i18n/apiText';

@@ -4,7 +4,7 @@ import { canManage } from '../../api/identity';
 import { t } from '../../i18n/messages';
 import { addDays, formatDate, formatList, formatNumber, localDate, sentences } from '../../ui/format';
 import { analyze } from '../engine';
-import type { Overlay, TrendChartProps } from '../TrendChart';
+import type { Overlay, TrendChartProps } from './types';
 import { type Day, learnWorkingDays, typicalValue } from './workingDays';
 
 const WORKING_DAYS_MIN = 7;
