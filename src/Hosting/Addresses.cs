@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Pipeline.Hosting;
 
-/// <summary>Texts that should be addresses, whoever wrote them.</summary>
+/// <summary>Parses absolute URLs from untrusted text without throwing.</summary>
 public static class Addresses
 {
     public static bool TryRead(string? text, [NotNullWhen(true)] out Uri? address)
@@ -13,7 +13,7 @@ public static class Addresses
         }
         catch (IndexOutOfRangeException)
         {
-            // .NET 10 fails that way at two slashes and a mark of the writing's direction.
+            // In .NET 10, Uri.TryCreate throws this for two slashes followed by a Unicode directional mark.
             address = null;
             return false;
         }

@@ -1,15 +1,16 @@
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// How long to wait before what failed is tried again: doubling from 100 ms to 5 s, between half and all of it at
-/// random, so that many do not come back all at once.
+/// Exponential backoff for retries. The delay doubles from 100 ms to 5 s. Jitter reduces it by up to half, so that
+/// callers don't all retry at once.
 /// </summary>
 public static class Backoff
 {
     public static readonly TimeSpan Min = TimeSpan.FromMilliseconds(100),
         Max = TimeSpan.FromSeconds(5);
 
-    /// <param name="failures">How often it failed before this time, from 0.</param>
+    /// <summary>Returns the delay before the next attempt.</summary>
+    /// <param name="failures">The number of earlier failures, which is 0 for the first retry.</param>
     public static TimeSpan After(int failures, Random? random = null) =>
         TimeSpan.FromTicks(
             (long)(

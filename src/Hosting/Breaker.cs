@@ -5,13 +5,13 @@ using Polly.CircuitBreaker;
 
 namespace Pipeline.Hosting;
 
-/// <summary>It was not tried, and that is no fault of what was to be tried.</summary>
+/// <summary>An operation wasn't attempted, for a reason unrelated to the operation itself. It can be retried.</summary>
 public class NotTriedException(string message, TimeSpan retryAfter, Exception? inner = null) : Exception(message, inner)
 {
     public TimeSpan RetryAfter { get; } = retryAfter;
 }
 
-/// <summary>The breaker of a dependency is open: it is not asked, and nothing was sent to it.</summary>
+/// <summary>A call wasn't made because the dependency's circuit breaker is open.</summary>
 public sealed class DependencyUnavailableException(string dependency, TimeSpan retryAfter, Exception? inner = null)
     : NotTriedException(
         $"The circuit breaker for {dependency} is open after repeated failures. The next attempt is in {retryAfter.TotalSeconds:F1} s",
@@ -23,14 +23,14 @@ public sealed class DependencyUnavailableException(string dependency, TimeSpan r
 }
 
 /// <summary>
-/// Whether a failure speaks of the state of its dependency. What a server refuses as wrong says that it works.
+/// Returns whether a failure indicates that the dependency is unhealthy. A server that rejects an invalid request is
+/// healthy.
 /// </summary>
 public delegate bool CountsForBreaker(Exception failure);
 
 /// <summary>
-/// The circuit breaker of one dependency. Closed, every call goes through. When too many fail, it opens: whoever needs
-/// the dependency waits, so that a server that comes back is not met by all partitions at once. After a while one call
-/// is let through and decides.
+/// The circuit breaker of one dependency. It opens when too many calls fail, and then rejects calls, so that a
+/// recovering server isn't hit by all partitions at once. After a delay, one test call decides whether it closes.
 /// </summary>
 public sealed class Breaker
 {
@@ -77,16 +77,14 @@ public sealed class Breaker
 
     Breaker(string dependency) => Dependency = dependency;
 
-    /// <summary>
-    /// One that lets every call through and counts nothing, for runs in which every step has its own order.
-    /// </summary>
+    /// <summary>Creates a breaker that allows every call and counts nothing, for deterministic tests.</summary>
     public static Breaker NeverOpen(string dependency) => new(dependency);
 
     public string Dependency { get; }
 
     public CircuitState State => _state.CircuitState;
 
-    /// <summary>How often it opened since the start.</summary>
+    /// <summary>How many times the breaker has opened since the process started.</summary>
     public long Opened { get; private set; }
 
     public DateTimeOffset? OpenedAt { get; private set; }
@@ -116,8 +114,9 @@ public sealed class Breaker
     }
 
     /// <summary>
-    /// For a query that precedes each write. A closed breaker counts only its failures, because its successes would
-    /// hide that every write fails. It can still close an open one, which a consumer without writes depends on.
+    /// Runs a query that precedes each write. While the breaker is closed, only the query's failures are counted,
+    /// because its successes would mask failing writes. A success can still close an open breaker, so that a consumer
+    /// with nothing to write recovers too.
     /// </summary>
     internal async Task<T> RunPreliminaryAsync<T>(
         Func<CancellationToken, Task<T>> call,
@@ -148,5 +147,5 @@ public sealed class Breaker
         );
 }
 
-/// <summary>Where breakers say that they opened or closed.</summary>
+/// <summary>The counter and logger to which circuit breakers report their state changes.</summary>
 public sealed record BreakerReport(Counter<long> Openings, ILogger Log);

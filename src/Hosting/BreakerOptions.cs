@@ -2,9 +2,7 @@ using System.ComponentModel.DataAnnotations;
 
 namespace Pipeline.Hosting;
 
-/// <summary>
-/// When a circuit breaker opens and for how long; the same for every dependency. Section <c>Pipeline:Breakers</c>.
-/// </summary>
+/// <summary>The circuit breaker settings, which apply to every dependency. Section <c>Pipeline:Breakers</c>.</summary>
 public sealed class BreakerOptions
 {
     public const string Section = "Pipeline:Breakers";

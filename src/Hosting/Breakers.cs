@@ -5,7 +5,7 @@ using Polly.CircuitBreaker;
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// One breaker per dependency. A class that needs one of them takes it by its name:
+/// Holds one circuit breaker per dependency. To inject a single breaker, use its name as the service key:
 /// <c>[FromKeyedServices(Dependencies.Postgres)] Breaker</c>.
 /// </summary>
 public sealed class Breakers
@@ -49,7 +49,7 @@ public sealed class Breakers
 
 public static class BreakerServices
 {
-    /// <param name="counts">Which failures speak of their dependency's state.</param>
+    /// <param name="counts">Decides which failures indicate an unhealthy dependency.</param>
     public static void AddBreakers(this IServiceCollection services, CountsForBreaker counts)
     {
         services.AddArea<BreakerOptions>(BreakerOptions.Section);

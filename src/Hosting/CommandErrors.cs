@@ -15,7 +15,7 @@ static class CommandErrors
     const string DebugVariable = "PIPELINE_DEBUG";
 
     /// <param name="describe">
-    /// Explains errors of libraries that this project doesn't reference; null for others.
+    /// Describes exceptions from libraries that this project doesn't reference. Returns null for other exceptions.
     /// </param>
     public static async Task<int> RunAsync(string program, Func<Exception, string?> describe, Func<Task<int>> run)
     {
@@ -39,7 +39,7 @@ static class CommandErrors
             {
                 // Standard error is closed or full, so only the exit code reports the failure.
             }
-            // A database error without a state comes from the client: the server did not respond.
+            // A database error without a SQLSTATE comes from the client, and means that the server didn't respond.
             return e is DbException { SqlState: null } || ofKafka is not null ? Unreachable : Failed;
         }
     }

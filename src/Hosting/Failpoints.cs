@@ -1,12 +1,12 @@
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// Named places in the order of effects, such as "before the commit". A test's host ends or stops the process there, to
-/// prove what a crash costs. In operation nothing hangs on them, and no setting changes that.
+/// Named fault injection points, such as "before the commit". A test host kills or suspends the process at such a point
+/// to verify crash recovery. In production they do nothing, and no setting can enable them.
 /// </summary>
 public class Failpoints
 {
-    /// <returns>What is to be told when a point of this kind is passed; null for nobody.</returns>
+    /// <summary>Returns the callback to invoke at each failpoint of type <typeparamref name="T"/>, or null.</summary>
     public virtual Action<T>? Of<T>()
         where T : struct, Enum => null;
 }

@@ -1,29 +1,30 @@
 namespace Pipeline.Hosting;
 
-/// <summary>How much time each part of a stop may take.</summary>
+/// <summary>The time limits for the phases of a graceful shutdown.</summary>
 /// <param name="Delay">
-/// The host says that it is not ready and goes on working, so that load balancers notice before anything is refused.
+/// How long the host keeps working while its readiness check fails, so that load balancers notice before any request is
+/// rejected.
 /// </param>
-/// <param name="Budget">New work is refused, what is under way ends.</param>
+/// <param name="Budget">How long work in progress may take to finish after the delay. New work is rejected.</param>
 public sealed record StopTimes(TimeSpan Delay, TimeSpan Budget)
 {
-    /// <summary>For what comes after the work: leaving the group, closing sessions.</summary>
+    /// <summary>The time for leaving the consumer group and closing sessions after the work has finished.</summary>
     public static readonly TimeSpan Closing = TimeSpan.FromSeconds(5);
 
-    /// <summary>For what the host lets go of last; nothing of ours hangs there, a client library may.</summary>
+    /// <summary>The time for disposing services. Only a client library can hang in that phase.</summary>
     static readonly TimeSpan Disposing = TimeSpan.FromSeconds(2);
 
-    /// <summary>What the platform's host gives its services to stop.</summary>
+    /// <summary>The shutdown timeout of the .NET host.</summary>
     public TimeSpan Host => Delay + Budget + Closing;
 
-    /// <summary>After it the process ends itself, whatever hangs.</summary>
+    /// <summary>The total time limit. After it, the process exits even if a service hangs.</summary>
     public TimeSpan Most => Host + Disposing;
 }
 
 /// <summary>
-/// The stop of a host in its order: 1. readiness is false; 2. after the delay new work is refused and what is under way
-/// ends; 3. when the budget is spent it is abandoned. Nothing is lost by the third: what was not committed or
-/// acknowledged does not count.
+/// Shuts a host down in three phases. First, the readiness check fails. After the delay, new work is rejected while
+/// work in progress finishes. When the time budget runs out, the remaining work is abandoned. No data is lost, because
+/// that work was neither committed nor acknowledged.
 /// </summary>
 public sealed class GracefulStop(
     StopTimes times,
@@ -37,36 +38,40 @@ public sealed class GracefulStop(
     ITimer? _budget;
 
     /// <summary>
-    /// Cancelled when the delay is over. Every consumer ends by this and not one after another, else each would take a
-    /// budget of its own.
+    /// Canceled after the delay, when the host stops accepting work. All consumers use this token to stop concurrently.
+    /// If they stopped in sequence, each could take the full time budget.
     /// </summary>
     public CancellationToken Refusing => _refusing.Token;
 
-    /// <summary>Cancelled when the budget is spent.</summary>
+    /// <summary>Canceled when the time budget runs out.</summary>
     public CancellationToken Abandoning => _abandoning.Token;
 
     public StopTokens Tokens => new(Refusing, Abandoning);
 
-    /// <summary>A background service crashed. .NET logs that and stops the host, but exits with 0.</summary>
+    /// <summary>
+    /// Whether a crashed background service caused the shutdown. .NET logs such a crash and stops the host, but would
+    /// exit with code 0.
+    /// </summary>
     internal bool FollowsCrash { get; private set; }
 
-    /// <summary>Runs before the host stops any of its services; the web server is the first of them.</summary>
+    /// <summary>Runs before the host stops any service, including the web server, which stops first.</summary>
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
-        // Readiness looks at the lifetime; a stop that no signal asked for has not told it yet.
+        // The readiness check reads ApplicationStopping, which isn't set yet unless a signal started the shutdown.
         lifetime.StopApplication();
         await Task.Delay(times.Delay, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _budget = clock.CreateTimer(_ => _abandoning.Cancel(), null, times.Budget, Timeout.InfiniteTimeSpan);
         await _refusing.CancelAsync();
-        // Not waited for: the host asks each of them again, and waits then. Not by this thread, which the first that hangs
-        // would hold.
+        // Don't await these calls, because the host stops each service again and waits then. Task.Run keeps a service
+        // that blocks from delaying the others.
         foreach (var upkeep in services.GetServices<IHostedService>().OfType<IUpkeep>())
             _ = Task.Run(() => upkeep.StopAsync(cancellationToken), CancellationToken.None);
     }
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
-        // This runs before the stop cancels any service. Only a canceled start may have canceled them already.
+        // The callback runs before the shutdown cancels any service. A service that is already canceled has therefore
+        // crashed, unless startup itself was canceled.
         lifetime.ApplicationStopping.Register(() =>
             FollowsCrash =
                 !cancellationToken.IsCancellationRequested
@@ -93,6 +98,6 @@ public sealed class GracefulStop(
     }
 }
 
-/// <param name="Refusing">Nothing new is begun from here on.</param>
-/// <param name="Abandoning">What is at hand is given up from here on.</param>
+/// <param name="Refusing">Canceled when no new work may start.</param>
+/// <param name="Abandoning">Canceled when work in progress must be abandoned.</param>
 public sealed record StopTokens(CancellationToken Refusing, CancellationToken Abandoning);

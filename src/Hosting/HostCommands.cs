@@ -2,11 +2,13 @@ using Pipeline.Contracts;
 
 namespace Pipeline.Hosting;
 
-/// <summary>A command of a host, as its usage shows it.</summary>
-/// <param name="Arguments">What follows the word, which then stands first; empty for none.</param>
+/// <summary>A host command, as listed in the help text.</summary>
+/// <param name="Word">The command's name.</param>
+/// <param name="Arguments">The syntax of its arguments, or empty. A command with arguments must come first.</param>
+/// <param name="Effect">The command's description.</param>
 public sealed record HostCommand(string Word, string Arguments, string Effect);
 
-/// <summary>What may be typed behind a host's name: one of its commands, and settings of the platform's kind.</summary>
+/// <summary>Validates and describes a host's command line, which has an optional command and .NET settings.</summary>
 public sealed class HostCommands(string name, IReadOnlyList<HostCommand> own)
 {
     public const string Version = "--version",
@@ -29,9 +31,9 @@ public sealed class HostCommands(string name, IReadOnlyList<HostCommand> own)
     public static bool AsksForHelp(string[] args) => args.Any(Help.Contains) || args is ["help", ..];
 
     /// <summary>
-    /// The first word that is neither a command nor can be a setting; null where there is none. The platform passes
-    /// over such words, and the host would start as if nothing had been asked for. Settings are <c>--key=value</c>,
-    /// <c>--key value</c> (or with a slash) and <c>key=value</c>.
+    /// Returns the first argument that is neither a command nor a setting, or null. .NET would silently ignore such an
+    /// argument and start the host. A setting is <c>--key=value</c>, <c>--key value</c>, the same with a slash instead
+    /// of the dashes, or <c>key=value</c>.
     /// </summary>
     public string? Unknown(string[] args)
     {
@@ -45,7 +47,7 @@ public sealed class HostCommands(string name, IReadOnlyList<HostCommand> own)
             );
             if (IsCommand(args[i]) || (args[i].Contains('=', StringComparison.Ordinal) && (isKey || !isShort)))
                 continue;
-            // Its value is the next word.
+            // A key without "=" takes the next argument as its value.
             if (!isKey || ++i == args.Length || IsCommand(args[i]))
                 return args[isKey ? i - 1 : i];
         }
@@ -54,13 +56,14 @@ public sealed class HostCommands(string name, IReadOnlyList<HostCommand> own)
 
     bool IsCommand(string word) => _all.Any(c => c.Arguments.Length == 0 && c.Word == word);
 
+    /// <summary>Returns the error message for an unknown command.</summary>
     public string Refusal(string word)
     {
         var near = NearNames.Like(word, _all.Select(c => c.Word));
         return $"{name}: unknown command {NearNames.Shown(Passwords.Hide(word))}.{(near.Count > 0 ? $" Did you mean {near[0]}?" : "")} Use --help to list the commands.";
     }
 
-    /// <summary>As it is typed: a host of the program <c>pipeline</c> is a word of that.</summary>
+    /// <summary>The command that starts the host. A name with a space is a subcommand of <c>pipeline</c>.</summary>
     string Program =>
         name.Contains(' ', StringComparison.Ordinal) ? name : $"dotnet {AppDomain.CurrentDomain.FriendlyName}.dll";
 

@@ -7,49 +7,54 @@ using Pipeline.Hosting.Settings;
 
 namespace Pipeline.Hosting;
 
-/// <summary>What one host is made of, for the program that both hosts are.</summary>
-/// <param name="Sections">Of the settings that it reads, for its usage.</param>
+/// <summary>
+/// The entry point that both hosts share. Each host supplies its own services, endpoints and commands.
+/// </summary>
+/// <param name="Sections">The configuration sections that the host reads, for the help text.</param>
 public sealed record HostProgram(string Name, string Version, string[] Sections)
 {
     /// <summary>Adds the services.</summary>
     public required Action<WebApplicationBuilder> Add { get; init; }
 
-    /// <summary>Maps what is served.</summary>
+    /// <summary>Adds the middleware and maps the endpoints.</summary>
     public required Action<WebApplication> Map { get; init; }
 
+    /// <summary>Returns the time limits for a graceful shutdown.</summary>
     public required Func<IServiceProvider, StopTimes> Stop { get; init; }
 
-    /// <summary>Brings the schema up to date; its exit code.</summary>
+    /// <summary>Migrates the schema and returns the exit code.</summary>
     public required Func<IServiceProvider, Task<int>> Migrate { get; init; }
 
-    /// <summary>A command of this host alone: its exit code, or null where the arguments name none.</summary>
+    /// <summary>
+    /// Runs a host-specific command and returns its exit code, or null if the arguments have no such command.
+    /// </summary>
     public Func<IServiceProvider, string[], Task<int>?> Command { get; init; } = (_, _) => null;
 
-    /// <summary>The same as its usage shows it.</summary>
+    /// <summary>The host-specific commands, for the help text and argument parsing.</summary>
     public IReadOnlyList<HostCommand> Commands { get; init; } = [];
 
     /// <summary>
-    /// Errors that only <c>--validate</c> looks for, because a host that has them works all the same.
+    /// Runs additional checks for <c>--validate</c> only. Their errors don't prevent the host from running.
     /// </summary>
     public Func<IServiceProvider, IEnumerable<string>> LookCloser { get; init; } = _ => [];
 
-    /// <summary>Another host runs in the process; that one sends the spans of both.</summary>
+    /// <summary>Whether another host runs in the same process and exports the spans of both.</summary>
     public bool SharesProcess { get; init; }
 
-    /// <summary>Explains the errors of the host's database; null for other exceptions.</summary>
+    /// <summary>Describes a database exception. Returns null for other exceptions.</summary>
     internal Func<Exception, string?> DescribeError { get; init; } = _ => null;
 
     /// <summary>The settings that an error about a listening address refers to.</summary>
     internal string AddressSettings { get; init; } = "--urls or ASPNETCORE_URLS";
 
-    /// <summary>Hosts that share a process share this too.</summary>
+    /// <summary>The systemd notifier. Hosts in the same process share one instance.</summary>
     internal ServiceNotifier? Notifier { get; init; }
 
     /// <summary>
-    /// <c>--help</c>, <c>--version</c>, <c>--validate</c>, <c>--migrate</c>, the host's own command, or else the host
-    /// until it is stopped.
+    /// Runs <c>--help</c>, <c>--version</c>, <c>--validate</c>, <c>--migrate</c> or a host-specific command. Without a
+    /// command, runs the host until it is stopped.
     /// </summary>
-    /// <param name="stop">Stops it in order, as a signal does.</param>
+    /// <param name="stop">Starts a graceful shutdown, like SIGTERM.</param>
     public async Task<int> RunAsync(string[] args, CancellationToken stop = default)
     {
         if (Answered(args) is { } exitCode)
@@ -58,7 +63,7 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
         return Check(app, args).Print(args.Contains(HostCommands.Validate)) ?? await RunAsync(app, args, stop);
     }
 
-    /// <summary>Runs the host as a program: an exception becomes one line and an exit code.</summary>
+    /// <summary>Runs the host, and turns an exception into a one-line error message and an exit code.</summary>
     internal Task<int> MainAsync(string[] args) => CommandErrors.RunAsync(Name, DescribeError, () => RunAsync(args));
 
     internal WebApplication Build(string[] args)
@@ -104,7 +109,8 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
             : Command(app.Services, OwnCommand(args) is [_, ..] own ? own : args) ?? ServeAsync(app, cancellationToken);
 
     /// <summary>
-    /// The host's own command with its arguments, without the settings that follow. Empty if there is none.
+    /// Returns the host-specific command and its arguments, without the settings that follow. The result is empty if
+    /// there is no such command.
     /// </summary>
     string[] OwnCommand(string[] args) =>
         args is [var word, ..] && Commands.Any(c => c.Word == word)
@@ -116,7 +122,8 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
             ]
             : [];
 
-    /// <summary>What needs no settings. Null where the host itself is asked for, or what needs them.</summary>
+    /// <summary>Handles <c>--help</c>, <c>--version</c> and unknown commands, which need no settings.</summary>
+    /// <returns>The exit code, or null if the program should continue.</returns>
     internal int? Answered(string[] args)
     {
         var commands = new HostCommands(Name, Commands);
@@ -137,10 +144,10 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
     async Task<int> ServeAsync(WebApplication app, CancellationToken stop)
     {
         var times = app.Services.GetRequiredService<StopTimes>();
-        // Not where options are configured: the host reads its own while it is built, before ours are known to be
-        // valid.
+        // This can't use Configure, because .NET reads HostOptions while building the host, before Pipeline's settings
+        // are validated.
         app.Services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout = times.Host;
-        // Measuring starts with the provider; made only at the first scrape, it would miss everything before.
+        // Create the provider now. Otherwise, all measurements before the first scrape would be lost.
         app.Services.GetRequiredService<MeterProvider>();
         app.UseHttpsOnly();
         Map(app);
@@ -158,7 +165,7 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
         return gracefulStop.FollowsCrash ? 1 : ProcessContext.Current.ExitCode;
     }
 
-    /// <returns>False if the host was told to stop while it started.</returns>
+    /// <returns>False if a shutdown was requested during startup.</returns>
     async Task<bool> TryStartAsync(WebApplication app, CancellationToken cancellationToken)
     {
         try

@@ -1,7 +1,7 @@
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// Work beside the records, such as what keeps tables in order. When the host stops, all of it ends at the same moment:
-/// hosts stop their services one after the other, and each that waits for a store that hangs would hold up the next.
+/// Marks a background maintenance service, such as a table cleanup. At shutdown, all such services are stopped
+/// concurrently. .NET stops services in sequence, so one that waits for a hung database would delay the rest.
 /// </summary>
 public interface IUpkeep : IHostedService;

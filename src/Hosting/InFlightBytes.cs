@@ -1,8 +1,8 @@
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// The bytes of all bodies that are being read or worked on. The bound makes overload an answer (503) and not an
-/// exhausted process.
+/// Limits the total size of the request bodies that are being read or processed, so that an overloaded host responds
+/// with 503 instead of running out of memory.
 /// </summary>
 public class InFlightBytes(long max)
 {

@@ -4,8 +4,8 @@ using Pipeline.Hosting.Settings;
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// The settings of both hosts by name (<c>Settings.txt</c>, which a test compares with the options): they can share one
-/// file, and a name that neither has is an error.
+/// The setting names of both hosts, from <c>Settings.txt</c>, which a test compares with the options classes. The hosts
+/// can share a configuration file, so a name is an error only if neither host has it.
 /// </summary>
 static class KnownSettings
 {
@@ -21,7 +21,7 @@ static class KnownSettings
             yield return line;
     }
 
-    /// <summary>Names that no host has, a sentence each.</summary>
+    /// <summary>Returns an error message for each unknown setting.</summary>
     public static IEnumerable<string> Errors(IConfiguration configuration) =>
         from name in Given(configuration)
         let parts = name.Split(Separator)
@@ -29,7 +29,9 @@ static class KnownSettings
         let near = NearMisses.Meant(name) ?? NearNames.Like(name, All.Select(Example)).FirstOrDefault()
         select $"{name} is not a setting.{(near is null ? "" : $" Did you mean {near}?")}";
 
-    /// <summary>A plain value where a list or a section is wanted: it has no effect.</summary>
+    /// <summary>
+    /// Returns a warning for each scalar value that is ignored because a list or section is expected.
+    /// </summary>
     public static IEnumerable<string> Warnings(IConfiguration configuration) =>
         from name in Given(configuration)
         let parts = name.Split(Separator)
@@ -38,7 +40,7 @@ static class KnownSettings
         where longer is not null
         select $"{name} has no effect: write {Example(longer)}.";
 
-    /// <summary>Without the section's own: a variable PIPELINE may be somebody else's.</summary>
+    /// <summary>Skips the root key itself, because a variable named PIPELINE may belong to another program.</summary>
     static IEnumerable<string> Given(IConfiguration configuration) =>
         configuration
             .GetSection(PipelineConfiguration.Root)

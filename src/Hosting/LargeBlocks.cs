@@ -5,21 +5,23 @@ using Microsoft.AspNetCore.Connections;
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// Blocks that the server reads connections into. Its own have 4 KiB, and each of them costs a call of the system, a
-/// wake-up and a piece to copy: of a large body that is more than everything else together (docs/analysis-engine.md). One
-/// that waits for data holds none.
+/// Provides Kestrel with memory pools of large blocks. Each default block of 4 KiB costs a system call, a thread
+/// wake-up and a copy, which dominates the CPU time for a large body (see docs/analysis-engine.md). A connection that
+/// is waiting for data holds no block.
 /// </summary>
 public sealed class LargeBlocks(int blockBytes) : IMemoryPoolFactory<byte>
 {
     /// <summary>
-    /// What is kept for the next bodies, by all pools together; further blocks go to the garbage collector.
+    /// The maximum total size of the free blocks kept for reuse. Further blocks are garbage collected.
     /// </summary>
     public const int KeptBytesMax = 16 * 1024 * 1024;
 
     readonly ConcurrentStack<byte[]> _kept = new();
     int _count;
 
-    /// <summary>The server asks for a pool for each of its addresses and queues.</summary>
+    /// <summary>
+    /// Creates a pool that uses the shared blocks. Kestrel creates one for each address and I/O queue.
+    /// </summary>
     public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => new Pool(this, blockBytes);
 
     public long KeptBytes => (long)Volatile.Read(ref _count) * blockBytes;
@@ -52,7 +54,7 @@ public sealed class LargeBlocks(int blockBytes) : IMemoryPoolFactory<byte>
 
         protected override void Dispose(bool disposing)
         {
-            // The blocks are the others' too.
+            // There is nothing to release, because all pools share the blocks.
         }
     }
 

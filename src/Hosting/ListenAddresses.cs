@@ -2,11 +2,12 @@ using System.Net.Sockets;
 
 namespace Pipeline.Hosting;
 
-/// <summary>Errors in the addresses that a host listens on, with the settings that change them.</summary>
+/// <summary>Reports errors in the addresses that a host listens on, and names the settings to correct.</summary>
 static class ListenAddresses
 {
     /// <summary>
-    /// Kestrel reads a mistyped port as part of the host name, and then listens on port 80 of all interfaces.
+    /// Validates the addresses. Kestrel would read a mistyped port as part of the host name, and then listen on port 80
+    /// of all interfaces.
     /// </summary>
     /// <exception cref="FormatException">An address is malformed.</exception>
     public static void Check(IConfiguration configuration, string settings)
@@ -19,7 +20,7 @@ static class ListenAddresses
                 );
     }
 
-    /// <returns>Null if the exception has another cause than a socket that could not be bound.</returns>
+    /// <returns>Null if the exception wasn't caused by a failure to bind a socket.</returns>
     public static IOException? BindError(Exception e, string settings) =>
         e.GetBaseException() is SocketException
             ? new IOException($"Cannot listen: {e.Message.TrimEnd('.')}. Check {settings}.")

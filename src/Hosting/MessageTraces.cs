@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace Pipeline.Hosting;
 
-/// <summary>Where messages come from.</summary>
-/// <param name="Destination">A topic of Kafka or a queue of RabbitMQ.</param>
-/// <param name="Consumer">Who consumes the topic; null for a queue.</param>
-/// <param name="Count">Messages that are processed together.</param>
+/// <summary>The source of the messages that a span processes.</summary>
+/// <param name="Destination">A Kafka topic or a RabbitMQ queue.</param>
+/// <param name="Consumer">The name of the Kafka consumer, or null for a queue.</param>
+/// <param name="Count">The number of messages in the batch.</param>
 public readonly record struct MessageSource(
     string Destination,
     string? Consumer = null,
@@ -14,17 +14,16 @@ public readonly record struct MessageSource(
 );
 
 /// <summary>
-/// Spans of messages, with names and attributes as in OpenTelemetry's conventions for messaging: a consumer's is a child
-/// of what the message carries.
+/// Creates spans that follow OpenTelemetry's semantic conventions for messaging. A consumer span is a child of the span
+/// in the message's <c>traceparent</c> header.
 /// </summary>
 public static class MessageTraces
 {
     /// <summary>
-    /// Begins the work on messages, as a part of the first trace among them; it ends when it is disposed. The others are
-    /// linked.
+    /// Starts the span for processing a batch. It joins the first sampled trace and links to the others.
     /// </summary>
-    /// <param name="parents">What the messages carried; most carry nothing.</param>
-    /// <returns>Null where none is traced.</returns>
+    /// <param name="parents">The messages' <c>traceparent</c> headers. Most messages have none.</param>
+    /// <returns>Null if no message is traced.</returns>
     public static Activity? Process(MessageSource from, IEnumerable<byte[]> parents)
     {
         if (!Traces.Source.HasListeners())
@@ -38,10 +37,10 @@ public static class MessageTraces
     }
 
     /// <summary>
-    /// Of messages that are processed together, begins the work on one, so that it is part of the message's own trace and
-    /// of no other. To be called in an async method of its own: what is current here is current until that returns.
+    /// Starts the span for one message of a batch, so that its processing appears only in its own trace. Call this from
+    /// a separate async method, because it changes <see cref="Activity.Current"/> until that method returns.
     /// </summary>
-    /// <returns>Null where the message is not traced, or the work on all of them is part of its trace already.</returns>
+    /// <returns>Null if the message isn't traced, or if the batch's span is already in the message's trace.</returns>
     public static Activity? ProcessOne(MessageSource from, byte[]? parent)
     {
         if (Activity.Current is not { } all)
@@ -52,8 +51,8 @@ public static class MessageTraces
         return null;
     }
 
-    /// <summary>Begins the sending of a message to RabbitMQ; it ends when it is disposed.</summary>
-    /// <returns>Null where the message is not traced.</returns>
+    /// <summary>Starts the span for publishing a message to RabbitMQ.</summary>
+    /// <returns>Null if the message isn't traced.</returns>
     public static Activity? Publish(string exchange, string routingKey, byte[]? parent)
     {
         if (!Traces.Source.HasListeners() || Traces.Read(parent) is not { } context)

@@ -13,7 +13,9 @@ static partial class Passwords
 
     const string SecretName = "(password|pwd|token|secret|[:_-]key|PseudonymKey)";
 
-    /// <summary>Both patterns see the original text, because a match of one may contain the start of the other.</summary>
+    /// <summary>
+    /// Masks the passwords. Both patterns run on the original text, because their matches can overlap.
+    /// </summary>
     public static string Hide(string text)
     {
         var (shown, end) = (new StringBuilder(), 0);
@@ -30,12 +32,16 @@ static partial class Passwords
     public static bool IsSecretOption(string argument) => SecretOption().IsMatch(argument);
 
     /// <summary>
-    /// With a scheme, whose slashes a file path reduces to one, or without. Examples in messages keep "user:password@".
+    /// Matches the password in a URL, with or without a scheme. The scheme may have a single slash if the URL was
+    /// normalized as a file path. The literal example "user:password@" doesn't match.
     /// </summary>
     [GeneratedRegex(@"(?<=:/+[^:/\s]*:)(?!password@).+(?=@)|(?<=(^|[\s'=/])\w[\w.-]*:)(?!/|password@)\S+(?=@)")]
     private static partial Regex InAddress();
 
-    /// <summary>A password may contain any character, so only the quote at the end of the line is kept.</summary>
+    /// <summary>
+    /// Matches the value in <c>password=value</c> and similar pairs. A password may contain any character, so the match
+    /// extends to the end of the line, except for a closing quote.
+    /// </summary>
     [GeneratedRegex($@"(?<={SecretName} ?=).+?(?=('\.?)?$)", RegexOptions.IgnoreCase | RegexOptions.Multiline)]
     private static partial Regex AfterName();
 

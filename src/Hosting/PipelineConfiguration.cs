@@ -4,16 +4,16 @@ using Pipeline.Hosting.Settings;
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// How both hosts read their options: section <c>Pipeline</c>, environment as <c>Pipeline__Section__Key</c>, unknown
-/// keys refused, all errors at once.
+/// Binds and validates the <c>Pipeline</c> configuration section for both hosts. Environment variables have the form
+/// <c>Pipeline__Section__Key</c>. Unknown keys are rejected, and all errors are reported together.
 /// </summary>
 public static class PipelineConfiguration
 {
     public const string Root = "Pipeline";
 
     /// <summary>
-    /// Binds one area, which classes then take as it is. Its errors are collected at start together with those of every
-    /// other area.
+    /// Binds a section to an options class, which can be injected directly, without <c>IOptions</c>. Its errors are
+    /// reported at startup, together with those of all other sections.
     /// </summary>
     public static OptionsBuilder<T> AddArea<T>(this IServiceCollection services, string section)
         where T : class
@@ -31,7 +31,7 @@ public static class PipelineConfiguration
             .ValidateOnStart();
     }
 
-    /// <summary>Settings that have no effect, or probably not the intended one.</summary>
+    /// <summary>Returns warnings for settings that have no effect, or probably not the intended one.</summary>
     internal static IReadOnlyList<string> Warnings(IServiceProvider services, IConfiguration configuration) =>
         [
             .. KnownSettings.Warnings(configuration),
@@ -39,7 +39,9 @@ public static class PipelineConfiguration
             .. services.GetServices<SettingsSection>().SelectMany(s => s.Warnings(configuration)).Distinct(),
         ];
 
-    /// <summary>Reads every area and returns each error as a line; none when the host can start.</summary>
+    /// <summary>
+    /// Validates all sections and returns the error messages. The list is empty if the host can start.
+    /// </summary>
     public static IReadOnlyList<string> Errors(IServiceProvider services, IConfiguration configuration)
     {
         List<string> errors = [.. KnownSettings.Errors(configuration), .. SecretFiles.Errors(configuration)];

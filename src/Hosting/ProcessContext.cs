@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// What a host or command reads from its process, and how it ends that process. Tests override it to run many hosts
-/// and commands in one process.
+/// Abstracts the environment, standard output and exit of the current process. Tests override it to run many hosts and
+/// commands in one process.
 /// </summary>
 class ProcessContext
 {
@@ -19,7 +19,7 @@ class ProcessContext
 
     public virtual int Id => Environment.ProcessId;
 
-    /// <summary>Identifies the process among those of an installation.</summary>
+    /// <summary>Identifies the process within an installation.</summary>
     public string Name => $"{Environment.MachineName}:{Id}";
 
     /// <summary>The code that a host exits with after it has stopped.</summary>

@@ -30,7 +30,7 @@ sealed partial class RepeatFilterLogger<T>(ILoggerFactory factory, TimeProvider 
     {
         if (logLevel == LogLevel.Warning && exception is null && IsRepeat(formatter(state, null)))
             return;
-        // This may report a recovery. The next failure must then be logged, or the log would end with good news.
+        // This message may report a recovery. Reset the filter, so that a failure after the recovery is logged.
         if (logLevel == LogLevel.Information)
             lock (_loggedAt)
                 _loggedAt.Clear();

@@ -19,14 +19,17 @@ static class RepeatedParameters
         return http.Request.Query.FirstOrDefault(p => p.Value.Count > 1 && !p.Key.StartsWith('_')).Key;
     }
 
-    /// <summary>Its query is an analysis request, which the engine rejects in the error format of analyses.</summary>
+    /// <summary>
+    /// Binary analysis requests are exempt, because the engine validates their query string and has its own error
+    /// format.
+    /// </summary>
     static bool IsFloat64Analysis(HttpRequest request) =>
         request.Path.Value!.EndsWith("/analyze", StringComparison.Ordinal)
         && request.ContentType?.StartsWith("application/x-float64", StringComparison.OrdinalIgnoreCase) == true;
 
     static Task RejectAsync(HttpContext http, string name)
     {
-        // These two parameters have their own code for every invalid value.
+        // range and batch_id use their own error codes for all invalid values.
         var code = name switch
         {
             "range" => "invalid_range",

@@ -5,16 +5,18 @@ using Microsoft.AspNetCore.Hosting;
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// Describes the spans of requests as OpenTelemetry's conventions for HTTP say. ASP.NET Core begins and ends them. What it
-/// can say of them itself, and OpenTelemetry's package for it, cost every request as much as all metrics do; here only
-/// those pay that are sampled.
+/// Adds OpenTelemetry's HTTP attributes to the request spans that ASP.NET Core creates. The built-in tagging and
+/// OpenTelemetry's instrumentation package cost as much per request as all metrics together. This filter does the work
+/// only for sampled requests.
 /// </summary>
 sealed class RequestTraces : IStartupFilter
 {
-    /// <summary>Of ASP.NET Core.</summary>
+    /// <summary>The name of ASP.NET Core's activity source.</summary>
     public const string SourceName = "Microsoft.AspNetCore";
 
-    /// <summary>Anybody can send another one, and names of spans are few.</summary>
+    /// <summary>
+    /// Clients can send any method, so only these appear in span names. That keeps the cardinality low.
+    /// </summary>
     static readonly string[] Methods = ["GET", "POST", "PUT", "DELETE", "PATCH", "HEAD", "OPTIONS", "CONNECT", "TRACE"];
 
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) =>
@@ -32,7 +34,7 @@ sealed class RequestTraces : IStartupFilter
     static async Task DescribeAsync(Activity span, HttpContext context, RequestDelegate following)
     {
         Ask(span, context.Request);
-        // The server may still change the status of a request that was cut off or refused.
+        // Wait for completion, because Kestrel may still change the status of an aborted or rejected request.
         context.Response.OnCompleted(() =>
         {
             Answer(span, context);
@@ -49,7 +51,7 @@ sealed class RequestTraces : IStartupFilter
         }
     }
 
-    /// <summary>The client has gone, which is no fault of the host.</summary>
+    /// <summary>A client disconnect doesn't count as a server error.</summary>
     static bool IsLeft(Exception e, HttpContext context) =>
         e is ConnectionResetException or ConnectionAbortedException
         || (e is OperationCanceledException && context.RequestAborted.IsCancellationRequested);
@@ -70,7 +72,7 @@ sealed class RequestTraces : IStartupFilter
 
     static void Answer(Activity span, HttpContext context)
     {
-        // Routes may be mapped without their first slash, and the platform's metrics name them as they are mapped.
+        // A route may be mapped without its leading slash. ASP.NET Core's metrics use the route as it was mapped.
         if ((context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText is { Length: > 0 } route)
         {
             var rooted = "/" + route.TrimStart('/');

@@ -4,22 +4,22 @@ using Microsoft.Extensions.Configuration.Memory;
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// A setting with <c>_FILE</c> behind its name is the name of a file that holds its value, as Docker and Kubernetes mount
-/// secrets: the environment, which others can see, then tells no secret.
+/// Reads settings from files, such as Docker and Kubernetes secrets. <c>NAME_FILE</c> specifies the file that holds the
+/// value of <c>NAME</c>. This keeps secrets out of the environment, which other processes can read.
 /// </summary>
 static class SecretFiles
 {
     const string Suffix = "_FILE";
 
-    /// <summary>What <c>LoadCredential=setting:FOLDER</c> puts before the name of each file.</summary>
+    /// <summary>The prefix that systemd's <c>LoadCredential=setting:FOLDER</c> adds to each file name.</summary>
     const string CredentialPrefix = "setting_";
 
-    /// <summary>Of the hosts, of their server, and of the exporter of telemetry, whose headers may hold a password.</summary>
+    /// <summary>The settings that support <c>_FILE</c>. The OTLP exporter's headers may contain a password.</summary>
     static readonly string[] Beginnings = [$"{PipelineConfiguration.Root}:", "Kestrel:", "OTEL_EXPORTER_OTLP_"];
 
     /// <summary>
-    /// Behind the environment and before the command line: who names another server there means it. A file that cannot be
-    /// read is left out here, and reported with all other errors.
+    /// Adds the files' values. They override environment variables, but not the command line. An unreadable file is
+    /// skipped here, and reported later with the other configuration errors.
     /// </summary>
     public static void AddSecretFiles(this WebApplicationBuilder builder)
     {
@@ -54,14 +54,14 @@ static class SecretFiles
         configuration.Sources.Insert(0, new MemoryConfigurationSource { InitialData = [.. files] });
     }
 
-    /// <summary>Files that cannot be read, a line each.</summary>
+    /// <summary>Returns an error message for each file that can't be read.</summary>
     public static IEnumerable<string> Errors(IConfiguration configuration) =>
         from named in Named(configuration)
         let error = Read(named.File).Error
         where error is not null
         select $"{named.Setting}{Suffix}: {error}";
 
-    /// <summary>The setting that a name is about, whether that gives its value or its file.</summary>
+    /// <summary>Returns the name without the <c>_FILE</c> suffix, if it has one.</summary>
     public static string SettingOf(string name) => IsFile(name) ? name[..^Suffix.Length] : name;
 
     public static bool IsFile(string name) => name.EndsWith(Suffix, StringComparison.Ordinal);

@@ -3,8 +3,8 @@ using Pipeline.Hosting.Health;
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// The time that one consumer's batches spend waiting for each server. Consumers share their clients, so the consumer
-/// is found through the flow of the call.
+/// The time that one consumer's batches spend waiting for each server. Consumers share their clients, so an
+/// <see cref="AsyncLocal{T}"/> identifies the calling consumer.
 /// </summary>
 sealed class ServerWaits(TimeProvider clock)
 {
@@ -13,7 +13,7 @@ sealed class ServerWaits(TimeProvider clock)
     public IReadOnlyDictionary<string, BusyTime> ByServer { get; } =
         Dependencies.All.ToDictionary(server => server, _ => new BusyTime(clock));
 
-    /// <summary>Counts the waits of the calling async method from here on, and of everything that it calls.</summary>
+    /// <summary>Starts measuring the waits of the calling async method and of everything that it calls.</summary>
     public void Track() => Current.Value = this;
 
     public static async Task<T> TimeAsync<T>(string server, Func<Task<T>> call)

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Hosting.Systemd;
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// Tells systemd (<c>Type=notify</c>) when all hosts of the process listen, and when the first one begins to stop.
-/// Without <c>NOTIFY_SOCKET</c> it does nothing.
+/// Notifies systemd (<c>Type=notify</c>) when all hosts in the process are listening, and when the first host begins to
+/// stop. Without <c>NOTIFY_SOCKET</c> it does nothing.
 /// </summary>
 /// <remarks>
 /// <c>AddSystemd()</c> would report readiness for each host separately. It would also change the log format and the

@@ -1,11 +1,11 @@
 namespace Pipeline.Hosting;
 
-/// <summary>Where every program of the product takes its settings from.</summary>
+/// <summary>Sets up the configuration sources for all Pipeline programs.</summary>
 public static class SettingSources
 {
     /// <summary>
-    /// The file beside the program, wherever that is started from, then the environment, then files that it names, then the
-    /// command line.
+    /// Creates a builder that reads <c>appsettings.json</c> from the program's directory, then environment variables,
+    /// secret files and the command line. Later sources override earlier ones.
     /// </summary>
     public static WebApplicationBuilder NewBuilder(string[] args)
     {

@@ -50,7 +50,7 @@ sealed class ShutdownWatchdog : IDisposable
     }
 }
 
-/// <summary>The released name of <see cref="ShutdownWatchdog"/>.</summary>
+/// <summary>A public wrapper of <see cref="ShutdownWatchdog"/>, kept for API compatibility.</summary>
 [Obsolete("HostProgram starts the shutdown watchdog itself.")]
 public sealed class LastWord(TimeSpan most, TimeProvider clock, CancellationToken stopping) : IDisposable
 {

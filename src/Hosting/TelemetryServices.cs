@@ -12,15 +12,15 @@ namespace Pipeline.Hosting;
 public static class TelemetryServices
 {
     /// <summary>
-    /// The format that every Prometheus reads; by the newer one it would write <c>le="1.0"</c> where it has
-    /// <c>le="1"</c>.
+    /// The text format that every Prometheus version reads. With OpenMetrics, the label <c>le="1"</c> would become
+    /// <c>le="1.0"</c>.
     /// </summary>
     const string TextFormat = "text/plain; version=0.0.4";
 
     const string OtlpAddress = "OTEL_EXPORTER_OTLP_ENDPOINT";
 
-    /// <summary>Measures everything of ours.</summary>
-    /// <param name="others">Meters of the platform.</param>
+    /// <summary>Collects all Pipeline metrics and adds the Prometheus exporter.</summary>
+    /// <param name="others">The names of additional meters to collect, such as those of .NET.</param>
     public static void AddTelemetry(this IServiceCollection services, params string[] others) =>
         services
             .AddOpenTelemetry()
@@ -36,15 +36,17 @@ public static class TelemetryServices
                 );
             });
 
-    /// <summary>Whether another host in the process measures it: listeners hear all of a process.</summary>
+    /// <summary>Meter listeners receive every instrument in the process, including those of another host.</summary>
     static bool OfAnother(Instrument instrument, IMeterFactory own) =>
         instrument.Meter.Scope is IMeterFactory factory && factory != own;
 
     /// <summary>
-    /// Sends traces, metrics and logs to whoever takes OTLP, where the standard's own variable names an address. Without
-    /// it nothing is traced, and costs nothing.
+    /// Exports traces, metrics and logs over OTLP if <c>OTEL_EXPORTER_OTLP_ENDPOINT</c> is set. Otherwise tracing is
+    /// disabled and has no overhead.
     /// </summary>
-    /// <param name="sendsTraces">False in the second host of a process: spans are the process's.</param>
+    /// <param name="sendsTraces">
+    /// False for the second host in a process, because spans are collected per process.
+    /// </param>
     public static void AddOtlp(this IServiceCollection services, string name, string version, bool sendsTraces = true)
     {
         if (string.IsNullOrEmpty(Environment.GetEnvironmentVariable(OtlpAddress)))
@@ -65,7 +67,8 @@ public static class TelemetryServices
     }
 
     /// <summary>
-    /// A metric is called as its instrument, without unit or scope: dashboards and alerts know these names.
+    /// Exports each metric under its instrument's name, without a unit suffix or scope labels. Dashboards and alerts
+    /// depend on these names.
     /// </summary>
     static void AsNamed(PrometheusAspNetCoreOptions options)
     {
@@ -84,7 +87,7 @@ public static class TelemetryServices
             : null;
     }
 
-    /// <summary><c>/metrics</c>, also under <c>/api/v1</c>.</summary>
+    /// <summary>Maps <c>/metrics</c> and <c>/api/v1/metrics</c>.</summary>
     public static void MapMetrics(this IEndpointRouteBuilder app)
     {
         foreach (var path in (string[])["/metrics", "/api/v1/metrics"])

@@ -6,41 +6,42 @@ using OpenTelemetry.Trace;
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// One trace shows the whole way of a request that is sampled: HTTP, Kafka, the consumer, its statements, and the queues
-/// of RabbitMQ. It goes along as <c>traceparent</c>, which other records do not have: a header costs the Kafka client
-/// 0.5–1 µs an event.
+/// Traces a sampled request through HTTP, Kafka, the consumer, its SQL statements and the RabbitMQ queues. Only sampled
+/// records carry the <c>traceparent</c> header, because a header costs the Kafka client 0.5–1 µs per event.
 /// </summary>
 public static class Traces
 {
     public const string SourceName = "Pipeline";
 
-    /// <summary>Of requests that bring no decision of their own.</summary>
+    /// <summary>Applies to requests that arrive without a sampling decision.</summary>
     const double ShareDefault = 0.01;
 
     internal static readonly ActivitySource Source = new(SourceName);
 
-    /// <summary>Whether what is done now is part of a trace that is sampled.</summary>
+    /// <summary>Whether the current activity is part of a sampled trace.</summary>
     public static bool AreRecorded => Activity.Current is { Recorded: true };
 
-    /// <summary>What a record carries on its way: null where nobody watches.</summary>
+    /// <summary>
+    /// Returns the <c>traceparent</c> header for a new record, or null if the current span isn't sampled.
+    /// </summary>
     public static byte[]? Parent() =>
         Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C, Id: { } id }
             ? Encoding.ASCII.GetBytes(id)
             : null;
 
     /// <summary>
-    /// What a record carries from here on: the current span, where that is part of the record's trace, else what it
-    /// carried before.
+    /// Returns the <c>traceparent</c> header for a forwarded record. This is the current span if it belongs to the
+    /// record's trace, and otherwise the original header.
     /// </summary>
     public static byte[]? Next(byte[]? parent) =>
         Activity.Current is { } span && Read(parent) is { } context && context.TraceId == span.TraceId
             ? Parent()
             : parent;
 
-    /// <summary>Whether a record carries a trace that is sampled.</summary>
+    /// <summary>Returns whether a <c>traceparent</c> header belongs to a sampled trace.</summary>
     public static bool IsSampled(byte[]? parent) => Read(parent) is not null;
 
-    /// <summary>Null for what is no <c>traceparent</c>, and for a trace that is not sampled.</summary>
+    /// <summary>Parses a <c>traceparent</c> header. Returns null if it is invalid or the trace isn't sampled.</summary>
     internal static ActivityContext? Read(byte[]? parent) =>
         parent is not null
         && ActivityContext.TryParse(Encoding.ASCII.GetString(parent), null, isRemote: true, out var context)
@@ -48,17 +49,17 @@ public static class Traces
             ? context
             : null;
 
-    /// <summary>Begins a part of the work at hand; it ends when it is disposed.</summary>
-    /// <returns>Null where that is not traced.</returns>
+    /// <summary>Starts a child of the current span.</summary>
+    /// <returns>Null if the current span isn't sampled.</returns>
     public static Activity? Within(string work) => AreRecorded ? Source.StartActivity(work) : null;
 
-    /// <param name="type">One of few, such as a code.</param>
+    /// <param name="type">A low-cardinality value, such as an error code.</param>
     public static void Fail(this Activity span, string type, string message) =>
         span.SetTag("error.type", type).SetStatus(ActivityStatusCode.Error, message);
 
     /// <summary>
-    /// As <c>OTEL_TRACES_SAMPLER_ARG</c> says, else one in a hundred. Statements that belong to no request are no traces:
-    /// the hosts ask PostgreSQL all day.
+    /// Creates a sampler with the ratio in <c>OTEL_TRACES_SAMPLER_ARG</c>, or 1% by default. Only incoming requests
+    /// start a trace, because the hosts constantly query PostgreSQL in the background.
     /// </summary>
     internal static Sampler Sampler()
     {

@@ -1,8 +1,8 @@
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// Bounds what is under way at a time, first come first served. A turn taken alone waits until no other is out and
-/// keeps all others waiting.
+/// A concurrency limiter that grants permits in FIFO order. An exclusive permit is granted only when no other permit is
+/// held, and blocks all others until it is released.
 /// </summary>
 public sealed class Turns
 {
@@ -15,10 +15,11 @@ public sealed class Turns
     public Turns(int max)
         : this(() => max) { }
 
-    /// <param name="max">The current limit. A higher one takes effect when the next turn is given back.</param>
+    /// <param name="max">Returns the current limit. An increase takes effect when the next permit is released.</param>
     internal Turns(Func<int> max) => _max = max;
 
-    /// <summary>Waits for a turn; disposing what it returns gives the turn back.</summary>
+    /// <summary>Waits for a permit. Dispose the result to release it.</summary>
+    /// <param name="alone">Whether the permit is exclusive.</param>
     public async Task<Turn> TakeAsync(bool alone, CancellationToken stop)
     {
         LinkedListNode<(bool, TaskCompletionSource Entered)> node;
@@ -32,7 +33,7 @@ public sealed class Turns
         }
         try
         {
-            // Not Task.WaitAsync: it passes through a thread of the pool, which the simulator does not order.
+            // Task.WaitAsync would go through the thread pool, whose scheduling the simulator can't control.
             using (
                 stop.UnsafeRegister(
                     static (entered, token) => ((TaskCompletionSource)entered!).TrySetCanceled(token),
@@ -49,7 +50,7 @@ public sealed class Turns
         return new Turn(this);
     }
 
-    /// <summary>One turn, given back once.</summary>
+    /// <summary>A permit, which must be disposed exactly once.</summary>
     public readonly struct Turn(Turns turns) : IDisposable
     {
         public void Dispose() => turns.Leave();
@@ -80,7 +81,7 @@ public sealed class Turns
         {
             if (node.List is null)
             {
-                // It was let in at the moment it was given up.
+                // The permit was granted just as the wait was canceled, so release it.
                 _out--;
                 _alone = false;
             }

@@ -4,9 +4,9 @@ using System.Text;
 
 namespace Pipeline.Hosting.Access;
 
-/// <summary>A key as the hosts know it: by its hash.</summary>
-/// <param name="Id">The part of it that is shown.</param>
-/// <param name="Role">As <see cref="Rights.TryRead"/> reads it.</param>
+/// <summary>A stored API key. The hosts have only its hash, not its secret.</summary>
+/// <param name="Id">The public part of the key.</param>
+/// <param name="Role">A role or a list of scopes, in the format of <see cref="Rights.TryRead"/>.</param>
 public sealed record AccessKey(
     string Id,
     byte[] Hash,
@@ -18,15 +18,18 @@ public sealed record AccessKey(
     DateTime? ExpiresAt
 )
 {
-    /// <summary>A role that this version does not know gives no right.</summary>
+    /// <summary>
+    /// The caller that this key authenticates. A role that this version doesn't know grants no scopes.
+    /// </summary>
     public Caller Caller { get; internal init; } =
         new($"{Name} ({Id})", Rights.TryRead(Role, out var scopes) ? scopes : Scope.None, Tenant, UserId, ProjectId);
 }
 
 /// <summary>
-/// A key's text: <c>plk_</c>, what is shown of it, and 32 random bytes. So much chance needs no slow hash.
+/// A generated API key, which consists of <c>plk_</c>, the public id and 32 random bytes. With that much entropy, a
+/// slow password hash is unnecessary.
 /// </summary>
-/// <param name="Text">Told once, and kept nowhere.</param>
+/// <param name="Text">The full key. It is shown once and never stored.</param>
 public sealed record NewKeyText(string Id, string Text, byte[] Hash)
 {
     const string Prefix = "plk_";
@@ -47,7 +50,7 @@ public sealed record NewKeyText(string Id, string Text, byte[] Hash)
 
     public static bool IsKey(string text) => text.StartsWith(Prefix, StringComparison.Ordinal);
 
-    /// <returns>Null where it has not the form of a key.</returns>
+    /// <summary>Returns the key's public id, or null if the text doesn't have the format of a key.</summary>
     public static string? IdOf(string text) =>
         IsKey(text) && text.Length == TextLength && text[Prefix.Length + IdLength] == '_'
             ? text.Substring(Prefix.Length, IdLength)

@@ -4,10 +4,12 @@ using Microsoft.AspNetCore.Mvc;
 
 namespace Pipeline.Hosting.Access;
 
-/// <summary>Why a caller may not, in the form of every other error.</summary>
+/// <summary>An authentication or authorization error. It is sent as problem details, like all API errors.</summary>
 public sealed record AccessRefusal(int Status, string Code, string Detail)
 {
-    /// <summary>Not 401, at which clients would drop what they were told to send.</summary>
+    /// <summary>
+    /// The keys aren't loaded yet. The status is 503, because a 401 would make clients drop their events.
+    /// </summary>
     public static readonly AccessRefusal KeysNotRead = new(
         StatusCodes.Status503ServiceUnavailable,
         "keys_unavailable",
@@ -67,7 +69,7 @@ public sealed record AccessRefusal(int Status, string Code, string Detail)
     }
 }
 
-/// <summary>Answers who may not.</summary>
+/// <summary>Writes the error response if authorization fails.</summary>
 sealed class RefusalAnswers : IAuthorizationMiddlewareResultHandler
 {
     public Task HandleAsync(

@@ -6,14 +6,17 @@ namespace Pipeline.Hosting.Access;
 
 public static class AccessServices
 {
-    /// <summary>Says for which tenant a caller for all of them asks.</summary>
+    /// <summary>The header that selects a tenant, for callers with access to all tenants.</summary>
     public const string TenantHeader = "X-Tenant";
 
     const int TenantCharactersMax = 256;
 
     const string EitherScheme = "KeyOrToken";
 
-    /// <summary>What is not valid is said later, with every other error.</summary>
+    /// <summary>
+    /// Returns whether authentication is enabled. An invalid mode is reported later, with the other configuration
+    /// errors.
+    /// </summary>
     public static bool AsksForKeys(IConfiguration settings) =>
         Enum.TryParse<AuthMode>(
             settings[$"{AuthOptions.Section}:{nameof(AuthOptions.Mode)}"],
@@ -22,7 +25,7 @@ public static class AccessServices
         )
         && mode != AuthMode.None;
 
-    /// <summary>Keys and tokens, where they are asked for. Else nothing of it runs.</summary>
+    /// <summary>Adds API key and token authentication if the settings enable it.</summary>
     public static void AddAccess(this WebApplicationBuilder builder, Func<IServiceProvider, KeySource> source)
     {
         var services = builder.Services;
@@ -40,7 +43,7 @@ public static class AccessServices
         var authentication = AddAuthentication(services)
             .AddPolicyScheme(EitherScheme, null, o => o.ForwardDefaultSelector = http =>
                     withTokens
-                    // A proxy may send a token of its own beside a key.
+                    // The key takes precedence, because a proxy may add its own token to the request.
                     && !http.Request.Headers.ContainsKey(KeyAuthentication.Header)
                     && KeyAuthentication.BearerOf(http.Request) is { } text
                     && !NewKeyText.IsKey(text)
@@ -49,7 +52,7 @@ public static class AccessServices
             .AddScheme<AuthenticationSchemeOptions, KeyAuthentication>(KeyAuthentication.SchemeName, null);
         if (withTokens)
             authentication.AddTokens();
-        // The binder ignores a plain value for a list. Without the map, any role named "admin" would count.
+        // The binder ignores a scalar value for a list. Without the map, any role named "admin" would grant access.
         const string RoleMap = $"{AuthOptions.Section}:{nameof(AuthOptions.JwtRoleMap)}";
         services
             .AddOptions<AuthOptions>()
@@ -66,7 +69,8 @@ public static class AccessServices
     }
 
     /// <summary>
-    /// As the platform's own method, without its data protection, which keeps keys on a disk that nothing here needs.
+    /// Works like ASP.NET Core's <c>AddAuthentication</c>, but omits Data Protection, which isn't needed and would
+    /// write keys to disk.
     /// </summary>
     static AuthenticationBuilder AddAuthentication(IServiceCollection services)
     {
@@ -76,7 +80,10 @@ public static class AccessServices
         return new AuthenticationBuilder(services);
     }
 
-    /// <summary>Behind CORS, so that pages can read why they are refused.</summary>
+    /// <summary>
+    /// Adds the authentication and authorization middleware. Call it after CORS, so that web pages can read the error
+    /// responses.
+    /// </summary>
     public static void UseAccess(this WebApplication app)
     {
         if (app.Services.GetService<KnownKeys>() is null)
@@ -99,7 +106,9 @@ public static class AccessServices
         app.UseAuthorization();
     }
 
-    /// <summary>A caller for all tenants may say for which of them it asks.</summary>
+    /// <summary>
+    /// Applies the <c>X-Tenant</c> header. Only a caller with access to all tenants can select a tenant.
+    /// </summary>
     static Caller For(HttpContext http, Caller caller)
     {
         if (http.Request.Headers[TenantHeader].ToString() is not { Length: > 0 } tenant || tenant == caller.Tenant)

@@ -4,10 +4,10 @@ namespace Pipeline.Hosting.Access;
 
 public enum AuthMode
 {
-    /// <summary>Whoever reaches the port may ask anything.</summary>
+    /// <summary>Anyone who can reach the port has full access.</summary>
     None,
 
-    /// <summary>Every call needs a key, or a token where an issuer is configured.</summary>
+    /// <summary>Every request needs an API key. If an issuer is configured, a token is accepted too.</summary>
     Keys,
 }
 
@@ -116,7 +116,7 @@ public sealed class AuthOptions : IValidatableObject
     [Required]
     public string ConsoleScopes { get; set; } = DefaultConsoleScopes;
 
-    /// <summary>Whether a key or a token is asked for.</summary>
+    /// <summary>Whether authentication is enabled.</summary>
     public bool IsOn => Mode != AuthMode.None;
 
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)

@@ -9,12 +9,12 @@ namespace Pipeline.Hosting.Access;
 /// </summary>
 sealed record FiltersByCaller(params string[] Bounds);
 
-/// <summary>Keeps a caller that is bound to a user or a project inside these bounds.</summary>
+/// <summary>Restricts a caller that is bound to a user or a project to the data of that user or project.</summary>
 static class BoundAccess
 {
     const string EncodedSlash = "%2F";
 
-    /// <returns>Null if the request stays inside the caller's bounds.</returns>
+    /// <returns>Null if the request is allowed.</returns>
     public static AccessRefusal? Check(HttpContext http, Caller caller, Scope needed) =>
         (
             Violation(http, needed, "user", "user_id", caller.UserId)
@@ -45,7 +45,10 @@ static class BoundAccess
         };
     }
 
-    /// <summary>Unlike other callers, a client without projects sees none.</summary>
+    /// <summary>
+    /// Checks the request of an invited client. Unlike other callers, a client that isn't bound to any project has no
+    /// access.
+    /// </summary>
     public static AccessRefusal? CheckClient(HttpContext http, Caller client)
     {
         var requested = Requested(http, (RouteEndpoint)http.GetEndpoint()!, "project_id");
@@ -56,7 +59,7 @@ static class BoundAccess
         return reason is null ? null : AccessRefusal.Forbidden("outside_of_key", reason);
     }
 
-    /// <summary>Every value that the handler might read for a parameter.</summary>
+    /// <summary>Returns every value that the handler might read for a parameter.</summary>
     static string[] Requested(HttpContext http, RouteEndpoint endpoint, string parameter)
     {
         if (http.GetRouteValue(parameter) is not string routed)
@@ -64,8 +67,8 @@ static class BoundAccess
         var path = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0].TrimEnd('/');
         if (!path.Contains(EncodedSlash, StringComparison.OrdinalIgnoreCase))
             return [routed];
-        // Kestrel doesn't decode %2F, so handlers then read ids from the raw path, counting segments from its end. With
-        // dot segments, that can be another id than the one that was routed.
+        // Kestrel doesn't decode %2F, so handlers read such ids from the raw path, counting segments from its end. If
+        // the path has dot segments, that id can differ from the route value.
         var fromEnd = endpoint
             .RoutePattern.PathSegments.SkipWhile(s => !s.Parts.Contains(endpoint.RoutePattern.GetParameter(parameter)))
             .Count();

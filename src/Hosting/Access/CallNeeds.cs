@@ -1,12 +1,12 @@
 namespace Pipeline.Hosting.Access;
 
-/// <summary>What a call needs. One that says nothing needs every scope.</summary>
-/// <param name="ForAllTenants">Whether it concerns every tenant, so that a key of one does not do.</param>
+/// <summary>Endpoint metadata that lists the required scopes. An endpoint without it requires all scopes.</summary>
+/// <param name="ForAllTenants">Whether the endpoint covers all tenants, and so rejects a single tenant's key.</param>
 public sealed record CallNeeds(Scope Scope, bool ForAllTenants = false);
 
 /// <summary>
-/// The parameters of a call, in its path or query, that confine its whole answer to one user or project. Only such calls
-/// are open to a key for one of these.
+/// Endpoint metadata that lists the route or query parameters that restrict the whole response to one user or project.
+/// It lets a key that is bound to that user or project call the endpoint.
 /// </summary>
 public sealed record CallConfines(params string[] Parameters);
 
@@ -18,8 +18,11 @@ sealed record ShowsOwnPay;
 
 public static class CallAccess
 {
-    /// <param name="scope"><see cref="Scope.None"/>: any key does.</param>
-    /// <param name="forAllTenants">Whether it concerns every tenant, so that a key of one does not do.</param>
+    /// <summary>Sets the scopes that the endpoints require.</summary>
+    /// <param name="scope">With <see cref="Scope.None"/>, any valid key is accepted.</param>
+    /// <param name="forAllTenants">
+    /// Whether the endpoints cover all tenants, and so reject a single tenant's key.
+    /// </param>
     public static T Needs<T>(this T calls, Scope scope, bool forAllTenants = false)
         where T : IEndpointConventionBuilder => calls.WithMetadata(new CallNeeds(scope, forAllTenants));
 

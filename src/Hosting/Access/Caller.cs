@@ -3,11 +3,11 @@ using Pipeline.Contracts;
 
 namespace Pipeline.Hosting.Access;
 
-/// <summary>Who asks, and how far that goes.</summary>
-/// <param name="Name">As the audit log calls it.</param>
-/// <param name="Tenant">Whose data it sees; null for all.</param>
-/// <param name="UserId">Only figures of this user; null for all.</param>
-/// <param name="ProjectId">Only figures of this project; null for all.</param>
+/// <summary>The identity and permissions of a request's sender.</summary>
+/// <param name="Name">The caller's name in the audit log.</param>
+/// <param name="Tenant">The tenant whose data the caller can access, or null for all tenants.</param>
+/// <param name="UserId">If set, the caller can read only this user's statistics.</param>
+/// <param name="ProjectId">If set, the caller can read only this project's statistics.</param>
 public sealed record Caller(
     string Name,
     Scope Scopes,
@@ -16,24 +16,24 @@ public sealed record Caller(
     string? ProjectId = null
 )
 {
-    /// <summary>Everybody, where no keys are asked for.</summary>
+    /// <summary>The caller of every request when authentication is disabled. It has full access.</summary>
     public static readonly Caller Anybody = new("", Rights.All);
 
-    /// <summary>Who showed no key that counts.</summary>
+    /// <summary>An unauthenticated caller, who sent no valid key or token.</summary>
     public static readonly Caller Stranger = new("", Scope.None, "");
 
-    /// <summary>Whose data a call writes and reads that names no tenant.</summary>
+    /// <summary>The tenant that a request reads and writes, unless the request specifies another.</summary>
     public string ActsFor { get; init; } = Tenant ?? Topics.DefaultTenant;
 
-    /// <summary>Whose things lists of operators show; null for all.</summary>
+    /// <summary>The tenant filter for operator lists, such as dead letters and keys. Null means all tenants.</summary>
     public string? Shows { get; init; } = Tenant;
 
     /// <summary>The projects of an invited client. Null for other callers.</summary>
     internal IReadOnlyList<string>? ProjectIds { get; init; }
 
     /// <summary>
-    /// Whether the key was issued by a caller without the scope pay, who could otherwise read any person's statement
-    /// by creating a key for that person.
+    /// Whether the key's issuer lacked the <c>pay</c> scope. Such a key can't read pay, because the issuer could
+    /// otherwise read any person's statement by creating a key for that person.
     /// </summary>
     internal bool HidesPay { get; init; }
 
@@ -41,7 +41,10 @@ public sealed record Caller(
 
     internal bool SeesProject(string id) => SeesAllProjects || ProjectId == id || ProjectIds?.Contains(id) == true;
 
-    /// <summary>Whether it may do whatever the other may, so that it may make such a key.</summary>
+    /// <summary>
+    /// Returns whether this caller has every permission of <paramref name="other"/>, which is required to create a key
+    /// with those permissions.
+    /// </summary>
     public bool Covers(Caller other) =>
         (other.Scopes & ~Scopes) == Scope.None
         && (Tenant is null || Tenant == other.Tenant)
@@ -49,7 +52,7 @@ public sealed record Caller(
         && (ProjectId is null || ProjectId == other.ProjectId);
 }
 
-/// <summary>A caller as the platform knows it.</summary>
+/// <summary>Wraps a caller as an ASP.NET Core identity.</summary>
 sealed class CallerIdentity(Caller caller) : ClaimsIdentity("pipeline")
 {
     public Caller Caller => caller;
@@ -62,12 +65,12 @@ public static class CallerOfRequest
     public static Caller Caller(this HttpContext http) =>
         http.User.Identity is CallerIdentity known ? known.Caller : Access.Caller.Anybody;
 
-    /// <summary>Whose data a request writes and reads.</summary>
+    /// <summary>Returns the tenant whose data the request reads and writes.</summary>
     public static string Tenant(this HttpContext http) => http.Caller().ActsFor;
 
     /// <summary>
-    /// Whose stored events an engine reads: where it asks for no keys itself, that is said by whoever passes the request
-    /// on.
+    /// Returns the tenant whose stored events an analysis reads. If authentication is disabled, the engine trusts the
+    /// <c>X-Tenant</c> header of the forwarded request.
     /// </summary>
     public static string AskedTenant(this HttpContext http) =>
         http.User.Identity is not CallerIdentity
@@ -75,7 +78,7 @@ public static class CallerOfRequest
             ? asked
             : http.Tenant();
 
-    /// <summary>Whether it may know how the host fares, which concerns every tenant.</summary>
+    /// <summary>Returns whether the caller may see the host's health details, which cover all tenants.</summary>
     public static bool MayWatch(this HttpContext http) =>
         http.Caller() is { Tenant: null, UserId: null, ProjectId: null } caller && caller.Scopes.HasFlag(Scope.Metrics);
 }

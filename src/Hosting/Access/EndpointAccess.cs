@@ -3,7 +3,8 @@ using Microsoft.AspNetCore.Authorization;
 namespace Pipeline.Hosting.Access;
 
 /// <summary>
-/// The one policy of every endpoint that is not open: compares what the caller may with what the call needs.
+/// The authorization policy of all endpoints that don't allow anonymous access. It checks the caller's permissions
+/// against the endpoint's requirements.
 /// </summary>
 sealed class EndpointAccess : AuthorizationHandler<EndpointAccess>, IAuthorizationRequirement
 {
@@ -39,7 +40,7 @@ sealed class EndpointAccess : AuthorizationHandler<EndpointAccess>, IAuthorizati
 
     static AccessRefusal? Refuse(HttpContext http, Caller caller)
     {
-        // Unknown paths and wrong methods say so themselves, to whoever has a key.
+        // For an unknown path or a wrong method, any authenticated caller gets the usual 404 or 405.
         var needs = http.GetEndpoint() is RouteEndpoint endpoint
             ? endpoint.Metadata.GetMetadata<CallNeeds>() ?? new CallNeeds(Rights.All)
             : new CallNeeds(Scope.None);

@@ -4,7 +4,10 @@ using Microsoft.AspNetCore.Hosting.Server.Features;
 
 namespace Pipeline.Hosting.Access;
 
-/// <summary>Whether others than this machine reach a host that asks for no keys, and nobody said that this is meant.</summary>
+/// <summary>
+/// Detects a host that listens on a network address without authentication, unless
+/// <see cref="AuthOptions.AllowAnonymous"/> permits that.
+/// </summary>
 public sealed class Exposure(IServer server, AuthOptions options)
 {
     public const string Warning =

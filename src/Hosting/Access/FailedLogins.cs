@@ -1,17 +1,17 @@
 namespace Pipeline.Hosting.Access;
 
-/// <summary>Keys and tokens that were refused.</summary>
-/// <param name="Address">Where they came from.</param>
-/// <param name="Reason">The code of the refusal, such as <c>wrong_key</c>.</param>
+/// <summary>The number of keys and tokens from one address that were rejected for the same reason.</summary>
+/// <param name="Address">The client's IP address.</param>
+/// <param name="Reason">The error code, such as <c>wrong_key</c>.</param>
 public sealed record FailedLogin(string Address, string Reason, long Count);
 
 /// <summary>
-/// Counts refused keys and tokens by address and reason until they are entered: whoever tries a million keys from a
-/// thousand addresses fills neither the memory nor the log.
+/// Counts rejected keys and tokens by address and reason until they are written to the audit log. The number of
+/// counters is limited, so a brute-force attack can't fill the memory or the log.
 /// </summary>
 public sealed class FailedLogins
 {
-    /// <summary>Further ones are counted together.</summary>
+    /// <summary>Beyond this limit, new addresses share one counter per reason.</summary>
     const int AddressesMax = 16;
 
     const string Others = "further addresses";
@@ -30,7 +30,7 @@ public sealed class FailedLogins
         }
     }
 
-    /// <summary>Those since the last call.</summary>
+    /// <summary>Returns the failed logins since the last call, and resets the counts.</summary>
     public IReadOnlyList<FailedLogin> Take()
     {
         lock (_sync)

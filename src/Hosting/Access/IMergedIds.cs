@@ -1,6 +1,8 @@
 namespace Pipeline.Hosting.Access;
 
-/// <summary>Lets a caller that is bound to a user name that person's other ids.</summary>
+/// <summary>
+/// Finds the merged ids of a person, so that a caller bound to one of them can also query the others.
+/// </summary>
 interface IMergedIds
 {
     /// <returns>All ids of the person. Empty if the person isn't merged, or if the merges can't be read.</returns>

@@ -14,7 +14,7 @@ sealed class IssuerKeys(AuthOptions options, TokenLog log, TimeProvider clock)
 
     bool UsesDiscovery => string.IsNullOrEmpty(options.JwtKeys);
 
-    /// <summary>Whether keys from this address are safe from changes in transit.</summary>
+    /// <summary>Returns whether keys from this URL are safe from tampering in transit.</summary>
     public static bool IsSecure(string? text) =>
         Addresses.TryRead(text, out var url) && (url.Scheme == "https" || (url.Scheme == "http" && url.IsLoopback));
 
@@ -41,7 +41,7 @@ sealed class IssuerKeys(AuthOptions options, TokenLog log, TimeProvider clock)
         };
     }
 
-    /// <remarks>The library calls this for one waiting request after another, so a failure is reused briefly.</remarks>
+    /// <remarks>The library calls this for each waiting request in sequence, so a failure is cached briefly.</remarks>
     public async Task<OpenIdConnectConfiguration> GetConfigurationAsync(
         string address,
         IDocumentRetriever retriever,
@@ -73,7 +73,9 @@ sealed class IssuerKeys(AuthOptions options, TokenLog log, TimeProvider clock)
         }
     }
 
-    /// <summary>The library would accept tokens of whichever issuer the document names.</summary>
+    /// <summary>
+    /// Checks the discovery document's issuer, because the library would trust any issuer that it names.
+    /// </summary>
     OpenIdConnectConfiguration Checked(OpenIdConnectConfiguration discovered) =>
         discovered.Issuer == options.JwtIssuer
             ? discovered

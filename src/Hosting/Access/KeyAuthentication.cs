@@ -5,7 +5,8 @@ using Microsoft.Extensions.Options;
 namespace Pipeline.Hosting.Access;
 
 /// <summary>
-/// Knows callers by their key. It reads headers and the address, and never a body, which nobody reads for a stranger.
+/// Authenticates callers by an API key in a header or the query string. The body of an unauthenticated request is never
+/// read.
 /// </summary>
 sealed class KeyAuthentication(
     IOptionsMonitor<AuthenticationSchemeOptions> options,
@@ -25,14 +26,14 @@ sealed class KeyAuthentication(
     {
         var header =
             Request.Headers[Header].ToString() is { Length: > 0 } own ? own
-            // A proxy's own, such as a password, says nothing here.
+            // Ignore other credentials in the Authorization header, such as a password for a proxy.
             : BearerOf(Request) is { } text && NewKeyText.IsKey(text) ? text
             : null;
-        // A beacon has no headers.
+        // navigator.sendBeacon can't set headers, so the key may be in the query string.
         var given = header ?? Request.Query[QueryName].ToString();
         if (given.Length == 0)
             return AuthenticateResult.NoResult();
-        // One that was made a moment ago, at another host.
+        // An unknown key may have just been created on another host, so reload the keys.
         var isKnown =
             keys.Find(given) is not null
             || NewKeyText.IdOf(given) is not { } id
@@ -52,7 +53,7 @@ sealed class KeyAuthentication(
         return AuthenticateResult.Fail(refusal.Detail);
     }
 
-    /// <returns>Null where there is none.</returns>
+    /// <returns>Null if the request has no bearer token.</returns>
     public static string? BearerOf(HttpRequest request) =>
         request.Headers.Authorization.ToString() is var given
         && given.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase)

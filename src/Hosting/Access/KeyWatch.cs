@@ -2,17 +2,19 @@ using Pipeline.Hosting.Workers;
 
 namespace Pipeline.Hosting.Access;
 
-/// <summary>Where keys are kept. The hosts say it, as this project knows no store.</summary>
-/// <param name="Read">Every key that counts.</param>
-/// <param name="NoteUse">When each was used last.</param>
-/// <param name="EnterFailure">Enters refused keys and tokens in the audit log.</param>
+/// <summary>
+/// The storage operations for API keys. The hosts supply them, because this project has no database code.
+/// </summary>
+/// <param name="Read">Reads all active keys.</param>
+/// <param name="NoteUse">Records when each key was last used.</param>
+/// <param name="EnterFailure">Writes a failed login to the audit log.</param>
 public sealed record KeySource(
     Func<CancellationToken, Task<IEnumerable<AccessKey>>> Read,
     Func<IReadOnlyDictionary<string, DateTime>, CancellationToken, Task> NoteUse,
     Func<FailedLogin, CancellationToken, Task> EnterFailure
 );
 
-/// <summary>Reads the keys every few seconds: within that time a new one counts, and a revoked one does not.</summary>
+/// <summary>Reloads the API keys every few seconds, so that new keys and revocations take effect.</summary>
 public sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider clock, ILogger<KeyWatch> log)
     : BackgroundService,
         IUpkeep
@@ -21,7 +23,6 @@ public sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider cloc
 
     static readonly TimeSpan SoonAgain = TimeSpan.FromSeconds(1);
 
-    /// <summary>The use of a key is noted at every so many reads.</summary>
     const int NotedEvery = 12;
 
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -36,7 +37,7 @@ public sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider cloc
     {
         var turn = Interlocked.Increment(ref _begun);
         var read = await source.Read(stop);
-        // One that began before a key was revoked may end after the one that knows of it.
+        // Reads can finish out of order. An older result must not restore a revoked key.
         lock (_sync)
             if (turn > _kept)
             {
@@ -45,7 +46,10 @@ public sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider cloc
             }
     }
 
-    /// <summary>For whoever has just changed them: what is done is done, also where they cannot be read now.</summary>
+    /// <summary>
+    /// Reloads the keys after a change. A failure returns false instead of throwing, because the change is already
+    /// committed.
+    /// </summary>
     public async Task<bool> TryReadAsync()
     {
         try
@@ -56,20 +60,25 @@ public sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider cloc
         }
         catch (Exception)
         {
-            // The last known ones count; the regular reading says why.
+            // The last known keys stay in effect. The periodic reload logs the cause.
             return false;
         }
     }
 
-    /// <summary>Reads them for everybody who waits with an unknown key, once a second at most.</summary>
-    /// <returns>Whether they could be read.</returns>
+    /// <summary>
+    /// Reloads the keys at most once a second. Concurrent requests with unknown keys share one reload.
+    /// </summary>
+    /// <returns>False if the keys can't be read.</returns>
     public Task<bool> ReadSoonAsync(CancellationToken stop)
     {
         lock (_sync)
             return (_soon.IsCompleted ? _soon = ReadAgainAsync() : _soon).WaitAsync(stop);
     }
 
-    /// <summary>Loads a key if it exists. A read that is already running may have started before it was created.</summary>
+    /// <summary>
+    /// Loads a key if it exists. This can take a second read, because one in progress may have started before the key
+    /// was created.
+    /// </summary>
     /// <returns>False if the keys can't be read.</returns>
     internal async Task<bool> LoadAsync(string id, CancellationToken cancellationToken)
     {

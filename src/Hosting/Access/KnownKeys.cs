@@ -5,7 +5,7 @@ using System.Security.Cryptography;
 namespace Pipeline.Hosting.Access;
 
 /// <summary>
-/// The keys that count, as they were read last: while PostgreSQL is away, producers go on with the keys they have.
+/// An in-memory cache of the active API keys. It lets clients authenticate while PostgreSQL is unavailable.
 /// </summary>
 public sealed class KnownKeys(TimeProvider clock)
 {
@@ -14,7 +14,9 @@ public sealed class KnownKeys(TimeProvider clock)
     readonly ConcurrentDictionary<string, DateTime> _used = new(StringComparer.Ordinal);
     volatile FrozenDictionary<string, AccessKey>? _keys;
 
-    /// <summary>Whether they were ever read: before that nobody can be told that a key is wrong.</summary>
+    /// <summary>
+    /// Whether the keys have been loaded at least once. Until then, no key can be rejected as invalid.
+    /// </summary>
     public bool AreRead => _keys is not null;
 
     public bool Has(string id) => _keys?.ContainsKey(id) == true;
@@ -22,12 +24,12 @@ public sealed class KnownKeys(TimeProvider clock)
     public void Replace(IEnumerable<AccessKey> keys) =>
         _keys = keys.ToFrozenDictionary(k => k.Id, StringComparer.Ordinal);
 
-    /// <param name="text">As the caller gave it.</param>
-    /// <returns>Null where there is none, or it has expired.</returns>
+    /// <param name="text">The full key that the caller sent.</param>
+    /// <returns>Null if the key is unknown or has expired.</returns>
     public AccessKey? Find(string text)
     {
         var key = NewKeyText.IdOf(text) is { } id ? _keys?.GetValueOrDefault(id) : null;
-        // As long for a key that is not there.
+        // Compare even if the id is unknown, so that the check takes the same time.
         var isRight = CryptographicOperations.FixedTimeEquals(NewKeyText.HashOf(text), key?.Hash ?? Nobody);
         var now = clock.GetUtcNow().UtcDateTime;
         if (key is null || !isRight || key.ExpiresAt <= now)
@@ -36,7 +38,7 @@ public sealed class KnownKeys(TimeProvider clock)
         return key;
     }
 
-    /// <summary>When each key was used since the last call.</summary>
+    /// <summary>Returns and clears the last-used times of the keys that were used since the previous call.</summary>
     public IReadOnlyDictionary<string, DateTime> TakeUsed()
     {
         var used = new Dictionary<string, DateTime>(StringComparer.Ordinal);
@@ -46,7 +48,7 @@ public sealed class KnownKeys(TimeProvider clock)
         return used;
     }
 
-    /// <summary>Gives back what could not be noted.</summary>
+    /// <summary>Restores last-used times that couldn't be saved, so that the next attempt includes them.</summary>
     public void PutBack(IReadOnlyDictionary<string, DateTime> used)
     {
         foreach (var (id, at) in used)

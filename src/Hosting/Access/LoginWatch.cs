@@ -2,7 +2,7 @@ using Pipeline.Hosting.Workers;
 
 namespace Pipeline.Hosting.Access;
 
-/// <summary>Enters refused keys and tokens in the audit log, once a minute and when the host stops.</summary>
+/// <summary>Writes failed logins to the audit log, once a minute and when the host stops.</summary>
 public sealed class LoginWatch(KeySource source, FailedLogins logins, TimeProvider clock, ILogger<LoginWatch> log)
     : BackgroundService,
         IUpkeep
@@ -25,7 +25,9 @@ public sealed class LoginWatch(KeySource source, FailedLogins logins, TimeProvid
         await EnterAsync(deadline.Token);
     }
 
-    /// <summary>What cannot be entered now is counted on.</summary>
+    /// <summary>
+    /// Writes the pending failed logins. After an error, the unwritten ones are kept for the next attempt.
+    /// </summary>
     public async Task EnterAsync(CancellationToken stop)
     {
         var waiting = new Queue<FailedLogin>(logins.Take());

@@ -1,27 +1,27 @@
 namespace Pipeline.Hosting.Access;
 
-/// <summary>What a call needs, and what a key has.</summary>
+/// <summary>The permissions that endpoints require and that keys and tokens grant.</summary>
 [Flags]
 public enum Scope
 {
     None = 0,
 
-    /// <summary>Sending events, also files of other tools.</summary>
+    /// <summary>Sending events, and importing files from other tools.</summary>
     Events = 1,
 
-    /// <summary>Reading figures, names, tasks and exports.</summary>
+    /// <summary>Reading statistics, names, annotation tasks and exports.</summary>
     Figures = 2,
 
-    /// <summary>Analyses, at once or as tasks.</summary>
+    /// <summary>Running analyses, synchronously or as jobs.</summary>
     Analyses = 4,
 
-    /// <summary><c>/metrics</c>, and <c>/health</c> in full.</summary>
+    /// <summary>Reading <c>/metrics</c> and the details of <c>/health</c>.</summary>
     Metrics = 8,
 
-    /// <summary>What operators do: dead letters, replays, switches, erasures, names.</summary>
+    /// <summary>Managing dead letters, replays, traffic rules, erasures and names.</summary>
     Operations = 16,
 
-    /// <summary>Making and revoking keys.</summary>
+    /// <summary>Creating and revoking keys.</summary>
     Keys = 32,
 
     /// <summary>Changing people, projects and the calendar, managing invitations, and correcting imports.</summary>
@@ -34,7 +34,7 @@ public enum Scope
     Progress = 256,
 }
 
-/// <summary>Roles are names for sets of scopes.</summary>
+/// <summary>Defines the roles, which are named sets of scopes.</summary>
 public static class Rights
 {
     public const Scope All = Original | Scope.Team | Scope.Pay | Scope.Progress;
@@ -60,8 +60,8 @@ public static class Rights
         .Where(s => s != Scope.None)
         .ToDictionary(s => s.ToString(), s => s, StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>A role, or scopes and roles with commas or spaces between them.</summary>
-    /// <returns>False where one of them is neither.</returns>
+    /// <summary>Parses a list of roles and scopes, separated by commas or spaces.</summary>
+    /// <returns>False if the list is empty or has an unknown name.</returns>
     public static bool TryRead(string text, out Scope scopes)
     {
         scopes = Scope.None;
@@ -74,9 +74,11 @@ public static class Rights
         return scopes != Scope.None;
     }
 
-    /// <summary>A key or token that lists all original scopes is an admin's, so it also gets the later ones.</summary>
+    /// <summary>
+    /// Treats a key or token that has all original scopes as an admin, and grants it the newer scopes too.
+    /// </summary>
     internal static Scope Complete(Scope scopes) => scopes.HasFlag(Original) ? All : scopes;
 
-    /// <summary>The scopes' names, as keys are given them.</summary>
+    /// <summary>Formats scopes with the lowercase names that are used to create keys.</summary>
     public static string Names(Scope scopes) => scopes.ToString().ToLowerInvariant();
 }

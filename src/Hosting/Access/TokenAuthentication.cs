@@ -7,10 +7,13 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace Pipeline.Hosting.Access;
 
-/// <summary>Knows callers by a token (JWT) of the configured issuer.</summary>
+/// <summary>Authenticates callers by a token (JWT) from the configured issuer.</summary>
 static class TokenAuthentication
 {
-    /// <summary>Of public keys alone: with a secret of both sides, whoever knows a public key could sign.</summary>
+    /// <summary>
+    /// Only asymmetric algorithms are allowed. With HMAC, anyone could sign a token by using the public key as the
+    /// secret.
+    /// </summary>
     static readonly string[] Algorithms =
     [
         SecurityAlgorithms.RsaSha256,
@@ -110,7 +113,10 @@ static class TokenAuthentication
             _ => new("It is not a signed JWT. Opaque and encrypted tokens are not supported."),
         };
 
-    /// <summary>Where its keys cannot be read, every token seems to be signed with an unknown one.</summary>
+    /// <summary>
+    /// Distinguishes an issuer outage from an invalid token. If the issuer's keys can't be read, every token appears to
+    /// have an unknown signing key.
+    /// </summary>
     static async Task<bool> IsIssuerAwayAsync(AuthenticationFailedContext failure)
     {
         if (failure.Exception is SecurityTokenException and not SecurityTokenSignatureKeyNotFoundException)

@@ -25,7 +25,7 @@ sealed class TokenClaims(AuthOptions options)
         }
         var roles = Find(payload, options.JwtRoleClaim);
         var isUnbound = _roles.IsUnbound(roles);
-        // Without the claim that binds it, a token could read everything.
+        // Reject a token that lacks a configured user or project claim, because it would be unrestricted.
         if (!TryBound(payload, isUnbound ? null : options.JwtUserClaim, out var user))
         {
             problem = NoId(options.JwtUserClaim, "JwtUserClaim");
@@ -49,7 +49,10 @@ sealed class TokenClaims(AuthOptions options)
         return new Caller(name, scopes, tenant == "*" ? null : tenant, user, project);
     }
 
-    /// <summary>Engines receive the tenant in a header, which would drop surrounding spaces.</summary>
+    /// <summary>
+    /// Validates an id. Surrounding spaces are invalid, because engines receive the tenant in an HTTP header, which
+    /// would drop them.
+    /// </summary>
     public static bool IsId(string text) =>
         text.Length is > 0 and <= 256 && text == text.Trim() && !text.Any(char.IsControl);
 

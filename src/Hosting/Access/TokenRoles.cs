@@ -5,7 +5,10 @@ namespace Pipeline.Hosting.Access;
 /// <summary>Translates the role claim of a token into scopes. Unknown roles are ignored.</summary>
 sealed class TokenRoles(AuthOptions options)
 {
-    /// <summary>Later roles and scopes need the map, because an issuer may already have a group named "lead".</summary>
+    /// <summary>
+    /// The roles that work without <c>JwtRoleMap</c>. Newer roles and scopes must be mapped, because an issuer may
+    /// already have an unrelated group named "lead".
+    /// </summary>
     static readonly HashSet<string> OriginalRoles = new(
         ["producer", "reader", "analyst", "operator", "admin"],
         StringComparer.OrdinalIgnoreCase
@@ -46,13 +49,18 @@ sealed class TokenRoles(AuthOptions options)
         text.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries).All(word => ScopesOfOwnRole(word) != Scope.None)
         && !text.Split(',', StringSplitOptions.TrimEntries).Any(IsTitle);
 
-    /// <summary>"Operations Admin" consists of our own words too, but it is one name. "Reader Analyst" is two roles.</summary>
+    /// <summary>
+    /// Detects a single name such as "Operations Admin", whose words happen to be built-in scopes and roles. In
+    /// contrast, "Reader Analyst" is a list of two roles.
+    /// </summary>
     static bool IsTitle(string text) =>
         text.Contains(' ')
         && text.Any(char.IsUpper)
         && !text.Split(' ', StringSplitOptions.RemoveEmptyEntries).All(OriginalRoles.Contains);
 
-    /// <summary>A map replaces our own names, because the issuer's "admin" may belong to another application.</summary>
+    /// <summary>
+    /// A role map disables the built-in names, because the issuer's "admin" may belong to another application.
+    /// </summary>
     Scope ScopesOfRole(string role) => _map.Count > 0 ? Union(_map[role]) : ScopesOfOwnRole(role);
 
     static Scope ScopesOfOwnRole(string role) =>

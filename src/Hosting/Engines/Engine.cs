@@ -5,13 +5,15 @@ enum EngineHealth
 {
     Ready,
 
-    /// <summary>It is starting, is shutting down or has lost a server. It may still run analyses.</summary>
+    /// <summary>
+    /// The engine is starting, is shutting down or can't reach a dependency. It may still run analyses.
+    /// </summary>
     NotReady,
     Unreachable,
     Hung,
 }
 
-/// <summary>An analysis engine, as one Ingest sees it.</summary>
+/// <summary>The state of an analysis engine, as seen by one Ingest instance.</summary>
 /// <param name="address">Ends with a slash.</param>
 /// <param name="host">The DNS name that resolved to the address, or null. A TLS certificate must match it.</param>
 sealed class Engine(Uri address, string? host, TimeProvider clock)
@@ -35,15 +37,15 @@ sealed class Engine(Uri address, string? host, TimeProvider clock)
 
     public string? ProbeError { get; set; }
 
-    /// <summary>The number of requests that are waiting for its response.</summary>
+    /// <summary>The number of requests that are waiting for the engine's response.</summary>
     public int Pending => Volatile.Read(ref _pending);
 
-    /// <summary>The number of requests that it has responded to, without probes.</summary>
+    /// <summary>The number of requests that the engine has responded to, excluding probes.</summary>
     public long Responses => Volatile.Read(ref _responses);
 
     public TimeSpan SilentFor => clock.GetElapsedTime(Volatile.Read(ref _respondedAt));
 
-    /// <summary>Why its last probe or a recent request got no response, or null.</summary>
+    /// <summary>The error of the last probe or of a recent request, or null.</summary>
     public string? LastError =>
         ProbeError ?? (_failure is { } failure && failure.AvoidUntil > clock.GetUtcNow() ? failure.Error : null);
 

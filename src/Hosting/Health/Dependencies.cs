@@ -1,6 +1,6 @@
 namespace Pipeline.Hosting.Health;
 
-/// <summary>The names of what hosts depend on: in <c>/health</c>, metrics and breakers.</summary>
+/// <summary>The names of the hosts' dependencies, as used in <c>/health</c>, metrics and circuit breakers.</summary>
 public static class Dependencies
 {
     public const string Kafka = "kafka",

@@ -2,12 +2,16 @@ using Pipeline.Contracts.Tls;
 
 namespace Pipeline.Hosting.Health;
 
-/// <summary>One thing a host works with, and how to ask whether it answers.</summary>
+/// <summary>A server that a host depends on, and its health probe.</summary>
+/// <param name="ask">The probe, which throws if the server is unhealthy.</param>
 public sealed class Dependency(string name, TimeProvider clock, Func<CancellationToken, Task> ask)
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>For a question that has a limit of its own: it then has the time to say why it failed.</summary>
+    /// <summary>
+    /// The timeout for a probe's own request. It is shorter than the overall timeout, so that the probe can report a
+    /// specific error.
+    /// </summary>
     public static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(2.5);
 
     readonly double?[] _recentMs = new double?[10];
@@ -21,9 +25,10 @@ public sealed class Dependency(string name, TimeProvider clock, Func<Cancellatio
     /// </summary>
     internal double? RoundTripMs => _recentMs.Min();
 
-    /// <summary>What the last question brought; null until the first one was answered.</summary>
+    /// <summary>The result of the last probe, or null until the first probe completes.</summary>
     public DependencyState? State { get; private set; }
 
+    /// <summary>Runs the probe and updates <see cref="State"/>.</summary>
     public async Task AskAsync(CancellationToken stop)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -52,7 +57,7 @@ public sealed class Dependency(string name, TimeProvider clock, Func<Cancellatio
     }
 }
 
-/// <param name="LatencyMs">How long the last question took.</param>
+/// <param name="LatencyMs">The duration of the last probe.</param>
 /// <param name="LastError">
 /// The most recent failure, kept after recovery, so that an operator sees what happened.
 /// </param>

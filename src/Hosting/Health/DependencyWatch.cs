@@ -5,8 +5,8 @@ using Pipeline.Hosting.Workers;
 namespace Pipeline.Hosting.Health;
 
 /// <summary>
-/// Asks every dependency every second, so that a health request never waits for one that hangs. One that hangs does not
-/// delay the others.
+/// Probes each dependency once a second in its own background loop, so that a hung dependency delays neither health
+/// requests nor the other probes.
 /// </summary>
 public sealed class DependencyWatch : BackgroundService
 {
@@ -73,7 +73,7 @@ public sealed class DependencyWatch : BackgroundService
         }
     }
 
-    /// <summary>A cause is told once, however often it was met and however long that took.</summary>
+    /// <summary>Removes digits, so that errors that differ only in a count or duration are logged once.</summary>
     static string WithoutNumbers(string error) => string.Concat(error.Where(c => !char.IsAsciiDigit(c)));
 
     IEnumerable<Dependency> Known => Dependencies.Where(d => d.State is not null);

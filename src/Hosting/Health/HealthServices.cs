@@ -2,11 +2,11 @@ namespace Pipeline.Hosting.Health;
 
 public static class HealthServices
 {
-    /// <summary>Asks every dependency that was added, again and again.</summary>
+    /// <summary>Adds the background service that probes all registered dependencies.</summary>
     public static void AddDependencyWatch(this IServiceCollection services) =>
         services.AddSingleton<DependencyWatch>().AddHostedService(p => p.GetRequiredService<DependencyWatch>());
 
-    /// <param name="ask">Fails where the dependency does not answer, or is of no use.</param>
+    /// <param name="ask">Creates the health probe, which throws if the dependency is unreachable or unusable.</param>
     public static void AddDependency(
         this IServiceCollection services,
         string name,

@@ -1,26 +1,25 @@
 namespace Pipeline.Hosting.Health;
 
 /// <summary>
-/// A server that a host could use and was not told of. That is no fault, and the server no dependency; <c>/health</c>
-/// and the start log say what is missing.
+/// An optional server that isn't configured. This isn't an error, and the server isn't probed. It is listed in
+/// <c>/health</c> and in the startup log.
 /// </summary>
-/// <param name="Name">As among the dependencies.</param>
-/// <param name="Setting">Which brings it.</param>
-/// <param name="Effect">
-/// A whole line for people: what is missing, the setting, and what does not happen without it.
-/// </param>
+/// <param name="Name">One of the names in <see cref="Dependencies"/>.</param>
+/// <param name="Setting">The setting that configures the server.</param>
+/// <param name="Effect">A message that names the server, the setting and the features that are unavailable.</param>
 public sealed record MissingServer(string Name, string Setting, string Effect);
 
 public static class MissingServers
 {
     /// <summary>
-    /// Whether the section has any key. One that is there in part is configured, and its errors are told.
+    /// Returns whether the section has any key. An incomplete section counts as configured, so that its errors are
+    /// reported.
     /// </summary>
     public static bool IsConfigured(this IConfiguration configuration, string section) =>
         configuration.GetSection(section).Exists();
 
-    /// <param name="server">As people write it.</param>
-    /// <param name="without">What does not happen without it: sentences.</param>
+    /// <param name="server">The server's display name.</param>
+    /// <param name="without">Full sentences that describe which features are unavailable without the server.</param>
     public static void AddMissingServer(
         this IServiceCollection services,
         string name,
@@ -41,7 +40,7 @@ public static class MissingServers
         services.AddHostedService<Said>();
     }
 
-    /// <summary>Once, when the host starts.</summary>
+    /// <summary>Logs the missing servers when the host starts.</summary>
     sealed class Said(IEnumerable<MissingServer> servers, ILogger<MissingServer> log) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken)

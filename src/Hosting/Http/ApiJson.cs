@@ -4,7 +4,9 @@ namespace Pipeline.Hosting.Http;
 
 static class ApiJson
 {
-    /// <summary>How the HTTP API writes JSON: snake_case properties, and dictionary keys as they are.</summary>
+    /// <summary>
+    /// The JSON options of the HTTP API. Property names are snake_case, and dictionary keys are unchanged.
+    /// </summary>
     public static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
     {
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,

@@ -3,7 +3,8 @@ using System.Text.Json;
 namespace Pipeline.Hosting.Http;
 
 /// <summary>
-/// The text that the audit log stores with a request's outcome. Erasures don't change the log, so it must name nobody.
+/// The text that the audit log stores with a request's outcome. It must not identify a person, because erasures don't
+/// change the audit log.
 /// </summary>
 sealed record AuditBody(string Text)
 {
@@ -13,5 +14,5 @@ sealed record AuditBody(string Text)
         Record(http, JsonSerializer.Serialize(change, ApiJson.Options));
 }
 
-/// <summary>The second person that a change concerns. The audit log stores this id's hash as the body.</summary>
+/// <summary>The second user affected by a change. The audit log stores a hash of this id as the body.</summary>
 sealed record AuditOtherUser(string UserId);

@@ -69,7 +69,7 @@ static class BodyEncodings
         }
     }
 
-    /// <summary>The warning for the batch response.</summary>
+    /// <summary>Returns the encoding warning for the batch response.</summary>
     public static (string Code, string Sent, string ReadAs) Note(string code) =>
         code switch
         {

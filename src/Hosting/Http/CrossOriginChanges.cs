@@ -3,8 +3,9 @@ using Pipeline.Hosting.Access;
 namespace Pipeline.Hosting.Http;
 
 /// <summary>
-/// Prevents cross-site request forgery. A browser sends a simple POST for any page, but it names the page's origin. Any
-/// other change needs a preflight request, so it arrives only if Ingest or a gateway in front has allowed the origin.
+/// Prevents cross-site request forgery. Any web page can send a simple POST without a CORS preflight, so this
+/// middleware checks its Origin header. Other modifying requests need a preflight, so they arrive only if Ingest or a
+/// gateway in front of it has allowed the origin.
 /// </summary>
 static class CrossOriginChanges
 {
@@ -46,7 +47,9 @@ static class CrossOriginChanges
     static bool AcceptsForeign(HttpContext http) =>
         http.GetEndpoint()?.Metadata.GetMetadata<Rule>()?.AcceptsForeign ?? NeedsPreflight(http.Request);
 
-    /// <summary>Basic authentication doesn't count, because a browser adds a remembered password by itself.</summary>
+    /// <summary>
+    /// Basic authentication doesn't imply a preflight, because browsers add saved credentials automatically.
+    /// </summary>
     static bool NeedsPreflight(HttpRequest request) =>
         !HttpMethods.IsPost(request.Method)
         || HeadersWithPreflight.Any(request.Headers.ContainsKey)

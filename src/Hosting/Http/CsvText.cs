@@ -10,7 +10,7 @@ readonly record struct CsvRow(int Number, string[] Cells);
 /// <summary>Reads CSV as spreadsheet programs save it: with any separator, and possibly a <c>sep=</c> line.</summary>
 static class CsvText
 {
-    /// <summary>The cell limit of spreadsheet programs.</summary>
+    /// <summary>The maximum length of a cell in spreadsheet programs.</summary>
     public const int CellCharactersMax = 32_767;
 
     const int HeadCharacters = 64 * 1024,
@@ -18,7 +18,7 @@ static class CsvText
 
     static readonly char[] Separators = [',', ';', '\t', '|'];
 
-    /// <summary>All rows that aren't empty.</summary>
+    /// <summary>Returns all rows that aren't empty.</summary>
     /// <exception cref="InvalidDataException">A row is malformed. The message says which one and why.</exception>
     public static IEnumerable<CsvRow> Rows(TextReader text)
     {
@@ -36,7 +36,8 @@ static class CsvText
     }
 
     /// <summary>
-    /// Whether an unclosed quote pulled the following lines into a cell. Otherwise quotes come in pairs.
+    /// Returns whether an unclosed quote pulled the following lines into a cell. Such a row has an odd number of
+    /// quotes.
     /// </summary>
     public static bool HasOpenQuote(CsvParser rows) =>
         rows.Record!.Any(cell => cell.AsSpan().ContainsAny('\n', '\r')) && rows.RawRecord.Count(c => c == '"') % 2 == 1;

@@ -19,13 +19,13 @@ static class JsonBody
         RespectRequiredConstructorParameters = true,
     };
 
-    /// <summary>Also rejects repeated properties, and missing ones that have no default.</summary>
+    /// <summary>Reads the body, and rejects duplicate properties and missing properties that have no default.</summary>
     /// <param name="example">A valid body, for the error message.</param>
     /// <returns>The value, which is valid only if there is no problem.</returns>
     public static Task<(T Value, Problem? Problem)> ReadAsync<T>(HttpContext http, string example, int bytesMax = 4096)
         where T : class => ReadAsync<T>(http, Strict, $"Send an object such as {example}.", bytesMax);
 
-    /// <summary>For a handler that reports missing properties itself.</summary>
+    /// <summary>Reads the body for a handler that reports missing properties itself.</summary>
     /// <param name="fields">The expected properties, for the error message.</param>
     public static async Task<(T? Value, Problem? Problem)> ReadPartialAsync<T>(HttpContext http, string fields)
         where T : class => await ReadAsync<T>(http, Partial, $"Send a JSON object with {fields}.", 64 * 1024);

@@ -8,7 +8,7 @@ sealed class OriginPolicy(IEnumerable<string> allowed)
 {
     const string AnyPort = ":*";
 
-    /// <summary>Each origin is logged once, and only this many, so that arbitrary sites can't flood the log.</summary>
+    /// <summary>Limits how many origins are logged, once each, so that arbitrary sites can't flood the log.</summary>
     const int WarningsMax = 20;
 
     readonly string[] _allowed = [.. allowed.Select(o => o.TrimEnd('/'))];
@@ -29,7 +29,9 @@ sealed class OriginPolicy(IEnumerable<string> allowed)
         && !_allowed.Contains("*")
         && !Allows(origin);
 
-    /// <summary>A foreign page can't set X-Forwarded-Host, because that needs a preflight request.</summary>
+    /// <summary>
+    /// X-Forwarded-Host is trusted, because a cross-origin page can't set it without a preflight request.
+    /// </summary>
     static bool IsOwnHost(string host, HttpRequest request) =>
         host == request.Host.Value || host == request.Headers["X-Forwarded-Host"];
 

@@ -40,7 +40,8 @@ sealed record Problem(int Status, string Code, string Detail) : IResult
     }
 
     /// <summary>
-    /// The problem for a status that no handler produced: an unknown path, a wrong method or a malformed request.
+    /// Creates the problem for a status that no handler produced, such as for an unknown path, a wrong method or a
+    /// malformed request.
     /// </summary>
     public static Problem OfStatus(int status) =>
         new(

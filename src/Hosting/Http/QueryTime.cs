@@ -7,7 +7,7 @@ namespace Pipeline.Hosting.Http;
 /// <summary>Parses and formats the RFC 3339 times of query parameters.</summary>
 static class QueryTime
 {
-    /// <summary>Years 1 to 9999. An offset can push a valid text slightly outside this range.</summary>
+    /// <summary>The range of years 1 to 9999. A UTC offset can push a well-formed time slightly outside it.</summary>
     public const long CalendarStartUs = -62_135_596_800_000_000,
         CalendarEndUs = 253_402_300_800_000_000;
 

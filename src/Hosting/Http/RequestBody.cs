@@ -33,7 +33,7 @@ sealed class RequestBody(InFlightBytes budget, int bytesMax) : IDisposable
     public List<string> EncodingNotes { get; } = [];
 
     /// <summary>Copies in a body that Ingest created itself.</summary>
-    /// <returns>Null, or why there is no memory for it.</returns>
+    /// <returns>Null on success, or a 503 problem if the in-flight budget is exhausted.</returns>
     public Problem? Fill(ReadOnlySpan<byte> body)
     {
         if (!TryGrow(body.Length))
@@ -43,7 +43,7 @@ sealed class RequestBody(InFlightBytes budget, int bytesMax) : IDisposable
         return null;
     }
 
-    /// <returns>Null, or why the body can't be used.</returns>
+    /// <returns>Null on success, or the problem to respond with.</returns>
     public async Task<Problem?> ReadAsync(HttpRequest request, CancellationToken cancellationToken)
     {
         if (request.ContentLength > bytesMax)

@@ -5,14 +5,17 @@ using System.Security.Cryptography.X509Certificates;
 namespace Pipeline.Hosting.Https;
 
 /// <summary>
-/// A server certificate of Kestrel's settings: PEM with a key, or PKCS #12. It is read again when its files hold
-/// something else, and the next connection gets it.
+/// A server certificate from Kestrel's settings, as PEM with a key or as PKCS #12. It is reloaded when its files
+/// change, and new connections then use the new certificate.
 /// </summary>
-/// <param name="settings">The section <c>Certificate</c> of an endpoint, or one of <c>Kestrel:Certificates</c>.</param>
-/// <param name="folder">Where relative paths begin.</param>
+/// <param name="settings">An endpoint's <c>Certificate</c> section, or a child of <c>Kestrel:Certificates</c>.</param>
+/// <param name="folder">The base directory for relative paths.</param>
 sealed class CertificateFile(IConfigurationSection settings, string folder, TimeProvider clock, ILogger log)
 {
-    /// <summary>Of their bytes, not of their times: links as Kubernetes makes them have old ones.</summary>
+    /// <summary>
+    /// How often the files' contents are compared. Modification times are unreliable, because the symbolic links that
+    /// Kubernetes creates keep their old times.
+    /// </summary>
     static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
 
     readonly Lock _reading = new();
@@ -23,7 +26,7 @@ sealed class CertificateFile(IConfigurationSection settings, string folder, Time
     SslStreamCertificateContext? _current;
     string? _problem;
 
-    /// <summary>Null where it could never be read.</summary>
+    /// <summary>Returns the last certificate that loaded successfully, or null if none has.</summary>
     public SslStreamCertificateContext? Current()
     {
         lock (_reading)
@@ -48,7 +51,7 @@ sealed class CertificateFile(IConfigurationSection settings, string folder, Time
             }
             catch (Exception e) when (IsUnreadable(e))
             {
-                // Its key may come a moment later.
+                // Keep the previous certificate. The new key file may be written a moment after the certificate.
                 if (_problem != e.Message)
                     log.CertificateNotRead(settings.Path, _problem = e.Message);
             }
@@ -56,7 +59,7 @@ sealed class CertificateFile(IConfigurationSection settings, string folder, Time
         }
     }
 
-    /// <summary>What keeps it from being read, as a line; null where nothing does.</summary>
+    /// <summary>Returns an error message if the certificate can't be loaded, or null if it can.</summary>
     public string? Error()
     {
         try
@@ -70,7 +73,7 @@ sealed class CertificateFile(IConfigurationSection settings, string folder, Time
         }
     }
 
-    /// <summary>The last one: a key of another certificate.</summary>
+    /// <summary>An <see cref="ArgumentException"/> means that the key belongs to another certificate.</summary>
     static bool IsUnreadable(Exception e) =>
         e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException;
 
@@ -90,7 +93,7 @@ sealed class CertificateFile(IConfigurationSection settings, string folder, Time
             own = settings["Password"] is { Length: > 0 } password
                 ? X509Certificate2.CreateFromEncryptedPemFile(_path, password, _keyPath)
                 : X509Certificate2.CreateFromPemFile(_path, _keyPath);
-            // Windows takes no key that lies in memory alone.
+            // TLS on Windows doesn't support ephemeral (in-memory) keys.
             if (OperatingSystem.IsWindows())
                 own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
         }

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Pipeline.Hosting.Https;
 
-/// <summary>What Kestrel's own settings of HTTPS leave open.</summary>
+/// <summary>Adds TLS defaults, certificate reloading and HSTS to Kestrel's HTTPS settings.</summary>
 static class HttpsServices
 {
     const string Endpoints = "Kestrel:Endpoints",
@@ -13,17 +13,19 @@ static class HttpsServices
         Certificate = "Certificate";
 
     /// <summary>
-    /// Kestrel reads a replaced certificate by itself, but for that it closes the address for up to five seconds, and cuts
-    /// connections; it overlooks a key that comes later, and files behind a changed link.
+    /// Disables Kestrel's own certificate reloading, which closes the listener for up to five seconds and drops
+    /// connections. It also misses a key file that is written later, and a symbolic link whose target changes.
     /// </summary>
     const string OwnWatch = "Microsoft.AspNetCore.Server.Kestrel.DisableCertificateFileWatching";
 
-    /// <summary>TLS 1.2 and 1.3 unless settings say otherwise, and certificates that may be replaced.</summary>
+    /// <summary>
+    /// Enables certificate reloading, and TLS 1.2 and 1.3 unless the settings specify other versions.
+    /// </summary>
     public static void AddHttps(this WebApplicationBuilder builder)
     {
         var (settings, folder) = (builder.Configuration, builder.Environment.ContentRootPath);
         var own = settings.GetSection(Endpoints).GetChildren().ToList();
-        // Certificates for several names at one address, and for HTTP/3, are left to Kestrel.
+        // With SNI or HTTP/3, Kestrel reloads the certificates itself.
         var speaksHttp3 = own.Append(settings.GetSection("Kestrel:EndpointDefaults"))
             .Any(e => e["Protocols"]?.Contains("Http3", StringComparison.OrdinalIgnoreCase) == true);
         AppContext.SetSwitch(OwnWatch, !speaksHttp3 && !own.Exists(e => e.GetSection("Sni").Exists()));
@@ -35,7 +37,8 @@ static class HttpsServices
             );
             void Follow(HttpsConnectionAdapterOptions https, IConfigurationSection certificate)
             {
-                // One of the system's store is none of ours, and not the default either.
+                // Clear the default certificate's callback, so that it can't override a certificate from the system
+                // store.
                 https.OnAuthenticate = null;
                 if (speaksHttp3 || !IsFile(certificate))
                     return;
@@ -56,7 +59,7 @@ static class HttpsServices
         });
     }
 
-    /// <summary>Certificates that cannot be read, a line each.</summary>
+    /// <summary>Returns an error message for each certificate that can't be loaded.</summary>
     public static IEnumerable<string> Errors(IConfiguration settings, string folder) =>
         settings
             .GetSection(Endpoints)
@@ -70,9 +73,8 @@ static class HttpsServices
     static bool IsFile(IConfigurationSection certificate) => certificate["Path"] is { Length: > 0 };
 
     /// <summary>
-    /// Tells browsers to come by HTTPS alone, where they came by its usual port. They apply it to every port of the name,
-    /// and one with a port of its own often has neighbours that speak plain HTTP, such as a dashboard. Loopback names are
-    /// never told.
+    /// Sends the HSTS header, but only on port 443 and never for loopback names. Browsers apply HSTS to every port of a
+    /// host name, and a host on a custom port often shares its name with plain HTTP services, such as a dashboard.
     /// </summary>
     public static void UseHttpsOnly(this WebApplication app) =>
         app.UseWhen(http => http.Request.Host.Port is null or 443, usual => usual.UseHsts());

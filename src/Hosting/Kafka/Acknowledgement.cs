@@ -2,7 +2,7 @@ using Confluent.Kafka;
 
 namespace Pipeline.Hosting.Kafka;
 
-/// <summary>Whether the broker itself acknowledged a record.</summary>
+/// <summary>Verifies that the broker really acknowledged a record.</summary>
 public static class Acknowledgement
 {
     static readonly Error Concluded = new(
@@ -11,11 +11,13 @@ public static class Acknowledgement
     );
 
     /// <summary>
-    /// The error of the report, or one of our own where librdkafka reports a success that no broker confirmed. Its
-    /// idempotent producer calls a batch delivered as soon as a later batch is. A broker that does not know the producer
-    /// yet takes any batch as its first, also the one after a batch that it refused: the refused one is then in no log.
-    /// Only a record that the broker acknowledged has an offset.
+    /// Returns the report's error, or a timeout error if librdkafka reports a success that no broker confirmed.
     /// </summary>
+    /// <remarks>
+    /// The idempotent producer considers a batch delivered as soon as a later batch is acknowledged. But a broker that
+    /// has no state for the producer accepts any batch as the first, even if it rejected the previous batch, which was
+    /// therefore never written. Only a record that the broker acknowledged has an offset.
+    /// </remarks>
     public static Error ErrorOf<TKey, TValue>(DeliveryReport<TKey, TValue> report) =>
         report.Error.IsError || report.Offset.Value >= 0 ? report.Error : Concluded;
 }

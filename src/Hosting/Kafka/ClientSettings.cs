@@ -2,12 +2,13 @@ using Confluent.Kafka;
 
 namespace Pipeline.Hosting.Kafka;
 
-/// <summary>Settings that librdkafka gets by its own names, as both hosts are given them.</summary>
+/// <summary>Converts and validates the settings that both hosts pass through to librdkafka.</summary>
 public static class ClientSettings
 {
     /// <summary>
-    /// A shell exports no variable whose name has a dot, so <c>security_protocol</c> is <c>security.protocol</c>. None of
-    /// librdkafka's own names that can be given as text has an underscore.
+    /// Converts setting names to librdkafka property names, such as <c>security_protocol</c> to
+    /// <c>security.protocol</c>. Shells can't export a variable with a dot in its name, and no librdkafka property that
+    /// can be set as text has an underscore.
     /// </summary>
     public static Dictionary<string, string> Named(IEnumerable<KeyValuePair<string, string>> given)
     {
@@ -18,8 +19,8 @@ public static class ClientSettings
     }
 
     /// <summary>
-    /// The same for a client that asks and produces nothing: librdkafka takes a promise of no gaps from producers that
-    /// number their records alone.
+    /// Returns the properties for an admin client. They omit <c>enable.gapless.guarantee</c>, which librdkafka accepts
+    /// only for idempotent producers.
     /// </summary>
     public static Dictionary<string, string> Asking(IEnumerable<KeyValuePair<string, string>> given)
     {
@@ -28,11 +29,9 @@ public static class ClientSettings
         return named;
     }
 
-    /// <summary>
-    /// What the client refuses: a name that it does not know, a file of certificates that is not there. Null where it
-    /// takes all. It is told of no broker, so it connects to none.
-    /// </summary>
-    /// <param name="all">All settings of a client, as it is going to be made.</param>
+    /// <summary>Validates settings by building a client without brokers, which opens no connection.</summary>
+    /// <param name="all">The client's complete configuration.</param>
+    /// <returns>The error, such as an unknown property or a missing certificate file, or null.</returns>
     public static string? Error(IEnumerable<KeyValuePair<string, string>> all)
     {
         var settings = all.ToDictionary(StringComparer.Ordinal);

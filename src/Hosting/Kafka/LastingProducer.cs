@@ -39,7 +39,10 @@ public sealed class LastingProducer<TKey, TValue>(
         }
     }
 
-    /// <summary>Call it before the first use. The client needs <see cref="ProducerProgress.WithStatistics"/>.</summary>
+    /// <summary>
+    /// Registers the producer with the watchdog. Call this before the first use, and configure the client with
+    /// <see cref="ProducerProgress.WithStatistics"/>.
+    /// </summary>
     internal LastingProducer<TKey, TValue> WatchedBy(ClientWatchdog? watchdog, string name)
     {
         _watch = watchdog?.Watch(name, () => _current?.Progress.GetWaits() ?? [], Reconfigure);
@@ -106,7 +109,7 @@ public sealed class LastingProducer<TKey, TValue>(
                 return;
             _current = null;
         }
-        // The calling thread may be the one that serves delivery reports.
+        // Close on another thread, because the calling thread may be the one that dispatches delivery reports.
         previous.Owner.Retire(retired => _ = Task.Run(() => Close(retired)));
     }
 

@@ -2,7 +2,7 @@ using Confluent.Kafka;
 
 namespace Pipeline.Hosting.Kafka;
 
-/// <summary>A configured topic that a running Kafka doesn't have, or hides from this client.</summary>
+/// <summary>A configured topic that doesn't exist in Kafka, or that this client isn't authorized to access.</summary>
 /// <param name="Setting">The setting in <c>Pipeline:Kafka</c> that names the topic.</param>
 sealed record MissingTopic(string Name, string Setting, ErrorCode Code)
 {

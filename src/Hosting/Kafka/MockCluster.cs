@@ -4,7 +4,7 @@ using Confluent.Kafka.Admin;
 
 namespace Pipeline.Hosting.Kafka;
 
-/// <summary>A record's position and timestamp.</summary>
+/// <summary>A record's offset and timestamp.</summary>
 readonly record struct TimedOffset(long Offset, DateTime Timestamp);
 
 /// <summary>

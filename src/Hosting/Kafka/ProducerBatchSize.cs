@@ -8,7 +8,10 @@ namespace Pipeline.Hosting.Kafka;
 /// </summary>
 sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
 {
-    /// <summary>A topic that accepts less is misconfigured, so records of ordinary size are retried, not rejected.</summary>
+    /// <summary>
+    /// The smallest batch size. A topic with a lower limit is misconfigured, so records below this size are retried
+    /// instead of rejected.
+    /// </summary>
     public const int BytesMin = 1024;
 
     const int LibraryDefault = 1_000_000;
@@ -36,12 +39,14 @@ sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
         + (message.Value?.Length ?? 0)
         + (message.Headers?.Sum(h => h.Key.Length + (h.GetValueBytes()?.Length ?? 0)) ?? 0);
 
-    /// <summary>Names the limit in an error message.</summary>
+    /// <summary>Describes the topic's size limit for an error message.</summary>
     public static string DescribeLimit(string topic, long? bytes) =>
         $"the size limit of the Kafka topic {topic} ({(bytes is null ? "" : $"{bytes} bytes after compression; ")}see its max.message.bytes and segment.bytes)";
 
-    /// <summary>Rents a client, after replacing one whose batch size no longer fits.</summary>
-    /// <param name="topicLimit">If it is known, no batch has to be rejected first.</param>
+    /// <summary>Rents the client. If the batch size has to change, the client is replaced first.</summary>
+    /// <param name="topicLimit">
+    /// The topic's size limit, if known. Otherwise batches shrink only after a rejection.
+    /// </param>
     public SizedClient<TKey, TValue> Rent<TKey, TValue>(LastingProducer<TKey, TValue> producer, long? topicLimit = null)
     {
         lock (_sync)

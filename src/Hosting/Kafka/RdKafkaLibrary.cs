@@ -4,9 +4,9 @@ using System.Runtime.InteropServices;
 namespace Pipeline.Hosting.Kafka;
 
 /// <summary>
-/// Finds librdkafka for functions that Confluent.Kafka does not offer. The package holds one build for each kind of
-/// Linux, and the plain one needs libsasl2, which Debian and Ubuntu do not install by themselves. The client takes the
-/// first that loads, so the same order gives the same library.
+/// Loads librdkafka for native functions that Confluent.Kafka doesn't expose. The package has several Linux builds, and
+/// the default build needs libsasl2, which Debian and Ubuntu don't preinstall. This class tries the builds in the same
+/// order as Confluent.Kafka, so that both load the same library.
 /// </summary>
 public static class RdKafkaLibrary
 {
@@ -15,10 +15,10 @@ public static class RdKafkaLibrary
     static readonly string[] Builds = [Name, "centos8-librdkafka", "alpine-librdkafka"];
 
     /// <summary>
-    /// To be called before the first function of <see cref="Name"/>, by a static constructor of the class that declares
-    /// them.
+    /// Registers the import resolver. Call this from the static constructor of the class that declares the P/Invoke
+    /// methods.
     /// </summary>
-    /// <param name="declaring">That class's assembly, which has one such class.</param>
+    /// <param name="declaring">That class's assembly. An assembly can register only one resolver.</param>
     public static void Resolve(Assembly declaring) =>
         NativeLibrary.SetDllImportResolver(declaring, (name, assembly, search) =>
             name == Name ? Load(assembly, search) : 0

@@ -60,7 +60,7 @@ sealed class SharedClient<TClient>(TClient client) : IDisposable
     /// <summary>Does not wait for running calls, so that an unreachable broker does not delay shutdown.</summary>
     public void Dispose() => Retire(last => last.Dispose());
 
-    /// <summary>Counts the users of one client. The owner is one of them until it retires the client.</summary>
+    /// <summary>A reference count for one client. The owner holds a reference until it retires the client.</summary>
     public sealed class Rental(TClient client) : IDisposable
     {
         int _users = 1;

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Pipeline.Hosting.Kafka;
 
 /// <summary>A topic's settings, including those that it inherits from the broker.</summary>
-/// <param name="Error">Why the broker didn't return them.</param>
+/// <param name="Error">The error if the settings couldn't be read.</param>
 sealed record TopicConfig(IReadOnlyDictionary<string, string> Values, string? Error = null)
 {
     public static readonly TopicConfig Empty = new(new Dictionary<string, string>());

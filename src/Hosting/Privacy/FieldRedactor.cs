@@ -26,7 +26,7 @@ sealed class FieldRedactor(IEnumerable<string> names)
 
     public bool Any => _names.Length > 0;
 
-    /// <returns>Null, or why the field can't be removed.</returns>
+    /// <returns>An error message, or null if the field can be removed.</returns>
     public static string? Validate(string name) =>
         name.Split('.').Any(string.IsNullOrWhiteSpace)
             ? $"\"{name}\" is not a valid field name. Use a dotted path, such as metadata.email."

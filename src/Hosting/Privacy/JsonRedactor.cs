@@ -13,7 +13,7 @@ namespace Pipeline.Hosting.Privacy;
 /// </summary>
 /// <param name="tenant">Pseudonyms differ by tenant.</param>
 /// <param name="people">The fields that hold user ids and names.</param>
-/// <param name="rules">Null for none.</param>
+/// <param name="rules">The redaction rules, or null if there are none.</param>
 sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields people, RedactionRules? rules = null)
 {
     static readonly byte[][] LabelFields =
@@ -131,7 +131,10 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields peo
             ? Encoding.UTF8.GetString(reader.ValueSpan)
             : reader.GetString()!;
 
-    /// <summary>A label has only ids, classes and positions. A rule would merge classes or turn gold into a vote.</summary>
+    /// <summary>
+    /// Label fields are exempt from redaction. They hold only ids, classes and positions, and redacting them could
+    /// merge classes or turn a gold label into an ordinary vote.
+    /// </summary>
     bool IsInLabel() => _isLabel && Array.Exists(LabelFields, field => _path.StartsWith(field));
 
     bool IsOneOf(byte[][] fields)
@@ -179,7 +182,7 @@ sealed record RedactionRules(FieldRedactor Fields, PatternRedactor Texts)
     public bool Any => Fields.Any || Texts.Any;
 }
 
-/// <summary>How many values were removed.</summary>
+/// <summary>The number of removed values of each kind.</summary>
 struct RedactionCounts
 {
     public long Names,

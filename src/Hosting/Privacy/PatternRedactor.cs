@@ -38,7 +38,7 @@ sealed class PatternRedactor(IEnumerable<string> patterns)
 
     public bool Any => _patterns.Length > 0;
 
-    /// <returns>Null, or why the pattern is invalid.</returns>
+    /// <returns>An error message, or null if the pattern is valid.</returns>
     public static string? Validate(string pattern)
     {
         try
@@ -63,7 +63,7 @@ sealed class PatternRedactor(IEnumerable<string> patterns)
         return false;
     }
 
-    /// <param name="removed">Is increased by the number of replaced parts.</param>
+    /// <param name="removed">A counter that is incremented for each replacement.</param>
     /// <returns>The redacted text, or null if nothing matches.</returns>
     public string? Redact(string text, ref long removed)
     {
@@ -89,7 +89,7 @@ sealed class PatternRedactor(IEnumerable<string> patterns)
         return KeepWithinLimit(result.Append(text, end, text.Length - end).ToString(), text);
     }
 
-    /// <summary>Some fields have a length limit. A text that was within it must stay within it.</summary>
+    /// <summary>Truncates the text if the placeholders pushed it over the length limit that some fields have.</summary>
     static string KeepWithinLimit(string text, string original)
     {
         const int max = EventLimits.KeyCharactersMax;

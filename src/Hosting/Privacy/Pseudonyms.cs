@@ -32,8 +32,8 @@ sealed class Pseudonyms
     public bool IsOn => _key is not null;
 
     /// <summary>
-    /// All spellings of an id get the same pseudonym. An id that already looks like a pseudonym is hashed too, because
-    /// it comes from outside. The system user's id is kept.
+    /// Returns the pseudonym of the normalized id. An id that already looks like a pseudonym is hashed too, because it
+    /// is external input. The system user's id is returned unchanged.
     /// </summary>
     public string Of(string tenant, string id)
     {
@@ -53,7 +53,9 @@ sealed class Pseudonyms
         return new string(pseudonym);
     }
 
-    /// <summary>For an id in a query, which may already be a pseudonym that was copied from a list.</summary>
+    /// <summary>
+    /// Pseudonymizes an id from a query, unless it is already a pseudonym, such as one copied from a list.
+    /// </summary>
     public string ForLookup(string tenant, string id) =>
         id.Length == Prefix.Length + Length
         && id.StartsWith(Prefix, StringComparison.Ordinal)
@@ -62,13 +64,13 @@ sealed class Pseudonyms
             : Of(tenant, id);
 
     /// <summary>
-    /// The pseudonym under which a user is also stored, or null if it equals the id. Only events from before pseudonyms
-    /// were turned on have the id itself.
+    /// Returns the pseudonym under which a user is also stored, or null if it equals the id. Only events from before
+    /// pseudonyms were enabled have the original id.
     /// </summary>
     public string? AlternateId(string tenant, string? id) =>
         id is not null && Of(tenant, id) is var pseudonym && pseudonym != id ? pseudonym : null;
 
-    /// <summary>Every id under which a user's records may be stored.</summary>
+    /// <summary>Returns every id under which a user's records may be stored.</summary>
     public string[] StoredIds(string tenant, string id) =>
         [.. new[] { id, IdText.Normal(id), Of(tenant, id) }.Distinct()];
 

@@ -7,9 +7,7 @@ static class SecretKey
 {
     public const int BytesMin = 32;
 
-    /// <returns>
-    /// Null, or the rest of an error message that starts with the key's name. It never contains the key.
-    /// </returns>
+    /// <returns>Null on success, or an error message to append to the key's name. It never contains the key.</returns>
     public static string? Read(string? text, string? file, out byte[] key)
     {
         key = [];

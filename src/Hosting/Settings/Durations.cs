@@ -41,8 +41,10 @@ static partial class Durations
             ? $"{duration.Ticks / unit.Ticks}{unit.Name}"
         : $"{duration}";
 
-    /// <summary>.NET reads the first number of <c>30</c> and of <c>48:00:00</c> as days.</summary>
-    /// <returns>Null if the text means what it appears to mean.</returns>
+    /// <summary>
+    /// Warns about values such as <c>30</c> and <c>48:00:00</c>, whose first number .NET reads as days.
+    /// </summary>
+    /// <returns>Null if the text is unambiguous.</returns>
     public static string? Warning(string text) =>
         WithoutDayPart().Match(text) is { Success: true } match && Parse(text) is { Days: > 0 and var days } duration
             ? $"{text.Trim()} is read as {days} days. Write {Format(duration)} to keep that, or "

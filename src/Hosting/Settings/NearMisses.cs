@@ -13,7 +13,8 @@ static partial class NearMisses
     const string Root = PipelineConfiguration.Root;
 
     /// <summary>
-    /// One typo is allowed per this many characters. With more, <c>PIPELINE_INFLUX_PORT</c> would match.
+    /// One typo is allowed per this many characters. If more typos were allowed, <c>PIPELINE_INFLUX_PORT</c> would
+    /// match a setting.
     /// </summary>
     const int CharactersPerTypo = 6;
 
@@ -48,11 +49,12 @@ static partial class NearMisses
             .ToArray();
         if (words is [var first, _, ..] && NearNames.Distance(Compact([first]), Compact([Root])) <= 2)
             words = words[1..];
-        // Without the root, INFLUX_TOKEN is another program's variable, but Influx__Token is a .NET setting.
+        // Names without the Pipeline prefix need a section separator. INFLUX_TOKEN is another program's variable, but
+        // Influx__Token is a .NET setting.
         else if (!name.Contains(':') && !name.StartsWith(Root, StringComparison.OrdinalIgnoreCase))
             return null;
         var given = Compact(words);
-        // As in PipelineAuthMode.
+        // The prefix may have no separator, as in PipelineAuthMode.
         if (given.StartsWith(Root, StringComparison.OrdinalIgnoreCase))
             given = given[Root.Length..];
         var typosMax = given.Length / CharactersPerTypo;
@@ -62,7 +64,7 @@ static partial class NearMisses
             let compact = Compact(candidate[1..])
             where Math.Abs(compact.Length - given.Length) <= typosMax
             let typos = NearNames.Distance(compact, given)
-            // An item that was copied from the name must not raise the number of typos that are allowed.
+            // An index or key that was copied from the name must not raise the number of allowed typos.
             where typos <= Math.Min(typosMax, Compact(known[1..]).Length / CharactersPerTypo)
             orderby typos
             select string.Join(':', candidate) + name[setting.Length..]

@@ -3,7 +3,7 @@ namespace Pipeline.Hosting.Settings;
 /// <summary>The result of checking the settings of one or both hosts.</summary>
 sealed record SettingsReport(IReadOnlyList<string> Warnings, IReadOnlyList<string> Errors)
 {
-    /// <summary>Both hosts read some of the same sections, and so find the same problems.</summary>
+    /// <summary>Merges two reports without duplicates, because both hosts read some of the same sections.</summary>
     public SettingsReport Union(SettingsReport other) =>
         new([.. Warnings.Union(other.Warnings)], [.. Errors.Union(other.Errors)]);
 

@@ -5,7 +5,7 @@ namespace Pipeline.Hosting.Settings;
 
 /// <summary>
 /// Binds a configuration section to its options class. Values are checked first, because .NET's binder stops at the
-/// first one that it cannot convert, silently drops such items from lists, and knows no durations with units.
+/// first invalid value, silently drops invalid list items, and can't parse durations with units.
 /// </summary>
 sealed class SettingsSection(string path, Type options)
 {
@@ -38,7 +38,7 @@ sealed class SettingsSection(string path, Type options)
         where warning is not null
         select $"{path}:{value.Name}: {warning}";
 
-    /// <summary>The type is null for sections, and for names that the options class doesn't have.</summary>
+    /// <summary>Returns the section's entries. The type is null for strings, subsections and unknown names.</summary>
     IEnumerable<(string Name, string? Text, Type? Type)> Values(IConfiguration configuration) =>
         from setting in configuration.GetSection(path).AsEnumerable(makePathsRelative: true)
         let type = setting.Value is null ? null : setting.Key.Split(':').Aggregate((Type?)options, Child)

@@ -27,7 +27,9 @@ sealed class SettingsValidator<T>(SettingsSection section, IConfiguration config
             : ValidateOptionsResult.Fail(errors.Select(e => $"{section.Path}:{e.Name}: {e.Message}"));
     }
 
-    /// <summary>A second error for the same setting would only be a consequence of the first.</summary>
+    /// <summary>
+    /// Skips settings that already have an error, because a second error would only follow from the first.
+    /// </summary>
     static void AddForOtherSettings(List<(string Name, string)> errors, IEnumerable<(string Name, string)> more) =>
         errors.AddRange([
             .. more.Where(m => !errors.Exists(e => e.Name.Equals(m.Name, StringComparison.OrdinalIgnoreCase))),

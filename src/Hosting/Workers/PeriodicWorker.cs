@@ -1,8 +1,8 @@
 namespace Pipeline.Hosting.Workers;
 
 /// <summary>
-/// Runs a piece of work again and again until the host stops. A failed run doesn't end the worker, and an outage is
-/// logged once for each distinct error.
+/// Runs work periodically until the host stops. A failed run doesn't stop the worker, and consecutive failures with the
+/// same error are logged once.
 /// </summary>
 abstract partial class PeriodicWorker(TimeProvider clock, ILogger log) : BackgroundService
 {
@@ -13,7 +13,9 @@ abstract partial class PeriodicWorker(TimeProvider clock, ILogger log) : Backgro
     /// <summary>The time from the start of one run to the start of the next.</summary>
     protected abstract TimeSpan Interval { get; }
 
-    /// <summary>For the log: what failed and what that means for users, in full sentences.</summary>
+    /// <summary>
+    /// The log message for a failed run. It states what failed and how that affects users, in full sentences.
+    /// </summary>
     protected abstract string FailureMessage { get; }
 
     /// <summary>Runs once before the first run, for example to wait for the schema. An exception stops the host.</summary>
@@ -24,7 +26,7 @@ abstract partial class PeriodicWorker(TimeProvider clock, ILogger log) : Backgro
     /// <summary>Runs once when the worker stops, for example to flush a buffer.</summary>
     protected virtual Task FinishAsync() => Task.CompletedTask;
 
-    /// <summary>The pause after a run.</summary>
+    /// <summary>Returns the delay before the next run.</summary>
     /// <param name="failures">How many runs in a row have failed; 0 after a success.</param>
     protected virtual TimeSpan NextDelay(TimeSpan elapsed, int failures) => Interval - elapsed;
 

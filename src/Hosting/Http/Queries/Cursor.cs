@@ -5,8 +5,8 @@ using System.Text;
 namespace Pipeline.Hosting.Http.Queries;
 
 /// <summary>
-/// The sort key of the last row of a page. Keep its parts as they are: during an upgrade, one version of Ingest reads
-/// the cursors that another wrote.
+/// The sort key of the last row of a page. Don't change a key's parts, because during an upgrade one version of Ingest
+/// reads the cursors that another wrote.
 /// </summary>
 interface IPageKey<TSelf>
     where TSelf : class, IPageKey<TSelf>
@@ -14,14 +14,16 @@ interface IPageKey<TSelf>
     /// <summary>The largest number of parts. Only the last may contain a line break.</summary>
     static abstract int PartsMax { get; }
 
-    /// <summary>Texts, numbers, and times, which are written as microseconds since 1970.</summary>
+    /// <summary>Returns the key's strings, numbers and times. Times are encoded as microseconds since 1970.</summary>
     object[] ToParts();
 
     /// <returns>Null if the parts are not a valid key.</returns>
     static abstract TSelf? FromParts(string[] parts);
 }
 
-/// <summary>The <c>cursor</c> parameter of a list: an opaque text that says where the next page starts.</summary>
+/// <summary>
+/// The <c>cursor</c> parameter of a list, an opaque string that specifies where the next page starts.
+/// </summary>
 sealed record Cursor<TKey>(TKey After) : IQueryValue
     where TKey : class, IPageKey<TKey>
 {
@@ -31,7 +33,7 @@ sealed record Cursor<TKey>(TKey After) : IQueryValue
         if (text is null || !Base64Url.IsValid(text))
             return false;
         var decoded = Encoding.UTF8.GetString(Base64Url.DecodeFromChars(text));
-        // PostgreSQL accepts no NUL in a text.
+        // PostgreSQL rejects NUL characters in text values.
         if (!decoded.Contains('\0') && TKey.FromParts(decoded.Split('\n', TKey.PartsMax)) is { } key)
             cursor = new Cursor<TKey>(key);
         return cursor is not null;
@@ -52,7 +54,9 @@ sealed record Cursor<TKey>(TKey After) : IQueryValue
         );
 }
 
-/// <summary>Keyset paging. A query asks for <c>limit + 1</c> rows, and the extra row shows that another page follows.</summary>
+/// <summary>
+/// Keyset paging. A query fetches <c>limit + 1</c> rows, and the extra row shows that another page follows.
+/// </summary>
 static class Pager
 {
     public static (IReadOnlyList<TRow> Rows, string? NextCursor) Page<TRow, TKey>(

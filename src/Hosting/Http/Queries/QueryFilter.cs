@@ -13,8 +13,10 @@ static class QueryFilter
     const int ShownCharactersMax = 64;
 
     /// <summary>Rejects unknown parameters and invalid values.</summary>
-    /// <param name="alwaysAllowCacheBusters">By default, only GET requests may have them.</param>
-    /// <param name="namesOnly">Leaves the values to a later <c>CheckQuery</c>, so other filters can run between.</param>
+    /// <param name="alwaysAllowCacheBusters">By default, only GET requests may have cache-busting parameters.</param>
+    /// <param name="namesOnly">
+    /// Checks only the names, so that other filters can run before a second <c>CheckQuery</c> checks the values.
+    /// </param>
     public static T CheckQuery<T>(this T endpoints, bool alwaysAllowCacheBusters = false, bool namesOnly = false)
         where T : IEndpointConventionBuilder =>
         endpoints.AddEndpointFilterFactory(

@@ -11,9 +11,9 @@ interface IQueryValue
 }
 
 /// <summary>
-/// What one query parameter accepts, from its type and attributes: <c>int?</c>, <c>long?</c> and <c>double?</c> with
-/// <c>[Range]</c>; <c>bool?</c>; <c>string</c> with <c>[AllowedValues]</c> or <c>[MaxLength]</c>; or an
-/// <see cref="IQueryValue"/>, whose own check runs after <c>[MaxLength]</c>.
+/// Validates one query parameter by its type and attributes. It supports <c>int?</c>, <c>long?</c> and <c>double?</c>
+/// with <c>[Range]</c>; <c>bool?</c>; <c>string</c> with <c>[AllowedValues]</c> or <c>[MaxLength]</c>; and
+/// <see cref="IQueryValue"/> types, whose own check runs after <c>[MaxLength]</c>.
 /// </summary>
 sealed class QueryRule(string name, Type type, Attribute[] attributes)
 {

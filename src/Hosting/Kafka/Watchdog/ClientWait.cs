@@ -2,7 +2,7 @@ using Confluent.Kafka;
 
 namespace Pipeline.Hosting.Kafka.Watchdog;
 
-/// <summary>Something that a client is waiting for from Kafka.</summary>
+/// <summary>A pending Kafka operation that a client is waiting for.</summary>
 /// <param name="Action">Identifies the wait, and completes the sentence "The client could not …".</param>
 /// <param name="Partition">The wait counts only while this partition's leader responds to another client.</param>
 /// <param name="Progress">Any number that changes when the client makes progress.</param>
@@ -14,12 +14,12 @@ sealed record ClientWait(string Action, TopicPartition Partition, long Progress)
     /// <summary>If set, the wait counts only while this consumer group's coordinator responds, too.</summary>
     public string? Group { get; init; }
 
-    /// <summary>How much longer than other waits this one may take.</summary>
+    /// <summary>The extra time that this wait may take before the client counts as stuck.</summary>
     public TimeSpan Grace { get; init; }
 
     /// <summary>
-    /// A consumer waits for records. Beyond the end of the partition, it should get an error instead. Between the last
-    /// stable offset and the end, it waits for an open transaction.
+    /// Creates the wait of a consumer that is fetching records. Before the last stable offset, the consumer should get
+    /// records, and beyond the end of the partition, an error. In between, it may be waiting for an open transaction.
     /// </summary>
     public static ClientWait ForRecords(TopicPartition partition, long position, long progress) =>
         new($"read {partition.Topic}[{partition.Partition.Value}]", partition, progress)

@@ -63,7 +63,7 @@ sealed partial class ClientWatchdog : PeriodicWorker, IUpkeep
 
     internal async Task CheckAsync(CancellationToken cancellationToken)
     {
-        // Publishes 0, so that increase() sees the first recreation.
+        // Publish 0, so that increase() in Prometheus detects the first increment.
         _recreated.Add(0);
         var waits = _clients.Keys.ToDictionary(c => c, c => c.GetWaits().ToList());
         var topics = waits.Values.SelectMany(all => all).Select(w => w.Partition.Topic);
@@ -86,7 +86,7 @@ sealed partial class ClientWatchdog : PeriodicWorker, IUpkeep
         bool CanProgress(ClientWait wait) =>
             available.TryGetValue(wait.Partition, out var status) && wait.CanProgress(status);
 
-        // This needs a new connection, so it is only checked for a client that has stalled.
+        // Probing the coordinator needs a new connection, so do it only for a client that has stalled.
         var hasCoordinator =
             waits.Find(w => CanProgress(w) && stalls.IsStalled(w)) is not { Group: { } group } stalled
             || await _probe.CoordinatorRespondsAsync(group, stalled.Partition);

@@ -8,7 +8,10 @@ sealed class ClusterProbe(SharedClient<IAdminClient> admin, AdminClientConfig co
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2.5);
 
-    /// <summary>A disposed admin client never completes its pending requests. By this time, they have timed out.</summary>
+    /// <summary>
+    /// How long a replaced admin client is kept, so that its pending requests can time out. After disposal, they would
+    /// never complete.
+    /// </summary>
     static readonly TimeSpan DisposalDelay = TimeSpan.FromMinutes(2);
 
     public static IAdminClient CreateAdmin(AdminClientConfig config) =>
@@ -87,7 +90,9 @@ sealed class ClusterProbe(SharedClient<IAdminClient> admin, AdminClientConfig co
         }
     }
 
-    /// <summary>The result is the broker's response, even if the client's cache ignores that.</summary>
+    /// <summary>
+    /// Returns the leaders that the broker reports, even if the client's metadata cache ignores them.
+    /// </summary>
     static Dictionary<TopicPartition, int> ReadLeaders(SharedClient<IAdminClient> client, List<string> names) =>
         (
             from name in names

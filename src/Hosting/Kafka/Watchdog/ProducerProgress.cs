@@ -4,12 +4,12 @@ using Confluent.Kafka;
 namespace Pipeline.Hosting.Kafka.Watchdog;
 
 /// <summary>
-/// Derives an idempotent producer's waits from librdkafka's statistics, which costs nothing per record. A producer that
-/// sends to the right broker isn't stuck, even if that broker is slow or rejects the records.
+/// Finds an idempotent producer's pending operations in librdkafka's statistics, which adds no cost per record. A
+/// producer that sends to the partition's leader isn't stuck, even if that broker is slow or rejects the records.
 /// </summary>
 sealed class ProducerProgress
 {
-    /// <summary>Each partition's next sequence number, and how many records it had received when that changed.</summary>
+    /// <summary>Each partition's next sequence number, and its record count when that number last changed.</summary>
     readonly Dictionary<TopicPartition, (long Sequence, long Records)> _acknowledged = [];
     string? _statistics;
     long _sent;

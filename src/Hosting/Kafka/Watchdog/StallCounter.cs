@@ -1,8 +1,8 @@
 namespace Pipeline.Hosting.Kafka.Watchdog;
 
 /// <summary>
-/// Decides whether one client is stuck. It counts checks instead of time, so that a suspended process doesn't blame its
-/// clients.
+/// Decides whether one client is stuck. It counts checks instead of elapsed time, so that clients don't appear stuck
+/// after the process was suspended.
 /// </summary>
 sealed class StallCounter
 {
@@ -20,14 +20,15 @@ sealed class StallCounter
     int _recreations,
         _goodChecks;
 
-    /// <summary>What the client was stuck on. Null once it has recovered.</summary>
+    /// <summary>The action that the client was stuck on, or null once it has recovered.</summary>
     public string? FailedAction { get; private set; }
 
     public bool IsStalled(ClientWait wait) =>
         _waits.TryGetValue(wait.Action, out var last) && last.Progress == wait.Progress;
 
     /// <summary>
-    /// Records one check. A wait that is absent keeps its count, because a request may time out and be sent again later.
+    /// Records one check. A wait that is missing from this check keeps its count, because a request may time out and be
+    /// retried later.
     /// </summary>
     /// <returns>Whether to recreate the client now.</returns>
     public bool Record(IEnumerable<ClientWait> waits, Func<ClientWait, bool> canProgress)
