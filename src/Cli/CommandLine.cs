@@ -12,10 +12,10 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Cli;
 
-/// <summary>Every command, as <c>pipeline --help</c> lists them.</summary>
+/// <summary>Builds the command tree of <c>pipeline</c> and runs the requested command.</summary>
 static class CommandLine
 {
-    /// <summary>What the shell is told of how a command ended.</summary>
+    /// <summary>The exit codes.</summary>
     public const int Done = 0,
         Refused = 1,
         WrongUsage = 2,
@@ -52,7 +52,7 @@ static class CommandLine
                 ? HostSettings.Take(args)
                 : (args, (HostSettings?)null);
         var root = settings is null ? RootWithoutSettings.Value : CreateRoot(settings);
-        // A word that begins with @ is a name like any other, and no file of more words.
+        // Disable response files, so that an argument may start with @.
         var parsed = root.Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
         var invocation = new InvocationConfiguration { EnableDefaultExceptionHandler = false };
         invocation.Error = new UsageErrorWriter(invocation.Error, words);

@@ -7,18 +7,18 @@ using Spectre.Console;
 namespace Pipeline.Cli;
 
 /// <summary>
-/// Rows of an answer: a table on a terminal, lines with tabs in a pipe, the answer's own JSON with <c>--json</c>.
+/// Prints rows as a table on a terminal, as tab-separated lines in a pipe, or as JSON with <c>--json</c>.
 /// </summary>
 static class Listing
 {
     public static readonly Option<bool> Json = new("--json") { Description = "Print the result as JSON" };
 
-    /// <summary>What the next command is given: in one piece, however narrow the terminal.</summary>
+    /// <summary>Users copy these columns into other commands, so they are never wrapped.</summary>
     static readonly string[] Copied = ["id", "position", "fingerprint", "task", "request", "head"];
 
     static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
 
-    /// <param name="columns">Heads, each with the field that it shows; a dot leads into one.</param>
+    /// <param name="columns">Each column's heading and JSON field. Use dots for nested fields.</param>
     public static void Write(
         ParseResult parsed,
         IEnumerable<JsonNode?> rows,

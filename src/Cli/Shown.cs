@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Pipeline.Cli;
 
-/// <summary>Texts that others wrote, for a terminal: none of their characters may steer it.</summary>
+/// <summary>Escapes untrusted text, so that it can't inject control sequences into a terminal.</summary>
 static class Shown
 {
     public static string Line(string text)
@@ -19,7 +19,7 @@ static class Shown
         return shown.ToString();
     }
 
-    /// <summary>Control characters, and those that turn the direction of writing.</summary>
+    /// <summary>Matches control characters, line separators, and format characters such as bidi overrides.</summary>
     static bool IsHidden(char c) =>
         char.IsControl(c)
         || char.GetUnicodeCategory(c)
@@ -27,6 +27,6 @@ static class Shown
                 or UnicodeCategory.LineSeparator
                 or UnicodeCategory.ParagraphSeparator;
 
-    /// <summary>A URL without its user and password. It works on text, because the URL may be malformed.</summary>
+    /// <summary>Hides a URL's user name and password. It takes a string, because the URL may be malformed.</summary>
     public static string Address(string url) => Line(url.LastIndexOf('@') is >= 0 and var at ? $"***{url[at..]}" : url);
 }

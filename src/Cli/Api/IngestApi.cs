@@ -11,8 +11,8 @@ using Pipeline.Operations.Audit;
 
 namespace Pipeline.Cli.Api;
 
-/// <summary>The API that commands ask: Ingest's.</summary>
-/// <param name="flag">The command's option for the address, for messages.</param>
+/// <summary>The commands' HTTP client for the Ingest API.</summary>
+/// <param name="flag">The name of the option that sets the address, for error messages.</param>
 sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
 {
     public const string Default = "http://127.0.0.1:8080",
@@ -29,7 +29,7 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
         Description = $"The address of Ingest. Default: ${Variable}, or {Default} if that is not set",
     };
 
-    /// <summary>For <c>pipeline connect</c>, whose <c>--url</c> can be the address of a tool.</summary>
+    /// <summary>The option for <c>pipeline connect</c>, whose <c>--url</c> can be the address of a tool.</summary>
     public static readonly Option<string> IngestUrl = new("--ingest-url") { Description = Url.Description };
 
     public static readonly Option<string> Tenant = new("--tenant")
@@ -54,8 +54,8 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
         return http;
     }
 
-    /// <summary>From the environment: every user of the machine sees the words of a command.</summary>
-    /// <returns>False if the key or its file is unusable, which is reported.</returns>
+    /// <summary>Reads the API key from the environment, because other users can see a command line.</summary>
+    /// <returns>False, after printing an error, if the key is malformed or its file can't be read.</returns>
     public static bool TryKey(out string? key)
     {
         key = ProcessContext.Current.GetEnvironmentVariable(KeyVariable);
@@ -77,7 +77,7 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
         }
     }
 
-    /// <summary>Entered in the audit log with what is changed. Headers hold no other characters than those of ASCII.</summary>
+    /// <summary>The name that the audit log records for changes. It is sent in a header, so it must be ASCII.</summary>
     public static string Operator =>
         new([.. $"{Environment.UserName}@{Environment.MachineName}".Select(c => c is > ' ' and <= '~' ? c : '?')]);
 
@@ -87,7 +87,7 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
         ?? ProcessContext.Current.GetEnvironmentVariable(Variable)
         ?? Default;
 
-    /// <summary>Runs a command that asks it, and says in one line why it could not.</summary>
+    /// <summary>Runs a command with an API client. If a request fails, prints a one-line error.</summary>
     public static async Task<int> AskAsync(ParseResult parsed, Func<IngestApi, Task<int>> ask)
     {
         var text = Address(parsed);
@@ -132,7 +132,10 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
             _ => null,
         };
 
-    /// <summary>The same for a command that waits for hours: a server that is away for a moment does not end it.</summary>
+    /// <summary>
+    /// Sends a GET request and retries it while the error response has a <c>Retry-After</c> header, so that a brief
+    /// outage doesn't abort a command that polls for hours.
+    /// </summary>
     public async Task<JsonNode> WaitForAsync(string path, CancellationToken stop)
     {
         while (true)
@@ -182,7 +185,7 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
     public Task<JsonNode> DeleteAsync(string path, CancellationToken stop) =>
         SendAsync(new HttpRequestMessage(HttpMethod.Delete, path), stop);
 
-    /// <summary>The answer's own bytes, however many they are.</summary>
+    /// <summary>Streams the response body to <paramref name="output"/>, without a size limit.</summary>
     public async Task<HttpResponseHeaders> CopyAsync(
         string path,
         IEnumerable<KeyValuePair<string, string?>> query,
@@ -221,7 +224,7 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
         throw new RefusedException(why) { RetryAfter = answer.Headers.RetryAfter?.Delta };
     }
 
-    /// <summary>A route that is disabled looks like any unknown path, so another route has to tell them apart.</summary>
+    /// <summary>Probes other routes, because a disabled route returns the same error as an unknown path.</summary>
     async Task<string?> FindDisabledFeatureAsync(string path, CancellationToken cancellationToken)
     {
         const string KeysOff =
@@ -251,7 +254,7 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            // A page of a proxy.
+            // The body is not an Ingest error. It may be a proxy's error page.
         }
         if (code == "no_key")
             return $"Ingest requires an API key. Set ${KeyVariable} to the key, or ${KeyFileVariable} to a file that contains it";
@@ -263,9 +266,9 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
     public void Dispose() => _http.Dispose();
 }
 
-/// <summary>Ingest answered, and not with what was asked for.</summary>
+/// <summary>Thrown if Ingest returns an error or a command can't proceed. The command exits with code 1.</summary>
 sealed class RefusedException(string message) : Exception(message)
 {
-    /// <summary>When the same request may succeed; null where it never will.</summary>
+    /// <summary>The delay after which the request may be retried, or null if it shouldn't be retried.</summary>
     public TimeSpan? RetryAfter { get; init; }
 }

@@ -6,7 +6,7 @@ using Pipeline.Operations.Advisor;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline advise</c>: what limits the pipeline, and what to change.</summary>
+/// <summary><c>pipeline advise</c>: shows the pipeline's bottleneck and recommends a change.</summary>
 static class AdviseCommand
 {
     const string Path = "api/v1/ops/advice";
@@ -95,7 +95,7 @@ static class AdviseCommand
         );
     }
 
-    /// <summary>The share is rounded down, so that a missed objective never looks as if it had been reached.</summary>
+    /// <summary>Rounds the percentage down, so that a missed objective never appears to be met.</summary>
     static string Describe(Objective objective) =>
         objective.Actual is { } actual
             ? $"{(objective.Holds == true ? "holds" : "MISSED"), -7}  {objective.Description}: {Math.Floor(actual * 10_000 + 1e-6) / 100}% (target {objective.Target * 100:0.#}%)"

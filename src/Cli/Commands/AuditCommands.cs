@@ -6,7 +6,7 @@ using Pipeline.Operations.Audit;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline audit</c>: who changed what, and whether the log of it was changed.</summary>
+/// <summary><c>pipeline audit</c>: lists the audit log and checks it for tampering.</summary>
 static class AuditCommands
 {
     static readonly Option<string> Limit =
@@ -24,7 +24,7 @@ static class AuditCommands
 
     public static Command Make(HostSettings settings)
     {
-        // The word alone lists too.
+        // Without a subcommand, "audit" behaves like "audit list".
         var audit = MakeList("audit", "Lists the audit log, or checks it for tampering");
         audit.Subcommands.Add(
             MakeList("list", "Lists audit log entries, newest first. Example: pipeline audit list --user-id anna")

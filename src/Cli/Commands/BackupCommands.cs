@@ -8,7 +8,7 @@ using Pipeline.Operations.Backups;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline backup</c> and <c>pipeline restore</c>: what PostgreSQL holds, in a file.</summary>
+/// <summary><c>pipeline backup</c> and <c>pipeline restore</c>: back up and restore the database.</summary>
 static class BackupCommands
 {
     const string Extension = ".dump";
@@ -89,7 +89,7 @@ static class BackupCommands
                 UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
             );
         var database = hosts.Source;
-        // Before the work too: it may be the folder of another database.
+        // Writing the list before the dump makes the command fail early if the folder belongs to another database.
         var erasures = await ErasureList.WriteAsync(database, folder, stop);
         var answer = new JsonObject { ["file"] = Path.Combine(folder, ErasureList.FileName), ["erasures"] = erasures };
         if (!parsed.GetValue(Erasures))
@@ -120,8 +120,8 @@ static class BackupCommands
     }
 
     /// <summary>
-    /// Where nothing can be entered, because the tables are an earlier release's or take no writes, a backup is worth more
-    /// than its entry.
+    /// Records the backup in the audit log. A failure doesn't prevent the backup, because the database may be read-only
+    /// or have the schema of an earlier release.
     /// </summary>
     static async Task<long?> EnterAsync(HostDatabase hosts, string file, CancellationToken stop)
     {

@@ -2,9 +2,7 @@ using System.CommandLine;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary>
-/// <c>pipeline completion</c>: the lines by which a shell asks this program what may be typed next.
-/// </summary>
+/// <summary><c>pipeline completion</c>: prints a tab completion script for bash or zsh.</summary>
 static class CompletionCommand
 {
     static readonly Argument<string> Shell = new("SHELL") { Description = "bash or zsh" };

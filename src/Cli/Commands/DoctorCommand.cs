@@ -9,7 +9,7 @@ using Pipeline.Operations.Doctor;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline doctor</c>: what both hosts and their servers say is wrong, each with what helps.</summary>
+/// <summary><c>pipeline doctor</c>: lists the problems of both hosts and their servers, with fixes.</summary>
 static class DoctorCommand
 {
     const string Variable = "PROCESSORS_URL",
@@ -55,7 +55,7 @@ static class DoctorCommand
                     return CommandLine.WrongUsage;
                 var given = parsed.GetValue(Processors) ?? ProcessContext.Current.GetEnvironmentVariable(Variable);
                 var processors = given ?? Default;
-                // Meanwhile: a server that hangs is waited for.
+                // Run the requests concurrently, because this one is slow if a server hangs.
                 var servers = AskAsync(processors, "health/servers", key, stop);
                 if (parsed.GetValue(Servers))
                     return List(parsed, processors, await servers);
@@ -87,8 +87,8 @@ static class DoctorCommand
     }
 
     /// <summary>
-    /// Combines the processor at <c>--processors-url</c> with the registered ones. Its own response is newer than its
-    /// heartbeat, and it also works while PostgreSQL is unavailable.
+    /// Merges the findings of the processor at <c>--processors-url</c> with those from the heartbeats. Its direct
+    /// response is newer than its heartbeat, and is available even if PostgreSQL is down.
     /// </summary>
     /// <param name="instances">The response of <c>/health/instances</c>.</param>
     static IEnumerable<Finding> OfProcessors(
@@ -115,10 +115,11 @@ static class DoctorCommand
             .. ServerFindings.Of(servers?["servers"] as JsonArray),
         ];
         var name = JsonFields.Text(health, "instance");
-        // A processor that hasn't registered may have the roles that seem to be missing. If there is no processor
-        // at all, "is not responding" already says so.
+        // An unregistered processor may run the roles that seem to be missing. If there is no processor at all, the
+        // finding "is not responding" covers that.
         var areRolesKnown = health?["roads"] is null ? names.Count > 0 : names.Contains(name);
-        // A heartbeat's findings about a server are up to a minute older, but another processor may have other settings.
+        // Prefer the direct server checks, because heartbeats are up to a minute old. If there are other processors,
+        // keep their findings too, because their settings may differ.
         var checkedServers = (servers?["servers"] as JsonArray ?? [])
             .Where(server => names.All(other => other == name) && JsonFields.Text(server, "address").Length > 0)
             .Select(server => JsonFields.Text(server, "server"))
@@ -146,7 +147,10 @@ static class DoctorCommand
         || Texts(instances, "processors").Count == 0
         || Texts(instances, "addresses").Exists(a => InstanceFindings.IsSameAddress(a, Default));
 
-    /// <summary>A URL that no processor has registered, such as a service's name, may lead to any of them.</summary>
+    /// <summary>
+    /// Returns true if a processor is dead and no live one has this URL. An unregistered URL, such as a service name,
+    /// may point to any processor.
+    /// </summary>
     static bool IsReportedAsDead(string url, JsonObject? instances) =>
         Texts(instances, "dead_addresses") is [_, ..] dead
         && !Texts(instances, "addresses").Except(dead).Any(live => InstanceFindings.IsSameAddress(live, url));
@@ -188,7 +192,7 @@ static class DoctorCommand
         return CommandLine.Done;
     }
 
-    /// <returns>Null where nobody answers as a host does.</returns>
+    /// <returns>Null if the address is invalid, the request fails, or the response is not a JSON object.</returns>
     static async Task<JsonObject?> AskAsync(string address, string path, string? key, CancellationToken stop)
     {
         if (!Addresses.TryRead($"{address.TrimEnd('/')}/{path}", out var health))

@@ -5,10 +5,10 @@ using Pipeline.Reporting.Completeness;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline export</c>: the tables of the statistics API, for a file.</summary>
+/// <summary><c>pipeline export</c>: writes a table from the statistics API to standard output.</summary>
 static class ExportCommand
 {
-    /// <summary>What they are called, and the calls that give them.</summary>
+    /// <summary>Maps each table name to its API route.</summary>
     static readonly Dictionary<string, string> Tables = new()
     {
         ["metrics"] = "api/v1/stats/export",

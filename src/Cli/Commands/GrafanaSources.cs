@@ -5,14 +5,16 @@ using Pipeline.Sinks.Influx;
 namespace Pipeline.Cli.Commands;
 
 /// <summary>
-/// A tenant's data sources as a file that Grafana reads when it starts. It has no secrets: they are variables of
-/// Grafana's environment, so that it is the same each time.
+/// Generates the Grafana provisioning file for a tenant's data sources. The file refers to secrets through environment
+/// variables, so every run produces the same content.
 /// </summary>
 sealed class GrafanaSources(string tenant)
 {
     static readonly JsonSerializerOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>acme and Acme are two tenants.</summary>
+    /// <summary>
+    /// The suffix of the variable names. It isn't uppercased, because acme and Acme are different tenants.
+    /// </summary>
     readonly string _suffix = TenantName.Of(tenant).Replace("-", "__", StringComparison.Ordinal);
 
     public string Role { get; } = $"grafana_{TenantName.Of(tenant)}";
@@ -21,7 +23,7 @@ sealed class GrafanaSources(string tenant)
 
     public string TokenVariable => $"PIPELINE_INFLUX_TOKEN_{_suffix}";
 
-    /// <param name="influx">Null for none.</param>
+    /// <param name="influx">Null if InfluxDB is not configured.</param>
     public string ToYaml(InfluxOptions? influx) =>
         $"""
             apiVersion: 1
@@ -63,7 +65,9 @@ sealed class GrafanaSources(string tenant)
                     """
         );
 
-    /// <summary>Grafana takes what follows one dollar for a variable.</summary>
+    /// <summary>
+    /// Quotes a string and doubles each <c>$</c>, which Grafana would otherwise expand as a variable.
+    /// </summary>
     static string Quoted(string text) =>
         JsonSerializer.Serialize(text, Plain).Replace("$", "$$", StringComparison.Ordinal);
 }

@@ -4,7 +4,7 @@ using Pipeline.Cli.Api;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline incidents</c>: Kafka partitions that lost records.</summary>
+/// <summary><c>pipeline incidents</c>: lists and acknowledges incidents in which Kafka lost records.</summary>
 static class IncidentCommands
 {
     const string Path = "api/v1/ops/incidents";

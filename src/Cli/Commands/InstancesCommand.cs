@@ -4,7 +4,7 @@ using Pipeline.Cli.Api;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline instances</c>: the registered processes, and the engines that Ingest uses.</summary>
+/// <summary><c>pipeline instances</c>: lists the registered processes and the engines that Ingest uses.</summary>
 static class InstancesCommand
 {
     public static Command Make()

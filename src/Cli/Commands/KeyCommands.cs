@@ -7,7 +7,7 @@ using Pipeline.Operations.Keys;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline keys</c>: who may ask what.</summary>
+/// <summary><c>pipeline keys</c>: creates, lists, rotates and revokes API keys.</summary>
 static class KeyCommands
 {
     const string Path = "api/v1/ops/keys",
@@ -193,7 +193,7 @@ static class KeyCommands
         return revoke;
     }
 
-    /// <summary>The key alone, so that it can go into a file.</summary>
+    /// <summary>Writes only the key to standard output, so that it can be redirected to a file.</summary>
     static int Tell(ParseResult parsed, JsonNode made)
     {
         if (parsed.GetValue(Listing.Json))

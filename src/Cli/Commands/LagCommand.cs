@@ -3,7 +3,7 @@ using Pipeline.Cli.Api;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline lag</c>: what of the events topic is not stored yet.</summary>
+/// <summary><c>pipeline lag</c>: shows the consumer lag of each partition of the events topic.</summary>
 static class LagCommand
 {
     public static Command Make()

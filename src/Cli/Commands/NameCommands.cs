@@ -4,7 +4,7 @@ using Pipeline.Cli.Api;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline names</c>: the display names of users and projects.</summary>
+/// <summary><c>pipeline names</c>: manages the display names of users and projects.</summary>
 static class NameCommands
 {
     const string Path = "api/v1/names";

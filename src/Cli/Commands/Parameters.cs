@@ -2,13 +2,13 @@ using System.CommandLine;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary>Parameters of a call that a command passes on as they are given: the API knows them.</summary>
+/// <summary>The <c>--set</c> option, which passes query parameters to the API unchanged.</summary>
 static class Parameters
 {
     public static Option<string[]> Option(string examples) =>
         new("--set") { Description = $"An API query parameter as name=value, such as {examples}" };
 
-    /// <returns>Null where one is no name with a value, which is said.</returns>
+    /// <returns>Null, after printing an error, if a parameter is not in the form <c>name=value</c>.</returns>
     public static List<KeyValuePair<string, string?>>? Read(ParseResult parsed, Option<string[]> option)
     {
         var query = new List<KeyValuePair<string, string?>>();

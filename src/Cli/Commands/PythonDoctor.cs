@@ -3,7 +3,7 @@ using Pipeline.Cli.Hosts;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline doctor --python</c>. It needs no running host and no server.</summary>
+/// <summary><c>pipeline doctor --python</c>: checks the Python setup without a running host or server.</summary>
 static class PythonDoctor
 {
     static readonly JsonSerializerOptions SnakeCase = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };

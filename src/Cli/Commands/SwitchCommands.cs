@@ -4,7 +4,9 @@ using Pipeline.Cli.Api;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline switch</c>: consumers that stand still, and events that are not stored as they come.</summary>
+/// <summary>
+/// <c>pipeline switch</c>: manages traffic rules, which pause consumers or drop, sample or redirect events.
+/// </summary>
 static class SwitchCommands
 {
     const string Path = "api/v1/ops/switches";

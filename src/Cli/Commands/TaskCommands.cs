@@ -4,7 +4,7 @@ using Pipeline.Cli.Api;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline tasks</c> and <c>pipeline workers</c>: who computes what.</summary>
+/// <summary><c>pipeline tasks</c> and <c>pipeline workers</c>: list analysis jobs and their workers.</summary>
 static class TaskCommands
 {
     static readonly Option<string> State =

@@ -10,7 +10,9 @@ using Pipeline.Sinks.Influx;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline tenants</c>: what each has of its own in PostgreSQL, InfluxDB and Grafana.</summary>
+/// <summary>
+/// <c>pipeline tenants</c>: manages each tenant's PostgreSQL role, InfluxDB bucket and Grafana data sources.
+/// </summary>
 static class TenantCommands
 {
     const string Application = "pipeline-tenants";
@@ -56,7 +58,7 @@ static class TenantCommands
                 {
                     var entry = await host.Audit.RecordAsync(HostDatabase.Entry($"tenants add {tenant}"), stop);
                     var code = await AddAsync(host.Source, influx, tenant, parsed.GetValue(Anew), stop);
-                    // What was refused has no outcome in the log.
+                    // If the command failed, its audit entry gets no outcome.
                     if (code == CommandLine.Done)
                         await host.EndAsync(entry);
                     return code;
@@ -107,7 +109,7 @@ static class TenantCommands
         }
     }
 
-    /// <param name="sources">Null where Grafana has a token already.</param>
+    /// <param name="sources">Null if Grafana already has a token.</param>
     static async Task<int> AddBucketAsync(
         NpgsqlDataSource database,
         InfluxOptions influx,

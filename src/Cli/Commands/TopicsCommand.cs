@@ -3,7 +3,7 @@ using Pipeline.Cli.Api;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline topics</c>: what the cluster has of ours, and how safe it is there.</summary>
+/// <summary><c>pipeline topics</c>: lists Pipeline's Kafka topics with their replication and retention.</summary>
 static class TopicsCommand
 {
     public static Command Make()

@@ -3,7 +3,7 @@ using Pipeline.Cli.Api;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline trail</c>: where one event is, or what happened to the events of a user.</summary>
+/// <summary><c>pipeline trail</c>: shows what happened to one event or to a user's events.</summary>
 static class TrailCommand
 {
     static readonly Argument<string> Event = new("EVENT")

@@ -59,7 +59,7 @@ static class DemoCommand
             return CommandLine.WrongUsage;
         }
 
-        // No signal may end the process before the data is removed. SIGHUP means that the terminal was closed.
+        // Handle signals so that the data is removed before exit. SIGHUP means that the terminal was closed.
         using var stop = new CancellationTokenSource();
         using PosixSignalRegistration interrupt = StopOn(PosixSignal.SIGINT),
             terminate = StopOn(PosixSignal.SIGTERM),

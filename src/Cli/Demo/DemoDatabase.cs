@@ -5,12 +5,14 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Cli.Demo;
 
 /// <summary>
-/// A new database, or the given one if the user may not create databases and it is empty. Disposing removes only what
-/// this run created. What a killed run left is never removed, because it may hold real data by now.
+/// The demo's temporary database. If the user can't create databases, the configured one is used and must be empty.
+/// Disposing removes only this run's data. A killed run's database is kept, because it may hold real data.
 /// </summary>
 sealed class DemoDatabase : IAsyncDisposable
 {
-    /// <summary>Starts the name of a new database. In a given database, a schema of this name keeps other demos out.</summary>
+    /// <summary>
+    /// The name prefix of a new database. In an existing database, a schema with this name locks out other demos.
+    /// </summary>
     const string Marker = "pipeline_demo";
 
     const string SelectIsEmpty = """
@@ -18,7 +20,9 @@ sealed class DemoDatabase : IAsyncDisposable
            AND NOT EXISTS (SELECT FROM pg_class WHERE relnamespace = to_regnamespace('public'))
         """;
 
-    /// <summary>Null unless a demo has marked the database.</summary>
+    /// <summary>
+    /// Selects the statement that drops the demo's schemas, or null if no demo has marked the database.
+    /// </summary>
     const string SelectDropSchemas = $"""
         SELECT 'DROP SCHEMA ' || string_agg(nspname, ', ' ORDER BY nspname) || ' CASCADE' FROM pg_namespace
         WHERE nspname ~ '^({Marker}|control|pipeline|rev_[0-9]+)$' AND to_regnamespace('{Marker}') IS NOT NULL
@@ -41,7 +45,10 @@ sealed class DemoDatabase : IAsyncDisposable
 
     public string ConnectionString { get; }
 
-    /// <summary>Only connecting can be canceled, because the caller must learn about a database that was created.</summary>
+    /// <summary>
+    /// Creates or claims the database. Only connecting can be canceled, so that the caller can always dispose of a
+    /// database that was created.
+    /// </summary>
     public static async Task<DemoDatabase> CreateAsync(PostgresOptions options, CancellationToken cancellationToken)
     {
         var given = options.Build("pipeline-demo");

@@ -43,11 +43,11 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
     {
         // The telemetry exporter reads this variable directly.
         Environment.SetEnvironmentVariable("OTEL_EXPORTER_OTLP_ENDPOINT", null);
-        // A proxy that the environment names can't reach the hosts.
+        // Bypass any configured HTTP proxy, because it can't reach the hosts on loopback.
         var direct = Environment.GetEnvironmentVariable("no_proxy") ?? Environment.GetEnvironmentVariable("NO_PROXY");
         Environment.SetEnvironmentVariable("no_proxy", $"127.0.0.1,{direct}");
 
-        // A running host would retry a failed migration forever.
+        // Migrate first, because a running host would retry a failed migration forever.
         await using (var database = SessionSettings.CreateDataSource(new NpgsqlConnectionStringBuilder(postgres)))
             await new Migrations(database).ApplyAsync(Stopping);
         var processors = await StartAsync(
@@ -109,7 +109,7 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
         return new Uri(app.Urls.First());
     }
 
-    /// <returns>The port, or 0 for any free port.</returns>
+    /// <returns>The requested port if it is available; otherwise 0, which selects any free port.</returns>
     static int FreePort(int port)
     {
         try

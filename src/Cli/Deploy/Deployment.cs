@@ -28,7 +28,7 @@ sealed record Deployment(
 
     public int Partitions => Find(Server.Kafka)?.Partitions ?? Server.DefaultPartitions;
 
-    /// <summary>The servers that a service starts after.</summary>
+    /// <summary>Returns the servers that must start before the service.</summary>
     public IEnumerable<Server> ServersOf(Service service) =>
         Servers.Where(s => service.DependsOn?.Contains(s.Name) ?? service.Uses(s.Name));
 }
@@ -65,7 +65,7 @@ sealed record Service(
         server is Server.Postgres or Server.Kafka || Roles.Any(role => Server.OptionalFor(role) == server);
 }
 
-/// <param name="IsExternal">Whether it runs somewhere else than the services.</param>
+/// <param name="IsExternal">Whether the server runs outside this deployment.</param>
 /// <param name="Secret">The name of a Kubernetes Secret.</param>
 sealed record Server(string Name, string? Address, string? Secret, bool IsExternal, Resources Resources, Lines Lines)
 {
@@ -92,7 +92,7 @@ sealed record Server(string Name, string? Address, string? Secret, bool IsExtern
 
     public int? Pool { get; init; }
 
-    /// <summary>The optional server that a role uses if the deployment has it.</summary>
+    /// <summary>Returns the optional server that a role uses if the deployment has it.</summary>
     public static string? OptionalFor(string role) =>
         role switch
         {
@@ -108,7 +108,7 @@ sealed record Resources(decimal? Cpu, long? Memory, Lines Lines)
     public static string Format(long memory) => memory % 1024 == 0 ? $"{memory / 1024}Gi" : $"{memory}Mi";
 }
 
-/// <param name="Name">With colons, as in docs/configuration.md.</param>
+/// <param name="Name">The colon-separated name, as in docs/configuration.md.</param>
 sealed record Setting(string Name, string Value, int Line, bool IsShared)
 {
     public string Variable => Name.Replace(":", "__", StringComparison.Ordinal);
@@ -119,7 +119,7 @@ sealed record Setting(string Name, string Value, int Line, bool IsShared)
         Is(section) || Name.StartsWith($"{section}:", StringComparison.OrdinalIgnoreCase);
 }
 
-/// <summary>Where a mapping and its fields are in the file. A missing field has the line of the mapping.</summary>
+/// <summary>The line numbers of a mapping and its fields. A missing field gets the mapping's line.</summary>
 sealed record Lines(int Start, IReadOnlyDictionary<string, int> Fields)
 {
     public int this[string field] => Fields.GetValueOrDefault(field, Start);

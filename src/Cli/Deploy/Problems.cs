@@ -3,7 +3,7 @@ using Pipeline.Contracts;
 namespace Pipeline.Cli.Deploy;
 
 /// <param name="Code">The kind of problem, for scripts.</param>
-/// <param name="Message">What is wrong, and then the fix.</param>
+/// <param name="Message">A description of the problem, followed by the fix.</param>
 sealed record FileProblem(int Line, string Code, string Message);
 
 /// <summary>Collects the problems of a file, so that one run reports all of them.</summary>
@@ -21,7 +21,7 @@ sealed class Problems
 
     public IEnumerable<FileProblem> Warnings => _warnings;
 
-    /// <summary>Reports a likely mistake that can be intended. The file stays valid.</summary>
+    /// <summary>Reports a likely mistake that may be intentional. The file stays valid.</summary>
     public void Warn(int line, string code, string message) => _warnings.Add(new(line, code, Shown.Line(message)));
 
     /// <summary>Reports a name that is not one of the known ones.</summary>

@@ -8,8 +8,8 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Cli.Hosts;
 
 /// <summary>
-/// Ingest and the processors in one process. They share the settings and nothing else, so that a team which grows
-/// starts them apart with the same ones. Where one ends, so does the other.
+/// Runs Ingest and the processors in one process. They share only their settings, so they can later run separately with
+/// the same configuration. If one host stops, the other stops too.
 /// </summary>
 static class AllHosts
 {
@@ -33,7 +33,7 @@ static class AllHosts
         var ingest = WithDefaults(IngestHost.Program("pipeline ingest"), settings => [
                 new("urls", Addresses.All(a => settings[a] is null) ? Api.IngestApi.Default : null),
                 new("Pipeline:Analysis:Engines:0", Executes(settings) ? Callable(urls) : null),
-                // The line above must not turn discovery off.
+                // Keep discovery on, which the default engine above would otherwise disable.
                 new(
                     "Pipeline:Discovery:UseRegistered",
                     EngineSources.Any(s => settings.GetSection(s).Exists()) ? null : "true"
@@ -78,11 +78,13 @@ static class AllHosts
             );
     }
 
-    /// <summary>Whether these processors execute analyses, so that Ingest may pass them on.</summary>
+    /// <summary>Returns true if the processors run an analysis engine that Ingest can forward requests to.</summary>
     static bool Executes(IConfiguration settings) =>
         (settings[RolesSetting] ?? Roles).Split(',').Any(r => r.Trim() is "analysis" or "engine");
 
-    /// <summary>Where a listener is reached from here; null where its port is not known before it listens.</summary>
+    /// <summary>
+    /// Returns the local URL of the first listen address, or null if its port is assigned dynamically.
+    /// </summary>
     static string? Callable(string urls)
     {
         var address = BindingAddress.Parse(urls.Split(';')[0]);
@@ -91,7 +93,7 @@ static class AllHosts
             : $"{address.Scheme}://{(Everywhere.Contains(address.Host) ? "127.0.0.1" : address.Host)}:{address.Port}";
     }
 
-    /// <summary>With settings that every other source of settings overrides, and its address said.</summary>
+    /// <summary>Adds default settings with the lowest priority, and prints the host's addresses at startup.</summary>
     static HostProgram WithDefaults(
         HostProgram host,
         Func<IConfiguration, IEnumerable<KeyValuePair<string, string?>>> defaults

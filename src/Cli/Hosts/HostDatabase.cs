@@ -5,9 +5,9 @@ using Pipeline.Sinks.DeadLetters;
 
 namespace Pipeline.Cli.Hosts;
 
-/// <summary>The hosts' database, for one command.</summary>
-/// <param name="Keys">Those that chain its audit log.</param>
-/// <param name="Seal">By which dead letters are read.</param>
+/// <summary>Gives a command direct access to the hosts' database.</summary>
+/// <param name="Keys">The keys for the audit log's hash chain.</param>
+/// <param name="Seal">The cipher that decrypts dead letters.</param>
 sealed record HostDatabase(
     NpgsqlDataSource Source,
     NpgsqlConnectionStringBuilder Settings,
@@ -17,7 +17,7 @@ sealed record HostDatabase(
 {
     public AuditLog Audit { get; } = new(Source, Keys);
 
-    /// <param name="words">Those of the command, without options.</param>
+    /// <param name="words">The command line, without options.</param>
     public static NewAuditEntry Entry(string words, string? file = null) =>
         new(
             IngestApi.Operator,
@@ -26,7 +26,7 @@ sealed record HostDatabase(
             file is null ? "" : QueryString.Create("file", file).ToString()
         );
 
-    /// <summary>Done is done, also where PostgreSQL went away meanwhile.</summary>
+    /// <summary>Marks an audit entry as successful.</summary>
     public async Task EndAsync(long entry, string? body = null)
     {
         try
@@ -35,7 +35,7 @@ sealed record HostDatabase(
         }
         catch (NpgsqlException)
         {
-            // How it ended stays unknown.
+            // The command has already succeeded, so leave the entry without an outcome instead of failing.
         }
     }
 }

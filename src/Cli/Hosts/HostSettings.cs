@@ -12,17 +12,18 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Cli.Hosts;
 
-/// <summary>The hosts' settings, for commands that ask no running host.</summary>
-/// <param name="words">Those of the command line.</param>
+/// <summary>Reads the hosts' settings, for commands that work without a running host.</summary>
+/// <param name="words">The command-line arguments that specify settings.</param>
 sealed class HostSettings(string[] words)
 {
     const string Prefix = $"--{PipelineConfiguration.Root}:";
 
-    /// <summary>A command may read its settings in several steps.</summary>
+    /// <summary>Prevents repeated warnings if a command reads its settings in several steps.</summary>
     readonly HashSet<string> _warned = [];
 
     /// <summary>
-    /// Takes settings out of a command line, as hosts are told them: in one word with <c>=</c>, or in two.
+    /// Separates settings from the other arguments. Like the hosts, it accepts <c>--Pipeline:Name=value</c> and
+    /// <c>--Pipeline:Name value</c>.
     /// </summary>
     public static (string[] Others, HostSettings Settings) Take(string[] args)
     {
@@ -37,7 +38,7 @@ sealed class HostSettings(string[] words)
         return ([.. others], new HostSettings([.. settings]));
     }
 
-    /// <returns>Null where they are wrong, which is said.</returns>
+    /// <returns>Null, after printing the errors, if the settings are invalid.</returns>
     (PostgresOptions Postgres, AuditKeys Keys, DeadLetterCipher Seal)? Read()
     {
         var builder = SettingSources.NewBuilder(words);
@@ -63,8 +64,8 @@ sealed class HostSettings(string[] words)
         return error is null ? configuration[name] : throw new IOException(error);
     }
 
-    /// <param name="influx">Null where the hosts have none.</param>
-    /// <returns>False where the settings are wrong, which is said.</returns>
+    /// <param name="influx">Null if InfluxDB is not configured.</param>
+    /// <returns>False, after printing the errors, if the settings are invalid.</returns>
     public bool TryReadInflux(out InfluxOptions? influx)
     {
         var builder = SettingSources.NewBuilder(words);
@@ -77,7 +78,7 @@ sealed class HostSettings(string[] words)
         return influx is not null;
     }
 
-    /// <returns>Null if the analysis settings are invalid. The errors have then been printed.</returns>
+    /// <returns>Null, after printing the errors, if the analysis settings are invalid.</returns>
     public PythonOptions? ReadPython()
     {
         var builder = SettingSources.NewBuilder(words);
@@ -85,8 +86,8 @@ sealed class HostSettings(string[] words)
         using var services = builder.Services.BuildServiceProvider();
         var options = new AnalysisSettings();
         services.GetRequiredService<SettingsSection>().Bind(builder.Configuration, options);
-        // The check reports the folders itself, with a fix. Errors in other sections don't affect Python: a secret's
-        // file, for example, may exist only inside the service.
+        // PythonCheck reports folder errors itself, with a fix. Errors in other sections are only warnings, because
+        // they don't affect Python. For example, a secret's file may be visible only to the service.
         var errors = PipelineConfiguration
             .Errors(services, builder.Configuration)
             .Where(e =>
@@ -103,7 +104,7 @@ sealed class HostSettings(string[] words)
             error.StartsWith($"{AnalysisSettings.Section}:{key}", StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <returns>Null where settings are wrong, which is said.</returns>
+    /// <returns>Null, after printing the errors, if the settings are invalid.</returns>
     ServiceProvider? Checked(WebApplicationBuilder builder)
     {
         var services = builder.Services.BuildServiceProvider();
@@ -117,14 +118,14 @@ sealed class HostSettings(string[] words)
         return null;
     }
 
-    /// <summary>Connects as the hosts do. <see cref="CommandErrors"/> reports what fails.</summary>
+    /// <summary>Runs a command against the hosts' database. <see cref="CommandErrors"/> reports failures.</summary>
     public async Task<int> AskPostgresAsync(string application, Func<HostDatabase, Task<int>> run)
     {
         if (Read() is not var (options, keys, seal))
             return CommandLine.WrongUsage;
         var settings = options.Build(application);
         (settings.Pooling, settings.CommandTimeout) = (false, 0);
-        // The word of the process that has the locks: the hosts' own names are theirs.
+        // Override any configured name, so that this command's sessions and locks aren't attributed to a host.
         settings.ApplicationName = application;
         await using var database = SessionSettings.CreateDataSource(settings);
         return await run(new HostDatabase(database, settings, keys, seal));

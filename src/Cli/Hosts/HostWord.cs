@@ -1,6 +1,6 @@
 namespace Pipeline.Cli.Hosts;
 
-/// <summary>A word that starts hosts or runs a command of theirs.</summary>
+/// <summary>A subcommand that passes its arguments to one or both hosts.</summary>
 sealed record HostWord(string Word, string Effect, Func<string[], Task<int>> RunAsync);
 
 static class HostWords
@@ -29,7 +29,7 @@ static class HostWords
 
     public static HostWord? Find(string word) => All.FirstOrDefault(w => w.Word == word);
 
-    /// <summary><c>--roles</c> is the setting that is always said.</summary>
+    /// <summary>Expands the shorthand <c>--roles</c> to the setting's full name.</summary>
     public static string[] WithRoles(string[] args) =>
         [
             .. args.Select(a =>

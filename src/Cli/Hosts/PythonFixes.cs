@@ -101,7 +101,7 @@ static class PythonFixes
             ?? (File.Exists(Path.Combine(environment, "pyvenv.cfg")) ? Unreadable(environment, depth: 4) : null);
     }
 
-    /// <summary>Opens a file, or the files of a folder and of <paramref name="depth"/> levels below it.</summary>
+    /// <summary>Tries to open a file, or a folder's files down to <paramref name="depth"/> subfolder levels.</summary>
     static PythonFinding? Unreadable(string path, int depth)
     {
         try

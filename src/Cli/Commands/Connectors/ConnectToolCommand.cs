@@ -9,7 +9,7 @@ using Pipeline.Importers.Connectors.Tools;
 
 namespace Pipeline.Cli.Commands.Connectors;
 
-/// <summary><c>pipeline connect label-studio</c> and the like: creates or replaces a connector.</summary>
+/// <summary><c>pipeline connect TOOL</c>: creates or replaces a connector for that tool.</summary>
 static class ConnectToolCommand
 {
     const string StandardInput = "-";

@@ -11,7 +11,7 @@ static class SyncDisplay
 {
     static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(0.5);
 
-    /// <returns>The connector's status after the sync, or as it is with <c>--no-wait</c>.</returns>
+    /// <returns>The connector's status after the sync, or its current status with <c>--no-wait</c>.</returns>
     public static async Task<JsonNode> FollowAsync(
         ParseResult parsed,
         IngestApi api,
@@ -46,7 +46,7 @@ static class SyncDisplay
         return connector;
     }
 
-    /// <summary>While a sync is pending, the error is that of an earlier one.</summary>
+    /// <summary>Ignores the connector's error while a sync is pending, because it is from an earlier sync.</summary>
     public static int ExitCodeOf(JsonNode connector) =>
         connector["error"] is null || (bool)connector["is_sync_pending"]! ? CommandLine.Done : CommandLine.Refused;
 
@@ -69,7 +69,7 @@ static class SyncDisplay
     static string Describe(JsonNode progress) =>
         $"{Listing.Text(progress, "phase")}, {(long)progress["done"]!:N0} of {(long)progress["total"]!:N0} {Listing.Text(progress, "unit")}";
 
-    /// <summary>One line for each tenth of a phase.</summary>
+    /// <summary>Waits for the sync and prints a line for every 10% of each phase.</summary>
     static Task<JsonNode> WaitWithLinesAsync(IngestApi api, string name, CancellationToken cancellationToken)
     {
         var last = ("", 0L);

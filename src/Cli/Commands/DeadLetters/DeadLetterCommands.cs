@@ -6,15 +6,15 @@ using Pipeline.Hosting;
 
 namespace Pipeline.Cli.Commands.DeadLetters;
 
-/// <summary><c>pipeline dlq</c>: what could not be stored.</summary>
+/// <summary><c>pipeline dlq</c>: manages dead letters, which are records that could not be processed.</summary>
 static class DeadLetterCommands
 {
     public const string Path = "api/v1/ops/dead-letters";
 
-    /// <summary>The most that one answer has.</summary>
+    /// <summary>The API's limit on dead letters per response.</summary>
     const int PageMax = 500;
 
-    /// <summary>As the API knows them; it also says what is wrong with a value.</summary>
+    /// <summary>Options that are passed on as query parameters. The API validates their values.</summary>
     static readonly Option<string>[] Filters =
     [
         Filter("consumer", "The consumer that failed to process the record, such as events-postgres"),
@@ -87,11 +87,10 @@ static class DeadLetterCommands
         return list;
     }
 
-    /// <summary>As <c>dlq show</c> takes it.</summary>
+    /// <summary>Returns a dead letter's position in the format that <c>dlq show</c> accepts.</summary>
     public static string PlaceOf(JsonNode? row) =>
         string.Join('/', ((string[])["consumer", "topic_id", "partition", "offset"]).Select(f => Listing.Text(row, f)));
 
-    /// <summary>Page by page.</summary>
     static async Task<List<JsonNode?>> ReadAsync(
         IngestApi api,
         List<KeyValuePair<string, string?>> filter,
@@ -180,7 +179,7 @@ static class DeadLetterCommands
         return show;
     }
 
-    /// <summary>As they are into a file or a pipe; a terminal would obey some of them.</summary>
+    /// <summary>Writes raw bytes to a file or pipe, but escapes control characters on a terminal.</summary>
     static async Task WriteAsync(byte[] value, CancellationToken stop)
     {
         if (Console.IsOutputRedirected)

@@ -6,13 +6,13 @@ using Pipeline.Cli.Api;
 
 namespace Pipeline.Cli.Commands.DeadLetters;
 
-/// <summary><c>pipeline dlq redrive</c> and <c>discard</c>: something happens to each dead letter of a filter.</summary>
+/// <summary><c>pipeline dlq redrive</c> and <c>discard</c>: act on all dead letters that match a filter.</summary>
 static class DeadLetterEffects
 {
-    /// <summary>The most that one call does.</summary>
+    /// <summary>The API's limit on dead letters per request.</summary>
     const int PartMax = 500;
 
-    /// <summary>Of a call that Ingest says to repeat, by default every 2 s.</summary>
+    /// <summary>The limit for each request. By default, the attempts are 2 seconds apart.</summary>
     const int TriesMax = 60;
 
     static readonly TimeSpan Soon = TimeSpan.FromSeconds(2);
@@ -123,7 +123,7 @@ static class DeadLetterEffects
         return Console.ReadLine()?.Trim() is "y" or "Y" or "yes";
     }
 
-    /// <summary>Part by part, each as it comes: there may be millions.</summary>
+    /// <summary>Processes the dead letters one page at a time, because there may be millions.</summary>
     static async Task<int> EachAsync(
         IngestApi api,
         string name,
@@ -140,7 +140,7 @@ static class DeadLetterEffects
         while (true)
         {
             var began = TimeProvider.System.GetTimestamp();
-            // No more at once than belong to a second.
+            // With --rate, a page has at most one second's worth of dead letters.
             var limit = Math.Min(left, Math.Min(rate ?? PartMax, PartMax));
             List<KeyValuePair<string, string?>> query = [.. filter, new("limit", $"{limit}")];
             if (cursor is not null)
@@ -152,7 +152,7 @@ static class DeadLetterEffects
             }
             catch when (cursor is not null)
             {
-                // What was done until then is told.
+                // Report the pages that were processed before the failure.
                 listing.End();
                 throw;
             }
@@ -170,9 +170,7 @@ static class DeadLetterEffects
         }
     }
 
-    /// <summary>
-    /// A server that is away for a moment, or a log that is full until more is stored, does not end a long redrive.
-    /// </summary>
+    /// <summary>Retries the request, so that a brief outage or back-pressure doesn't abort a long redrive.</summary>
     static async Task<JsonNode> PostAsync(
         IngestApi api,
         string path,
@@ -190,7 +188,7 @@ static class DeadLetterEffects
             {
                 await Task.Delay(e.RetryAfter.Value, stop);
             }
-            // What began goes on; a dead letter that is redriven twice stores nothing twice.
+            // After the first page, retry connection errors too. Redriving a dead letter twice stores no duplicate.
             catch (HttpRequestException) when (query.Exists(p => p.Key == "cursor") && tries < TriesMax)
             {
                 await Task.Delay(Soon, stop);

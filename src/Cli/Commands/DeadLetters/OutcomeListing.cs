@@ -3,8 +3,8 @@ using System.Text.Json.Nodes;
 namespace Pipeline.Cli.Commands.DeadLetters;
 
 /// <summary>
-/// What became of each dead letter, a line each as it comes, and the sums at the end. As JSON they are one list, which
-/// is written at the end.
+/// Prints a line with each dead letter's outcome as it arrives, and the totals at the end. JSON output is buffered and
+/// printed at the end as one array.
 /// </summary>
 sealed class OutcomeListing(bool isJson)
 {
@@ -31,7 +31,7 @@ sealed class OutcomeListing(bool isJson)
         }
     }
 
-    /// <returns>Whether none was refused.</returns>
+    /// <returns>True if no dead letter was rejected.</returns>
     public bool End()
     {
         if (isJson)

@@ -86,7 +86,7 @@ static class ImportCommand
             && LabelStudioFlatExport.ProjectInFileName(Path.GetFileName(path)) is { } project
         )
             query.Add(new(ProjectParameter, project));
-        // A script that runs on a terminal and captures the output must not wait for an answer.
+        // Don't prompt if a script runs on a terminal but captures the output.
         var asks =
             !(Console.IsInputRedirected || Console.IsOutputRedirected || path == StandardInput)
             && !(parsed.GetValue(Yes) || parsed.GetValue(Listing.Json))
@@ -95,7 +95,7 @@ static class ImportCommand
         {
             await using var opened =
                 path == StandardInput ? Console.OpenStandardInput() : System.IO.File.OpenRead(path);
-            // The preview reads the file a first time, so a pipe such as <(zcat a.gz) has to be buffered.
+            // With a preview, the file is read twice, so a pipe such as <(zcat a.gz) has to be buffered.
             await using var file =
                 asks && !opened.CanSeek ? new FileBufferingReadStream(opened, MemoryBytesMax) : opened;
             if (file != opened)

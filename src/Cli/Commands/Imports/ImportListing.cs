@@ -120,7 +120,7 @@ static class ImportListing
 
     static Grid Totals(JsonArray totals)
     {
-        // The new part is shown only if it differs from the whole.
+        // Show the "new" columns only if they differ from the totals.
         var hasKnown = totals.Any(t => t!["new"] is { } part && (int)part["events"]! != (int)t["events"]!);
         (string Head, string Field)[] numbers =
         [

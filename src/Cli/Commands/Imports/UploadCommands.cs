@@ -158,7 +158,7 @@ static class UploadCommands
             ["user_id"] = parsed.GetValue(User),
         };
 
-    /// <returns>Null to go ahead, or the exit code.</returns>
+    /// <returns>Null if the user confirmed; otherwise, the exit code.</returns>
     static int? Confirm(ParseResult parsed, string question)
     {
         if (parsed.GetValue(Yes))

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 
 namespace Pipeline.Cli.Commands.Replays;
 
-/// <summary>A replay's comparison as a page that needs nothing else.</summary>
+/// <summary>Formats the comparison of a replay with the live revision, as text or a standalone HTML page.</summary>
 static class DiffPage
 {
     const string Head = """
@@ -42,8 +42,8 @@ static class DiffPage
     }
 
     /// <summary>
-    /// The API's metrics by tenant and by person. Stored sums are shown only where no metric can be computed (a partial
-    /// replay) or none changes over all time.
+    /// Returns the changed metrics by tenant and by person. Falls back to the stored sums if the metrics can't be
+    /// computed (in a partial replay) or if no all-time value has changed.
     /// </summary>
     public static IEnumerable<(List<JsonNode?> Rows, string[] Fields)> Tables(JsonNode diff)
     {

@@ -4,14 +4,15 @@ using Pipeline.Cli.Api;
 
 namespace Pipeline.Cli.Commands.Replays;
 
-/// <summary><c>pipeline replay</c>: the events topics stored once more, compared, and put in the place of what is live.</summary>
+/// <summary><c>pipeline replay</c>: reprocesses events into a revision that can be compared and promoted.</summary>
 static class ReplayCommands
 {
     public const string Path = "api/v1/ops/replays";
 
+    /// <summary>A replay counts as caught up after this many consecutive polls that estimate 0 seconds left.</summary>
     const int LooksNear = 5;
 
-    /// <summary>For so long a start waits for a processor that says whether it can be made.</summary>
+    /// <summary>How long <c>replay start</c> waits for a processor to accept or reject the replay.</summary>
     static readonly TimeSpan TakenUpWithin = TimeSpan.FromSeconds(10),
         Look = TimeSpan.FromSeconds(1),
         Patience = TimeSpan.FromMinutes(1);
@@ -104,7 +105,7 @@ static class ReplayCommands
                     );
                     if (parsed.GetValue(Topic) is { Length: > 0 } && replay["topics"] is null)
                     {
-                        // An older Ingest passes over what it does not know, and began to replay everything.
+                        // An older Ingest ignores the unknown parameter and has started to replay all topics.
                         await api.DeleteAsync($"{Path}/{Uri.EscapeDataString((string)replay["name"]!)}", stop);
                         throw new RefusedException("this Ingest is too old to support --topic. Upgrade it first");
                     }
@@ -119,8 +120,8 @@ static class ReplayCommands
     }
 
     /// <summary>
-    /// Until it is known whether it can be made, or with <paramref name="isWhole"/> until it has caught up. Tells how far it
-    /// is, on a terminal alone.
+    /// Polls until the replay has started or, with <paramref name="isWhole"/>, until it has caught up. Prints progress
+    /// only on a terminal.
     /// </summary>
     public static async Task<JsonNode> BegunAsync(IngestApi api, string name, bool isWhole, CancellationToken stop)
     {
@@ -141,7 +142,7 @@ static class ReplayCommands
                 throw new RefusedException($"replay {name} is stalled: {error}");
             if ((string?)replay["state"] == "live")
                 return replay;
-            // Where events keep coming, it is behind live by the batch that is under way.
+            // While events keep arriving, the replay stays one in-flight batch behind the live revision.
             near = (string?)replay["state"] == "running" && (double?)replay["left_s"] is 0 ? near + 1 : 0;
             if ((string?)replay["state"] == "running" && (!isWhole || (long)replay["left"]! == 0 || near >= LooksNear))
                 return replay;

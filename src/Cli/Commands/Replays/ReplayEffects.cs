@@ -4,7 +4,9 @@ using Pipeline.Cli.Api;
 
 namespace Pipeline.Cli.Commands.Replays;
 
-/// <summary><c>pipeline replay promote</c>, <c>rollback</c> and <c>discard</c>: what readers see, and what goes.</summary>
+/// <summary>
+/// <c>pipeline replay promote</c>, <c>rollback</c> and <c>discard</c>: change the live revision or delete a replay.
+/// </summary>
 static class ReplayEffects
 {
     const string Path = ReplayCommands.Path;
@@ -94,7 +96,7 @@ static class ReplayEffects
             }
             catch (RefusedException e) when (isWaiting && e.RetryAfter is not null)
             {
-                // What goes on is behind by another number each time.
+                // The message includes the replay's lag, so a repeated message indicates a stall. Report it once.
                 if (e.Message == last && last != said)
                     Console.Error.WriteLine(
                         $"pipeline: the promotion of {name} is still waiting: {Shown.Line(said = last)}"
@@ -105,7 +107,9 @@ static class ReplayEffects
             }
     }
 
-    /// <summary>Waits until the points follow, or none will. What they wait for is said once.</summary>
+    /// <summary>
+    /// Waits while the rewrite of the InfluxDB points is pending, and prints its error when it changes.
+    /// </summary>
     static async Task<JsonNode> FollowedAsync(IngestApi api, JsonNode live, CancellationToken stop)
     {
         var said = "";
@@ -151,7 +155,7 @@ static class ReplayEffects
     static async Task<JsonNode?> FindAsync(IngestApi api, string name, CancellationToken stop) =>
         (await api.GetAsync(Path, [], stop))["replays"]!.AsArray().FirstOrDefault(r => (string?)r!["name"] == name);
 
-    /// <summary>Asks on a terminal. In a script the command itself is the word.</summary>
+    /// <summary>Asks for confirmation on a terminal. Scripts with redirected input proceed without a prompt.</summary>
     static bool IsMeant(ParseResult parsed, string effect)
     {
         if (parsed.GetValue(Yes) || Console.IsInputRedirected)

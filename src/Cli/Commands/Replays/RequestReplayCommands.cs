@@ -5,14 +5,14 @@ using Pipeline.Cli.Api;
 
 namespace Pipeline.Cli.Commands.Replays;
 
-/// <summary><c>pipeline replay requests</c>: what analyses answer now, beside what they answered.</summary>
+/// <summary><c>pipeline replay requests</c>: runs past analysis jobs again and compares the results.</summary>
 static class RequestReplayCommands
 {
     const string Path = "api/v1/ops/request-replays";
 
     static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
 
-    /// <summary>A process takes it up within seconds; whether it is refused is known then.</summary>
+    /// <summary>How long to wait for a processor to accept or reject the replay. That usually takes seconds.</summary>
     static readonly TimeSpan TakenUpWithin = TimeSpan.FromSeconds(15);
 
     static readonly Argument<string> Name = new("NAME")
@@ -69,7 +69,9 @@ static class RequestReplayCommands
         return start;
     }
 
-    /// <summary>Until it is known whether it can be made, or with <paramref name="isWhole"/> until it is done.</summary>
+    /// <summary>
+    /// Polls until the replay has started or, with <paramref name="isWhole"/>, until it has finished.
+    /// </summary>
     static async Task<JsonNode> BegunAsync(IngestApi api, string name, bool isWhole, CancellationToken stop)
     {
         var (began, told) = (TimeProvider.System.GetTimestamp(), "");
@@ -165,7 +167,7 @@ static class RequestReplayCommands
     static void Write(ParseResult parsed, JsonNode diff)
     {
         Console.WriteLine(Shown.Line(Summary(diff)));
-        // A list shows the place where two results differ; of one request, all of both.
+        // The list shows only the value that differs. With --request, it shows both results in full.
         var rows = diff["requests"]!.AsArray().Select(r => r!.DeepClone()).ToList();
         if (parsed.GetValue(Request) is not null)
             foreach (var answer in rows.SelectMany(r => (JsonNode[])[r["before"]!, r["now"]!]))

@@ -4,8 +4,8 @@ using Pipeline.Contracts;
 
 namespace Pipeline.Cli.Demo.Shared;
 
-/// <summary>What PostgreSQL says about one consumer of one topic, all of it from one snapshot.</summary>
-/// <param name="Difference">Σ |difference| over the partitions, so that two errors cannot cancel.</param>
+/// <summary>The offsets and outcome counts of one consumer and topic, from a single PostgreSQL snapshot.</summary>
+/// <param name="Difference">The sum of the partitions' absolute differences, so that errors can't cancel out.</param>
 sealed record Balance(
     long Advanced,
     long Outcomes,
@@ -16,11 +16,11 @@ sealed record Balance(
     List<(string Outcome, long N)> ByOutcome
 )
 {
-    /// <summary>Before the processors have made the tables.</summary>
+    /// <summary>The result if the processors haven't created the tables yet.</summary>
     public static Balance Nothing { get; } = new(0, 0, 0, 0, 0, [], []);
 
-    /// <summary>What became of the events: "5948 stored, 85 duplicates".</summary>
-    /// <param name="since">Without what was so before.</param>
+    /// <summary>Formats the outcome counts, for example "5948 stored, 85 duplicates".</summary>
+    /// <param name="since">An earlier snapshot whose counts are subtracted.</param>
     public string InWords(Balance? since = null) =>
         string.Join(
             ", ",
@@ -39,7 +39,9 @@ sealed record Balance(
     public long Of(string outcome) => ByOutcome.Where(row => row.Outcome == outcome).Sum(row => row.N);
 }
 
-/// <summary>Reads offsets, outcomes, ledger and rows in one REPEATABLE READ transaction.</summary>
+/// <summary>
+/// Reads the counts for the conservation check, which verifies that every consumed offset has exactly one outcome.
+/// </summary>
 sealed class Books(
     string connectionString,
     string topic = Topics.EfficiencyEvents,
@@ -83,8 +85,7 @@ sealed class Books(
             """;
         await foreach (var row in Query(connection, conservation, stop, Consumer, Topic))
         {
-            // A topic made anew has a closed row too; the open one, which comes last, speaks of the log that Kafka
-            // holds.
+            // A recreated topic also has a closed row. The open row sorts last, so its offset is the one that is kept.
             next[row.GetInt32(0)] = row.GetInt64(2);
             advanced += row.GetInt64(2) - row.GetInt64(1);
             outcomes += row.GetInt64(3);
@@ -103,7 +104,7 @@ sealed class Books(
         return new Balance(advanced, outcomes, difference, ledger, rows, next, byOutcome);
     }
 
-    /// <summary>How many dead letters there are of each reason, the most frequent first.</summary>
+    /// <summary>Counts the dead letters by reason, most frequent first.</summary>
     public async Task<List<(string Reason, long N)>> DeadLetters(CancellationToken stop)
     {
         await using var connection = await source.OpenConnectionAsync(stop);
@@ -116,14 +117,14 @@ sealed class Books(
         return reasons;
     }
 
-    /// <summary>Labels are stored events that have no point in InfluxDB.</summary>
+    /// <summary>Counts the labels, which are stored events that have no point in InfluxDB.</summary>
     public async Task<long> CountLabels(CancellationToken cancellationToken)
     {
         await using var connection = await source.OpenConnectionAsync(cancellationToken);
         return await Count(connection, "SELECT count(*) FROM pipeline.labels", cancellationToken);
     }
 
-    /// <summary>The offsets and days that the task metrics don't include yet.</summary>
+    /// <summary>Counts the offsets and days that the task metrics don't include yet.</summary>
     public async Task<long> CountTaskBacklog(CancellationToken cancellationToken)
     {
         await using var connection = await source.OpenConnectionAsync(cancellationToken);

@@ -7,19 +7,19 @@ using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Cli.Demo.Shared;
 
-/// <summary>Adds a choice and boxes to each task that the demo's team submits.</summary>
+/// <summary>Adds a classification and bounding boxes to each task that the demo's team submits.</summary>
 sealed class DemoLabels(int seed)
 {
-    /// <summary>The team's fastest annotator, who needs help.</summary>
+    /// <summary>The team's fastest annotator, who is given a high error rate.</summary>
     const int HastyUser = 0;
 
     const int OverlapEvery = 3,
         GoldEvery = 2 * OverlapEvery;
 
-    /// <summary>People share a project's tasks for this long after they last submitted one.</summary>
+    /// <summary>How long a user counts as a project's member after last submitting a task in it.</summary>
     const long MemberForMs = 10 * TimeSpan.MillisecondsPerDay;
 
-    /// <summary>A system user, so that the team gets no further member.</summary>
+    /// <summary>A system user, so that the author of the gold labels doesn't appear as a team member.</summary>
     const string GoldAuthor = "sim:nobody";
 
     /// <summary>In each list, the first two classes are the most frequent ones, and are easily confused.</summary>

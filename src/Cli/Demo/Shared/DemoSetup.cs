@@ -6,15 +6,18 @@ using Pipeline.Contracts;
 
 namespace Pipeline.Cli.Demo.Shared;
 
-/// <summary>The team that <c>pipeline demo</c> and <c>./dev demo</c> show: its events, names and plans.</summary>
+/// <summary>Creates the events, names and plans for <c>pipeline demo</c> and <c>./dev demo</c>.</summary>
 static class DemoSetup
 {
     const string Prefix = "sim-";
 
-    /// <summary>A project has five weeks of history, and its deadline is as far ahead.</summary>
+    /// <summary>A project has five weeks of history, and its deadline is five weeks away.</summary>
     const int DaysLeft = 35;
 
-    /// <summary>No project finishes this many times its work so far by the deadline.</summary>
+    /// <summary>
+    /// The upper bound of the search for a plan's total, as a multiple of the finished tasks. No project reaches it by
+    /// the deadline.
+    /// </summary>
     const int TotalPerDoneMax = 10;
 
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5),
@@ -58,7 +61,7 @@ static class DemoSetup
         throw new FailureException($"the broker acknowledged only {tally.Accepted} of {tally.Made} events");
     }
 
-    /// <summary>Adds what a team lead would add. Call it after the events are stored.</summary>
+    /// <summary>Adds display names and project plans. Call it after the events are stored.</summary>
     public static async Task AddNamesAndPlansAsync(Uri ingest, Books books, CancellationToken cancellationToken)
     {
         // The processors count tasks some time after they store the events.
@@ -82,7 +85,8 @@ static class DemoSetup
         var due = DateOnly.FromDateTime(TimeProvider.System.GetUtcNow().UtcDateTime).AddDays(DaysLeft);
         foreach (var ((id, done), chance) in projects.Zip(Chances))
         {
-            // Finds the largest total with this chance. Moving the deadline by a day could skip a whole status.
+            // Binary search for the largest total with this on-time chance. Varying the deadline would be too coarse,
+            // because one day can skip a whole status.
             var (total, tooMany) = (done + 1, done * TotalPerDoneMax);
             while (tooMany - total > 1)
             {

@@ -5,9 +5,7 @@ using Pipeline.Cli.Demo.Simulation;
 
 namespace Pipeline.Cli.Demo.Shared;
 
-/// <summary>
-/// The end of a demo: who of the simulated people did how much, and whether all is stored.
-/// </summary>
+/// <summary>Prints each simulated person's totals, and checks that no event is missing.</summary>
 static class DemoSummary
 {
     static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)

@@ -7,8 +7,8 @@ using Pipeline.Hosting.Kafka;
 namespace Pipeline.Cli.Demo.Shared;
 
 /// <summary>
-/// Publishes the events with the headers that Ingest would have written when they arrived: so the past has receipts of
-/// its own, and what is late, or comes from a wrong clock, is seen as that.
+/// Produces simulated events directly to Kafka, with the headers that Ingest would have written on arrival. Past events
+/// thus keep their simulated receipt times, so late arrivals and clock skew are detected correctly.
 /// </summary>
 static class EventsByTopic
 {
@@ -48,7 +48,7 @@ static class EventsByTopic
             sent++;
         }
         producer.Flush(stop);
-        // Flush returns when the last report was taken from the queue, which is a moment before it was heard.
+        // Flush can return after the last delivery report is dequeued but before its handler has run.
         for (
             var waited = TimeSpan.Zero;
             tally.Accepted + tally.Refused < sent && waited < ReportsWithin;

@@ -1,7 +1,7 @@
 namespace Pipeline.Cli.Demo.Shared;
 
-/// <summary>The command line is wrong; the usage is shown.</summary>
+/// <summary>Thrown if the command line is invalid. The usage text is printed.</summary>
 sealed class UsageException(string message) : Exception(message);
 
-/// <summary>The work could not be done; the message says why, and nothing else is shown.</summary>
+/// <summary>Thrown for an expected failure. Only the message is printed, without a stack trace.</summary>
 sealed class FailureException(string message) : Exception(message);

@@ -27,8 +27,7 @@ sealed partial class InProcessBroker : IDisposable
         _cluster = rd_kafka_mock_cluster_new(client, brokers: 1);
         if (_cluster == 0)
             throw new FailureException("librdkafka could not open the embedded broker's sockets");
-        // Admin requests, such as the one for a topic's id, go to the controller, and a mock cluster has none by
-        // itself.
+        // Admin requests, such as a topic id lookup, go to the controller. A mock cluster has none by default.
         rd_kafka_mock_set_controller_id(_cluster, FirstBroker);
         foreach (var (name, partitions) in topics)
             if (CreateTopic(name, partitions) is not 0 and var code)

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Pipeline.Cli.Demo.Shared;
 
 /// <summary>
-/// An open loop: the n-th event is due at n / speed, whatever became of those before it. Without a speed everything is
-/// due at once.
+/// An open-loop rate limiter. Event n is due after n / rate seconds, however long earlier events took. Without a rate,
+/// it never waits.
 /// </summary>
 sealed class Pace(double? eventsPerSecond)
 {
@@ -14,7 +14,7 @@ sealed class Pace(double? eventsPerSecond)
 
     public TimeSpan Elapsed => Stopwatch.GetElapsedTime(_started);
 
-    /// <param name="events">How many came before.</param>
+    /// <param name="events">The number of events sent so far.</param>
     public Task Due(long events, CancellationToken stop) =>
         eventsPerSecond is { } speed
         && TimeSpan.FromSeconds(events / speed) - Elapsed is { TotalMilliseconds: >= 1 } early

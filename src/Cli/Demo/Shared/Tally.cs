@@ -3,7 +3,9 @@ using Pipeline.Contracts.Events;
 
 namespace Pipeline.Cli.Demo.Shared;
 
-/// <summary>What became of the events, by type. Answers come on several threads.</summary>
+/// <summary>
+/// Counts generated, accepted and rejected events by type. Outcomes can be recorded from several threads.
+/// </summary>
 sealed class Tally
 {
     static readonly EventType[] Types = [.. Enum.GetValues<EventType>().Where(type => type != EventType.None)];
@@ -24,13 +26,13 @@ sealed class Tally
 
     public long Refused => _refused.Sum();
 
-    /// <summary>Somebody of whom there are events.</summary>
+    /// <summary>The number of a user who has at least one event.</summary>
     public int AnyUser => _users.Min();
 
     /// <summary>Only the demo sends labels.</summary>
     IEnumerable<EventType> PrintedTypes => Types.Where(type => type != EventType.Label || _made[(int)type] > 0);
 
-    /// <summary>Passes the events on and counts them as made.</summary>
+    /// <summary>Counts the events as generated while they are enumerated.</summary>
     public IEnumerable<SimulatedEvent> Count(IEnumerable<SimulatedEvent> events)
     {
         foreach (var e in events)
@@ -53,7 +55,7 @@ sealed class Tally
             _reasons[reason] = _reasons.GetValueOrDefault(reason) + 1;
     }
 
-    /// <summary>How many of each type there were, and how they came.</summary>
+    /// <summary>Prints the number of events by type, and how many are duplicates, late or skewed.</summary>
     public void PrintMade()
     {
         foreach (var type in PrintedTypes)

@@ -6,9 +6,8 @@ using Pipeline.Ingest.Backlog;
 namespace Pipeline.Cli.Demo.Shared;
 
 /// <summary>
-/// Keeps a producer to the topic from outrunning events-postgres where the log is bounded by size, by the rules of
-/// Ingest. How far it is
-/// stored says the group's offset in Kafka, which is committed after PostgreSQL's and never ahead of it.
+/// Applies Ingest's back-pressure rules to a producer, so that it doesn't outrun events-postgres on a topic with a size
+/// limit. Progress is read from the group's offsets in Kafka, which are never ahead of those in PostgreSQL.
 /// </summary>
 sealed class TopicPace : IDisposable
 {
@@ -33,9 +32,7 @@ sealed class TopicPace : IDisposable
         _topic = topic;
     }
 
-    /// <summary>
-    /// Whether there is anything to keep to. Without a bound no event waits and no report need come here.
-    /// </summary>
+    /// <summary>Whether the topic has a size limit. If not, the producer can bypass the throttle.</summary>
     public bool IsBounded => _room is not null;
 
     public static async Task<TopicPace> OpenAsync(string servers, string topic)
@@ -53,9 +50,9 @@ sealed class TopicPace : IDisposable
         return pace;
     }
 
-    /// <summary>Waits until the log has room for a record.</summary>
-    /// <param name="valueBytes">Of its value and its headers' values.</param>
-    /// <exception cref="FailureException">Nothing is stored any more.</exception>
+    /// <summary>Waits until the record's partition has capacity for it.</summary>
+    /// <param name="valueBytes">The total size of the record's value and header values.</param>
+    /// <exception cref="FailureException">The topic is full and the consumer has stalled.</exception>
     public async ValueTask<RoomTicket> TakeAsync(byte[] key, int valueBytes, CancellationToken stop)
     {
         if (_room is not { } room)

@@ -1,6 +1,6 @@
 namespace Pipeline.Cli.Demo.Shared;
 
-/// <summary>Some of what the API says of a user; times in seconds.</summary>
+/// <summary>A subset of a user's statistics from the API. Times are in seconds.</summary>
 sealed record PersonsWork(
     string UserId,
     bool Known,
@@ -11,10 +11,12 @@ sealed record PersonsWork(
     double IdleTimeS
 );
 
-/// <summary>A table of few lines and at most 80 columns. Its last line is that of all together.</summary>
+/// <summary>Formats people's statistics as a short table with a totals row, at most 80 characters wide.</summary>
 static class WeekTable
 {
-    /// <summary>Others share a line.</summary>
+    /// <summary>
+    /// The maximum number of rows for people. In a larger team, the last row combines the remaining people.
+    /// </summary>
     public const int PeopleMax = 7;
 
     const double SecondsPerHour = 3600;
@@ -37,7 +39,7 @@ static class WeekTable
         yield return Line("total", Sum(people));
     }
 
-    /// <summary>Rates are made of the sums, and not of rates.</summary>
+    /// <summary>Adds up the totals, so that combined rates are computed from sums instead of being averaged.</summary>
     static PersonsWork Sum(IEnumerable<PersonsWork> people) =>
         people.Aggregate(
             (a, b) =>

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Pipeline.Cli.Demo.Simulation;
 
-/// <summary>One user: habits that stay, and what grows or waits from day to day.</summary>
+/// <summary>A simulated user, with fixed traits and the state that carries over from day to day.</summary>
 sealed class Annotator
 {
     const int RookieDays = 12;
@@ -19,21 +19,21 @@ sealed class Annotator
 
     public byte[] Id { get; }
 
-    /// <summary>One to three; the first takes most of the time.</summary>
+    /// <summary>The user's one to three projects. Most of the work is in the first.</summary>
     public Project[] Projects { get; }
 
     public Habits Habits { get; private init; } = null!;
 
-    /// <summary>0.5 to 1: how good this user gets.</summary>
+    /// <summary>The user's maximum proficiency, from 0.5 to 1.</summary>
     public double Talent { get; private init; }
 
-    /// <summary>Reviewers look at the tasks of others as well.</summary>
+    /// <summary>Whether the user regularly reviews other users' tasks.</summary>
     public bool IsReviewer { get; private init; }
 
-    /// <summary>0.5 to 1.2: how well the browser and the machine below it do.</summary>
+    /// <summary>The relative speed of the user's browser and computer, from 0.5 to 1.2.</summary>
     public double Machine { get; private init; }
 
-    /// <summary>How much the clock is ahead, ms.</summary>
+    /// <summary>How far the user's clock is ahead. Negative if it is behind.</summary>
     public long SkewMs { get; private init; }
 
     /// <summary>How many days this user has worked with the tools.</summary>
@@ -45,7 +45,7 @@ sealed class Annotator
 
     public int Sessions { get; set; }
 
-    /// <summary>What was left undone the day before.</summary>
+    /// <summary>The unfinished task, which can carry over to the next day.</summary>
     public WorkItem? Open { get; set; }
 
     /// <summary>The project of each task that was created for this user and has not been started.</summary>
@@ -55,14 +55,15 @@ sealed class Annotator
     public Queue<WorkItem> Returned { get; } = new();
 
     /// <summary>
-    /// 0.25 to 1: an exponential learning curve, most of which a newcomer has behind after two weeks.
+    /// The current skill, from 0.25 to 1. It follows an exponential learning curve, with most of the gain in the first
+    /// two weeks.
     /// </summary>
     public double Proficiency => Talent * (1 - (0.5 * Math.Exp(-(double)DaysWorked / RookieDays)));
 
     public static Annotator Draw(SimulationOptions options, int number, Project[] projects)
     {
         var chance = Chance.Of(options.Seed, Purpose.Annotator, number);
-        // Every project gets its people, whatever the chances: the first is dealt out, others are drawn.
+        // Assign the first project round-robin, so that every project has members. The others are random.
         var own = new List<Project> { projects[number % projects.Length] };
         for (var more = chance.Below(3); more > 0; more--)
             if (chance.Pick(projects) is var another && !own.Contains(another))
@@ -79,14 +80,13 @@ sealed class Annotator
         };
     }
 
-    /// <summary>
-    /// Whether number <paramref name="number"/> is among those to whom a share of all falls, as evenly as it goes.
-    /// </summary>
+    /// <summary>Selects a fraction of the users, spread as evenly as possible over their numbers.</summary>
     static bool IsDealt(double share, int number) =>
         Math.Floor((number + 1) * share + 1e-9) > Math.Floor(number * share + 1e-9);
 
     /// <summary>
-    /// Half a minute to six hours ahead, or six minutes to six hours behind: more than the contract tolerates.
+    /// Returns a clock skew beyond the event contract's tolerance: 30 seconds to 6 hours ahead, or 6 minutes to 6 hours
+    /// behind.
     /// </summary>
     static long Skew(ref Chance chance)
     {
@@ -96,10 +96,10 @@ sealed class Annotator
 }
 
 /// <summary>
-/// When somebody works, in local time. Drawn apart from everything else: <see cref="Schedule"/> asks for it without the
-/// rest.
+/// A user's working hours, in local time. They have their own random stream, so that <see cref="Schedule"/> can
+/// generate them without creating the user.
 /// </summary>
-/// <param name="ZoneMinutes">East of UTC.</param>
+/// <param name="ZoneMinutes">The UTC offset, which is positive east of Greenwich.</param>
 /// <param name="FocusMinutes">The mean time between two short breaks.</param>
 sealed record Habits(
     int ZoneMinutes,
@@ -121,7 +121,7 @@ sealed record Habits(
         DayOfWeek.Friday,
     ];
 
-    /// <summary>Teams on four continents, one of them off the whole hour.</summary>
+    /// <summary>UTC offsets in minutes. They span several continents and include a half-hour offset.</summary>
     static readonly int[] Zones = [60, 60, 120, 330, 330, 420, 540, -300, -180, -480, 0];
 
     public static Habits Draw(SimulationOptions options, int user)
@@ -132,7 +132,7 @@ sealed record Habits(
         var hours = partTime ? chance.Between(3, 5) : chance.Between(6.5, 8.5);
         DayOfWeek? off = partTime || chance.Is(0.1) ? chance.Pick(WorkDays) : null,
             alsoOff = partTime && chance.Is(0.4) ? chance.Pick(WorkDays) : null;
-        // In a long run some come later, some leave earlier.
+        // In a long simulation, some users join late or leave early.
         int first = 0,
             last = int.MaxValue;
         if (days > 30 && chance.Is(0.2))

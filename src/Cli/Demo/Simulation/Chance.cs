@@ -1,8 +1,8 @@
 namespace Pipeline.Cli.Demo.Simulation;
 
 /// <summary>
-/// What a stream of random numbers is for. A purpose of its own keeps one from moving another: the rate does not change
-/// who works when.
+/// Identifies an independent stream of random numbers. Separate streams keep the parts of the simulation from affecting
+/// each other. For example, the event rate doesn't change the schedules.
 /// </summary>
 enum Purpose
 {
@@ -17,9 +17,8 @@ enum Purpose
 }
 
 /// <summary>
-/// xoshiro256** (Blackman and Vigna, 2018), seeded by splitmix64. It is not <see cref="Random"/>, whose numbers are
-/// promised for no other version of .NET, and it needs no memory of its own: there is a fresh one for every user and
-/// day.
+/// The xoshiro256** generator (Blackman and Vigna, 2018), seeded by splitmix64. Unlike <see cref="Random"/>, its
+/// sequence is the same in every .NET version. It doesn't allocate, because one is created per user and day.
 /// </summary>
 struct Chance
 {
@@ -61,7 +60,7 @@ struct Chance
         return result;
     }
 
-    /// <summary>Uniform in [0, 1).</summary>
+    /// <summary>Returns a uniformly distributed value in [0, 1).</summary>
     public double Share() => (Next() >> 11) * (1.0 / (1UL << 53));
 
     public bool Is(double probability) => Share() < probability;
@@ -72,7 +71,7 @@ struct Chance
 
     public double Exponential(double mean) => -mean * Math.Log(1 - Share());
 
-    /// <summary>About normal, within ±3.46: the sum of four uniform numbers, all of them from one draw.</summary>
+    /// <summary>Returns an approximately standard normal value within ±3.46, by summing four 16-bit values.</summary>
     public double Normal()
     {
         var bits = Next();
@@ -82,7 +81,7 @@ struct Chance
 
     public double LogNormal(double median, double sigma) => median * Math.Exp(sigma * Normal());
 
-    /// <summary>1, 2, 3 …, on average this many.</summary>
+    /// <summary>Returns a geometrically distributed count of at least 1, with the given mean.</summary>
     public int Geometric(double mean)
     {
         var count = 1;

@@ -3,15 +3,15 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Cli.Demo.Simulation;
 
 /// <summary>
-/// The events of all users on one day, in the order in which they arrive. It is the only memory that grows with the
-/// run, by users and rate and not by days.
+/// Buffers one day of events from all users and returns them in arrival order. Its memory use grows with the number of
+/// users and the rate, but not with the number of days.
 /// </summary>
 sealed class DayLog(SimulationOptions options)
 {
-    /// <summary>Later than this after it happened, an event counts as late.</summary>
+    /// <summary>An event counts as late if it arrives more than this long after it occurred.</summary>
     public const long LateAfterMs = 5 * 60_000;
 
-    /// <summary>How long a tracker collects before it sends, and how long the way is.</summary>
+    /// <summary>The tracker's batching interval, and the network delay.</summary>
     const long CollectedMs = 5000,
         WayMs = SimulatedEvent.WayMs;
 
@@ -39,11 +39,13 @@ sealed class DayLog(SimulationOptions options)
         Text.Cut(0);
     }
 
-    /// <summary>What is added from now on is this user's. How it comes in does not change what happens.</summary>
+    /// <summary>
+    /// Sets the user for the following events. Delivery has its own random stream, so it doesn't affect the work.
+    /// </summary>
     public void Begin(Annotator user, int day) =>
         (_user, _chance) = (user, Chance.Of(options.Seed, Purpose.Delivery, user.Number, day));
 
-    /// <summary>Takes what was written behind <paramref name="start"/> as one event.</summary>
+    /// <summary>Adds the bytes written since <paramref name="start"/> as one event.</summary>
     public void Add(int start, EventType type, long occurredAtMs)
     {
         var arrivedAt = Arrival(occurredAtMs);
@@ -74,11 +76,11 @@ sealed class DayLog(SimulationOptions options)
         {
             var late =
                 occurredAtMs + LateAfterMs + 1000 + (long)Math.Min(_chance.LogNormal(15 * 60_000, 1), 6 * 3_600_000);
-            // What has not arrived at the end is not late yet.
+            // Delay the event only if it still arrives before the simulation ends.
             if (late < options.UntilMs)
                 return late;
         }
-        // A user's events of five seconds come in one piece; those of another at another moment.
+        // A user's events arrive in five-second batches, which are staggered between users.
         var phase = _user.Number * 1733 % CollectedMs;
         return Math.Min(options.UntilMs, ((((occurredAtMs + phase) / CollectedMs) + 1) * CollectedMs) - phase + WayMs);
     }
@@ -102,8 +104,8 @@ sealed class DayLog(SimulationOptions options)
     }
 
     /// <summary>
-    /// Numbers that hold the time and, below it, the place: a repeat comes behind its first, and the order is the same
-    /// in every run.
+    /// Sorts keys that hold the arrival time in the high bits and the index in the low bits. The order is therefore
+    /// deterministic, and a duplicate always follows its original.
     /// </summary>
     void Sort()
     {

@@ -4,13 +4,12 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Cli.Demo.Simulation;
 
 /// <summary>
-/// A user at work: the clock that goes on with every event, through breaks and new sessions to the end of the day, and
-/// what every event of the moment has in common. When the day is over, events that are still written are dropped, so
-/// that whoever writes them need not ask each time.
+/// Tracks a user's workday: the simulated clock, breaks, sessions, and the fields that the current events share. Events
+/// that are written after the day ends are dropped, so callers don't have to check before each one.
 /// </summary>
 sealed class Desk(SimulationOptions options, DayLog log)
 {
-    /// <summary>The mean of what the events' own durations come to where nothing presses.</summary>
+    /// <summary>The mean duration of an event before it is scaled down for a high event rate.</summary>
     const double UsualDurationMs = 4000;
 
     /// <summary>A longer break ends the session.</summary>
@@ -39,33 +38,33 @@ sealed class Desk(SimulationOptions options, DayLog log)
     double _gapMs,
         _hurry;
 
-    /// <summary>Not read-only: it is a struct that changes as it is drawn from.</summary>
+    /// <summary>A mutable struct, so this field must not be <c>readonly</c>.</summary>
     public Chance Chance;
 
     public Annotator User { get; private set; } = null!;
 
     public bool IsOver { get; private set; }
 
-    /// <summary>0 at the beginning of the run, 1 at its end: what changes for everybody.</summary>
+    /// <summary>The elapsed fraction of the simulation, from 0 to 1. It drives trends that affect all users.</summary>
     public double Progress { get; private set; }
 
-    /// <summary>Some days the servers are not well.</summary>
+    /// <summary>Whether the simulated servers are slow and unreliable today.</summary>
     public bool IsBadDay { get; private set; }
 
     public long NowMs => _now;
 
-    /// <summary>A newcomer's durations are up to twice those of the best.</summary>
+    /// <summary>The factor for this user's durations. A newcomer takes up to twice as long as an expert.</summary>
     public double Slowness => 1.9 - User.Proficiency;
 
     /// <summary>About how many tasks a user finishes in a week at this rate.</summary>
     public int TasksPerWeek => (int)Math.Clamp(options.Rate / 2, 1, 1000);
 
-    /// <summary>Every minute as in the tracker, or less often so that about one event in ten is a heartbeat.</summary>
+    /// <summary>One minute as in the tracker, or longer so that about one event in ten is a heartbeat.</summary>
     double HeartbeatIntervalMs => Math.Clamp(10 * _gapMs, 60_000, 15 * 60_000);
 
     public static bool HasSlowServers(int seed, int day) => Chance.Of(seed, Purpose.Incident, day).Is(0.06);
 
-    /// <returns>False on a free day.</returns>
+    /// <returns>False if the user doesn't work on this day.</returns>
     public bool Open(Annotator user, int day)
     {
         Schedule.Fill(_stretches, options, user.Number, user.Habits, day);
@@ -76,7 +75,7 @@ sealed class Desk(SimulationOptions options, DayLog log)
         (User, IsOver, _stretch, _written, _workedMs) = (user, false, 0, 0, 0);
         Progress = Math.Clamp(day / (double)options.Days, 0, 1);
         IsBadDay = HasSlowServers(options.Seed, day);
-        // The practised do a little more in an hour; on average it is the rate.
+        // Proficient users produce slightly more events per hour. The average matches the configured rate.
         _gapMs = 3_600_000 / (options.Rate * (1 + (0.3 * (user.Proficiency - 0.62))));
         _hurry = Math.Min(1, 0.5 * _gapMs / UsualDurationMs);
         _now = _at = _reportedUntil = _stretches[0].StartMs;
@@ -86,7 +85,7 @@ sealed class Desk(SimulationOptions options, DayLog log)
         return true;
     }
 
-    /// <summary>From here on events are of this task, or of none in this project.</summary>
+    /// <summary>Sets the project and the task, if any, for the following events.</summary>
     public void TurnTo(WorkItem? task, Project project)
     {
         Heartbeat();
@@ -99,22 +98,18 @@ sealed class Desk(SimulationOptions options, DayLog log)
         );
     }
 
-    /// <summary>
-    /// A duration as it is where there is time for it; dense runs have shorter ones, so that work does not overlap.
-    /// </summary>
+    /// <summary>Returns a random duration, scaled down at high event rates so that events don't overlap.</summary>
     public double Duration(double medianMs, double sigma = 0.5) =>
         Math.Round(_hurry * Chance.LogNormal(medianMs, sigma), 1);
 
-    /// <summary>
-    /// Lets the time pass that the next event takes, and begins to write it. <see cref="End"/> ends it.
-    /// </summary>
+    /// <summary>Advances the clock and starts writing an event. Call <see cref="End"/> to finish it.</summary>
     public EventText Begin(EventType type, double durationMs)
     {
         Pass(durationMs);
         return Write(type);
     }
 
-    /// <summary>The same at this moment: what comes by itself and not from the user's hands.</summary>
+    /// <summary>Starts writing an automatic event, which takes none of the user's time.</summary>
     public EventText BeginNow(EventType type)
     {
         _now++;
@@ -141,8 +136,8 @@ sealed class Desk(SimulationOptions options, DayLog log)
     }
 
     /// <summary>
-    /// The user thinks and acts. How long it is until the next event is chance, but its mean is what is missing to the
-    /// rate: whatever the work consists of, an hour of it has about as many events as the options say.
+    /// Advances the clock by the action's duration plus a random think time. The mean think time is adjusted so that
+    /// the number of events per hour stays close to the configured rate.
     /// </summary>
     void Pass(double durationMs)
     {
@@ -154,7 +149,7 @@ sealed class Desk(SimulationOptions options, DayLog log)
         _now += step;
         _workedMs += step;
         while (!IsOver && _now >= _stretches[_stretch].EndMs)
-            // What spans the break is done behind it.
+            // An action that would overlap the break is moved to after it.
             Rest(Math.Max(_now - _stretches[_stretch].EndMs, (long)durationMs + 1));
     }
 
@@ -170,14 +165,14 @@ sealed class Desk(SimulationOptions options, DayLog log)
         _reportedUntil = _now;
     }
 
-    /// <summary>A break, or the end of the day.</summary>
-    /// <param name="leftMs">What the user was about to do and does behind the break.</param>
+    /// <summary>Takes a break, or ends the day after the last work period.</summary>
+    /// <param name="leftMs">The time that the interrupted action takes after the break.</param>
     void Rest(long leftMs)
     {
         var end = _stretches[_stretch].EndMs;
         _now = end - 3;
         Heartbeat();
-        // Where events are rarer than breaks, few of them say so.
+        // Below 30 events per hour, only some breaks produce pause and resume events.
         var isSaid = _task is { IsRunning: true } && Chance.Is(3_600_000 / _gapMs / 30);
         if (isSaid)
             Say("pause"u8, end - 1, isPaused: true);

@@ -7,14 +7,12 @@ using System.Text;
 namespace Pipeline.Cli.Demo.Simulation;
 
 /// <summary>
-/// Writes events as JSON, one behind the other, into one growing buffer. The texts are our own and hold nothing that
-/// would have to be escaped, which makes this several times as fast as a writer that looks.
+/// Appends events as JSON to one growing buffer. Simulated strings never need escaping, so this is several times as
+/// fast as a writer that checks them.
 /// </summary>
 sealed class EventText
 {
-    /// <summary>
-    /// More than the longest event that the simulation makes, so that room is looked for once an event.
-    /// </summary>
+    /// <summary>An upper bound on a simulated event's size, so that capacity is checked only once per event.</summary>
     const int EventBytesMax = 2048;
     const int IdBytes = 36;
     const long DayMs = 24 * 3600 * 1000;
@@ -33,10 +31,8 @@ sealed class EventText
 
     public void Cut(int length) => Length = length;
 
-    /// <summary>Everything up to and with the opening brace of <c>data</c>.</summary>
-    /// <param name="context">
-    /// What stays the same from event to event: from the quote behind <c>timestamp</c> to that brace.
-    /// </param>
+    /// <summary>Writes the start of an event, up to and including the opening brace of <c>data</c>.</summary>
+    /// <param name="context">The shared JSON from the closing quote of <c>timestamp</c> to that brace.</param>
     /// <param name="id">Random bits of the event's id.</param>
     public EventText Begin(
         (ulong High, ulong Low) id,
@@ -69,7 +65,7 @@ sealed class EventText
         return this;
     }
 
-    /// <summary>A text that ends in numbers, such as <c>sim-task-12-7</c>.</summary>
+    /// <summary>Writes a string that ends in two numbers, such as <c>sim-task-12-7</c>.</summary>
     public EventText Text(ReadOnlySpan<byte> name, ReadOnlySpan<byte> prefix, int one, int other)
     {
         Name(name);
@@ -89,7 +85,7 @@ sealed class EventText
         return this;
     }
 
-    /// <summary>One digit behind the point, none where it is 0.</summary>
+    /// <summary>Writes a number with one decimal place, which is omitted if it is 0.</summary>
     public EventText Number(ReadOnlySpan<byte> name, double value)
     {
         var tenths = (long)((value * 10) + 0.5);
@@ -116,8 +112,8 @@ sealed class EventText
         return this;
     }
 
-    /// <param name="atMs">When it happened, by a clock that is right.</param>
-    /// <param name="metadata">Null or an object.</param>
+    /// <param name="atMs">The time of the event, without clock skew.</param>
+    /// <param name="metadata">A JSON object, or empty to omit the field.</param>
     public void End(long atMs, ReadOnlySpan<byte> metadata = default)
     {
         Byte('}');
@@ -131,8 +127,8 @@ sealed class EventText
     }
 
     /// <summary>
-    /// The id depends on what happened too: a run of other days, or with other options, draws the same random numbers
-    /// for other events, and an id that comes again with another event is a conflict.
+    /// Mixes the event's time and content into its id. A run with other dates or options uses the same random numbers
+    /// for different events, and a reused id with different content would be a conflict.
     /// </summary>
     void WriteId(long atMs)
     {
@@ -171,7 +167,9 @@ sealed class EventText
         Length += written;
     }
 
-    /// <summary>Version 4 of RFC 9562, as browsers make them: the ledger meets ids in no order.</summary>
+    /// <summary>
+    /// Writes a version 4 UUID (RFC 9562) as browsers do, so the ledger receives ids in random order.
+    /// </summary>
     void Id(ulong high, ulong low)
     {
         var id = new Guid(

@@ -10,7 +10,8 @@ enum Source
 }
 
 /// <summary>
-/// The life of an object: drawn by hand or proposed by a model, corrected, undone, saved, completed, deleted.
+/// Simulates the work on one object, which is drawn by hand, imported or proposed by a model, and may then be
+/// corrected, completed, saved or deleted.
 /// </summary>
 sealed class ObjectWork(Desk desk)
 {
@@ -24,7 +25,7 @@ sealed class ObjectWork(Desk desk)
         _kind = Chance.Pick(task.Kinds);
         _instrument = Chance.Pick(task.Workbench.Instruments);
         var number = task.FirstObject + task.Objects;
-        // Models come into use while the run goes on.
+        // Model proposals become more common as the simulation progresses.
         var source =
             Chance.Is(0.1 + (0.4 * desk.Progress)) ? Source.Model
             : Chance.Is(0.04) ? Source.Imported
@@ -77,7 +78,7 @@ sealed class ObjectWork(Desk desk)
         Tool("draw_end"u8, desk.Duration(0.6 * _kind.MedianMs * desk.Slowness));
     }
 
-    /// <returns>Whether the object is there.</returns>
+    /// <returns>True if the object was created.</returns>
     bool Create(WorkItem task, int number, Source source)
     {
         var effort = source == Source.Manual ? 1 : 0.35;
@@ -88,7 +89,7 @@ sealed class ObjectWork(Desk desk)
         return !fails && !desk.IsOver;
     }
 
-    /// <summary>Corrections until it fits; the less practised need more of them and take more back.</summary>
+    /// <summary>Corrects the object. Less proficient users make more corrections and undo more often.</summary>
     void Shape(WorkItem task, int number)
     {
         while (Chance.Is(0.3 * desk.Slowness))
@@ -101,7 +102,7 @@ sealed class ObjectWork(Desk desk)
         }
     }
 
-    /// <summary>Saves it, and now and then changes or deletes what was saved.</summary>
+    /// <summary>Usually saves the object, and occasionally modifies or deletes it afterwards.</summary>
     void Keep(WorkItem task, int number)
     {
         if (Chance.Is(0.6))
@@ -114,7 +115,7 @@ sealed class ObjectWork(Desk desk)
             Annotation(task, number, "delete"u8, desk.Duration(300));
     }
 
-    /// <summary>A change by whoever is at the desk to an object that may be another's.</summary>
+    /// <summary>Changes an existing object as the current user, who may not be the task's owner.</summary>
     public void Change(WorkItem task, int place, ReadOnlySpan<byte> type)
     {
         _kind = task.Kinds[place % task.Kinds.Length];
@@ -143,7 +144,7 @@ sealed class ObjectWork(Desk desk)
         Source? source = null
     )
     {
-        // A page that was left open over lunch: the contract calls it an outlier.
+        // Rarely report an outlier duration, as if the page had been left open over lunch.
         var told = Chance.Is(0.0005) ? Chance.Between(31, 150) * 60_000 : durationMs;
         var text = desk.Begin(EventType.Annotation, durationMs)
             .Text("type"u8, type)

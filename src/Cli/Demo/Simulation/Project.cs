@@ -2,15 +2,15 @@ using System.Text;
 
 namespace Pipeline.Cli.Demo.Simulation;
 
-/// <summary>A kind of annotation and how long a practised person takes for one object.</summary>
+/// <summary>A kind of annotation, and the median time that a proficient user takes for one object.</summary>
 sealed record AnnotationKind(string Text, double MedianMs)
 {
     public byte[] Name { get; } = Encoding.ASCII.GetBytes(Text);
 }
 
-/// <summary>The program that people annotate in: what the event's <c>tool</c> says.</summary>
-/// <param name="Instruments">What is used within it: <c>data.tool</c> of tool_efficiency events.</param>
-/// <param name="LoadMs">The median time until an item is there.</param>
+/// <summary>An annotation application, which events name in their <c>tool</c> field.</summary>
+/// <param name="Instruments">The values for <c>data.tool</c> in <c>tool_efficiency</c> events.</param>
+/// <param name="LoadMs">The median time to load an item.</param>
 sealed record Workbench(string Text, byte[][] Instruments, AnnotationKind[] Kinds, bool HasFrames, double LoadMs)
 {
     static readonly AnnotationKind Box = new("box", 6000),
@@ -53,10 +53,10 @@ sealed record Workbench(string Text, byte[][] Instruments, AnnotationKind[] Kind
     static byte[][] Instrument(params string[] names) => [.. names.Select(Encoding.ASCII.GetBytes)];
 }
 
-/// <summary>A project: what is annotated in it, in which tools, and what waits there for review.</summary>
+/// <summary>A simulated project, with its tools, annotation kinds and review queue.</summary>
 sealed class Project
 {
-    /// <summary>Beyond this the oldest task is taken as it is.</summary>
+    /// <summary>If the review queue is full, its oldest task is removed without a review.</summary>
     const int SubmittedMax = 500;
 
     static readonly string[] Subjects =
@@ -76,7 +76,7 @@ sealed class Project
     ];
     static readonly string[] Stages = ["pilot", "training", "validation", "relabel", "night", "rain", "edge-cases"];
 
-    /// <summary>Tasks that were handed in and that nobody has looked at.</summary>
+    /// <summary>The submitted tasks that are waiting for review.</summary>
     readonly List<WorkItem> _submitted = [];
 
     public Project(int seed, int number)
@@ -102,7 +102,7 @@ sealed class Project
         ObjectsPerTask = chance.Between(4, 14);
     }
 
-    /// <summary>Begins with <c>sim-</c>, so that simulated events are told apart.</summary>
+    /// <summary>The project's id. The prefix <c>sim-</c> distinguishes simulated events from real ones.</summary>
     public byte[] Name { get; }
 
     public Workbench[] Workbenches { get; }
@@ -119,7 +119,7 @@ sealed class Project
         _submitted.Add(task);
     }
 
-    /// <summary>The first task that waits for review and is one of these, or null.</summary>
+    /// <summary>Removes and returns the first matching task in the review queue, or returns null.</summary>
     public WorkItem? Take(Predicate<WorkItem> isOne)
     {
         if (_submitted.FindIndex(isOne) is not (>= 0 and var place))
@@ -130,7 +130,7 @@ sealed class Project
     }
 }
 
-/// <summary>A task with its objects, whose numbers follow one another.</summary>
+/// <summary>An annotation task. Its objects are numbered consecutively.</summary>
 sealed class WorkItem(Annotator owner, Project project, int workbench, int number, int wanted)
 {
     public Annotator Owner => owner;
@@ -140,16 +140,16 @@ sealed class WorkItem(Annotator owner, Project project, int workbench, int numbe
     public int Number => number;
     public int FirstObject { get; } = owner.Objects;
 
-    /// <summary>How many objects there are to find in it.</summary>
+    /// <summary>The number of objects that complete the task.</summary>
     public int Wanted => wanted;
 
     public int Objects { get; set; }
     public bool IsCompleted { get; set; }
 
-    /// <summary>It came back from the review.</summary>
+    /// <summary>Whether the task was returned for corrections.</summary>
     public bool IsRework { get; set; }
 
-    /// <summary>Its owner is at it: it can be paused.</summary>
+    /// <summary>Whether the owner is working on the task. Only a running task can be paused.</summary>
     public bool IsRunning { get; set; }
 
     public bool IsPaused { get; set; }
@@ -157,8 +157,8 @@ sealed class WorkItem(Annotator owner, Project project, int workbench, int numbe
     public long StartedAtMs { get; set; }
 
     /// <summary>
-    /// From when the next may take it: users are simulated one after the other, and nobody reviews what is handed in
-    /// later that day.
+    /// The earliest time for the next review or rework. Users are simulated one at a time, so a reviewer could
+    /// otherwise take a task that is submitted later that day.
     /// </summary>
     public long ReadyAtMs { get; set; }
 }

@@ -1,11 +1,11 @@
 namespace Pipeline.Cli.Demo.Simulation;
 
-/// <summary>A stretch of work without a break, unix ms, its end not included.</summary>
+/// <summary>A period of work without a break, in Unix milliseconds. The end is exclusive.</summary>
 readonly record struct Stretch(long StartMs, long EndMs);
 
 /// <summary>
-/// Who works when. It depends on the users, the days, the presence and the seed alone, so that runs that differ in
-/// their rate have the same hours of work.
+/// Generates the users' working hours. They depend only on the users, days, presence and seed, so runs with different
+/// event rates have the same hours.
 /// </summary>
 static class Schedule
 {
@@ -13,12 +13,12 @@ static class Schedule
         DayMs = 24 * 60 * MinuteMs;
 
     /// <summary>
-    /// The first and the last day (exclusive) that may have work in it: a local day begins up to half a day before or
-    /// after that of UTC.
+    /// Returns the range of days that can have work, with an exclusive end. It has extra days, because a local day
+    /// starts up to 12 hours before or after the UTC day.
     /// </summary>
     public static (int First, int End) Days(SimulationOptions options) => (-1, options.Days + 2);
 
-    /// <summary>The user's stretches of work on a day, by the order of time; none on a free day.</summary>
+    /// <summary>Fills the list with the user's work periods on a day, in order. A day off has none.</summary>
     public static void Fill(List<Stretch> stretches, SimulationOptions options, int user, Habits habits, int day)
     {
         stretches.Clear();
@@ -27,7 +27,7 @@ static class Schedule
         if (!habits.WorksOn(weekday, day))
             return;
         var chance = Chance.Of(options.Seed, Purpose.Schedule, user, day);
-        // Illness, holidays, other work.
+        // The user may be sick, on holiday or busy with other work.
         if (!chance.Is(options.Presence * 0.94))
             return;
         var start = midnight + (long)((habits.StartMinute - habits.ZoneMinutes + (12 * chance.Normal())) * MinuteMs);
@@ -40,8 +40,8 @@ static class Schedule
         Clamp(stretches, options);
     }
 
-    /// <summary>Half a day of work, with a short break about every <paramref name="focusMinutes"/>.</summary>
-    /// <returns>When it ends.</returns>
+    /// <summary>Adds half a day of work, with a short break about every <paramref name="focusMinutes"/>.</summary>
+    /// <returns>The end of the last break.</returns>
     static long Half(List<Stretch> stretches, ref Chance chance, long start, double minutes, double focusMinutes)
     {
         var end = start + (long)(minutes * MinuteMs);
@@ -65,7 +65,7 @@ static class Schedule
         }
     }
 
-    /// <summary>The hours of work of all users together.</summary>
+    /// <summary>Returns the total working hours of all users.</summary>
     public static double WorkedHours(SimulationOptions options)
     {
         var stretches = new List<Stretch>();

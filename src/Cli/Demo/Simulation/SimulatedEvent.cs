@@ -2,12 +2,10 @@ using Pipeline.Contracts.Events;
 
 namespace Pipeline.Cli.Demo.Simulation;
 
-/// <summary>One event and how it comes in. Times are unix ms.</summary>
-/// <param name="OccurredAtMs">When it happened. The event's own timestamp is <paramref name="SkewMs"/> later.</param>
-/// <param name="ArrivedAtMs">When it is received.</param>
-/// <param name="SkewMs">How much the clock of its user is ahead; 0 for most.</param>
-/// <param name="IsRepeat">Whether it was sent before.</param>
-/// <param name="Bytes">Valid until the next day is asked for.</param>
+/// <summary>A simulated event and its delivery details. Times are in Unix milliseconds.</summary>
+/// <param name="OccurredAtMs">The true time. The event's timestamp is <paramref name="SkewMs"/> later.</param>
+/// <param name="SkewMs">How far the user's clock is ahead. It is 0 for most users.</param>
+/// <param name="Bytes">The event's JSON. It is valid only until the enumeration reaches the next day.</param>
 readonly record struct SimulatedEvent(
     EventType Type,
     int User,
@@ -18,9 +16,9 @@ readonly record struct SimulatedEvent(
     ReadOnlyMemory<byte> Bytes
 )
 {
-    /// <summary>How long an event is on its way, by a clock that is right.</summary>
+    /// <summary>The network delay between sending and arrival.</summary>
     public const long WayMs = 120;
 
-    /// <summary>When its sender says it sends it.</summary>
+    /// <summary>The send time according to the sender's clock.</summary>
     public long SentAtMs => ArrivedAtMs - WayMs + SkewMs;
 }

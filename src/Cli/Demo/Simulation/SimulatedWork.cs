@@ -3,9 +3,9 @@ using Pipeline.Cli.Demo.Shared;
 namespace Pipeline.Cli.Demo.Simulation;
 
 /// <summary>
-/// Annotation work as it might have been: people with habits in projects with tools, over days. What a user does
-/// follows from what was left open, what a review sent back, and chance. Events come day by day, within a day in the
-/// order in which they arrive; days of different time zones overlap.
+/// Generates realistic events for an annotation team. Each user's actions are random, but depend on unfinished tasks
+/// and review results. Events are returned day by day, and in arrival order within a day. Consecutive days can overlap,
+/// because users are in different time zones.
 /// </summary>
 /// <example><c>foreach (var e in new SimulatedWork(new() { Users = 2000, Days = 365, Until = until
 /// }.WithEvents(5_000_000)).Events()) Send(e.Bytes);</c></example>
@@ -23,8 +23,8 @@ sealed class SimulatedWork
     public static byte[] UserId(int user) => Annotator.IdOf(user);
 
     /// <summary>
-    /// Every event, repeats included. The bytes of one are valid until the next day's first is asked for; copy what is
-    /// to be kept.
+    /// Returns all events, including duplicates. The buffer is reused for each day, so copy an event's bytes to keep
+    /// them.
     /// </summary>
     public IEnumerable<SimulatedEvent> Events()
     {

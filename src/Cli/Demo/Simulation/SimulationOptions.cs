@@ -2,48 +2,39 @@ using Pipeline.Cli.Demo.Shared;
 
 namespace Pipeline.Cli.Demo.Simulation;
 
-/// <summary>What is simulated. Equal options make equal bytes, ids included.</summary>
+/// <summary>The settings of a simulation. Equal options produce identical events, including their ids.</summary>
 sealed record SimulationOptions
 {
     public const int UsersMax = 100_000,
         DaysMax = 3660,
         RateMax = 100_000;
 
-    /// <summary>Default 20.</summary>
     public int Users { get; init; } = 20;
 
-    /// <summary>How many days before <see cref="Until"/> it begins. Default 14.</summary>
+    /// <summary>The number of days to simulate before <see cref="Until"/>.</summary>
     public int Days { get; init; } = 14;
 
-    /// <summary>
-    /// Events of a user in an hour of work. It changes how dense the events are, and not who works when. Default 120.
-    /// </summary>
+    /// <summary>The number of events per user and working hour. It doesn't affect the schedules.</summary>
     public double Rate { get; init; } = 120;
 
     public int Seed { get; init; } = 1;
 
-    /// <summary>Default 0: one for every ten users, at least two.</summary>
+    /// <summary>The number of projects. The default, 0, means one for every ten users, but at least two.</summary>
     public int Projects { get; init; }
 
-    /// <summary>Where it ends: no event is of this time or later.</summary>
+    /// <summary>The end of the simulated period (exclusive).</summary>
     public required DateTimeOffset Until { get; init; }
 
-    /// <summary>
-    /// The share of their days of work on which users are there at all. Default 1; 0.02 makes a year of people who come
-    /// five times.
-    /// </summary>
+    /// <summary>The fraction of workdays on which a user is present. For example, 0.02 is five days a year.</summary>
     public double Presence { get; init; } = 1;
 
-    /// <summary>The share of events that arrive more than five minutes after they happened. Default 0.</summary>
+    /// <summary>The fraction of events that arrive more than five minutes after they occurred.</summary>
     public double LateShare { get; init; }
 
-    /// <summary>The share of events that are sent a second time. Default 0.</summary>
+    /// <summary>The fraction of events that are sent twice.</summary>
     public double DuplicateShare { get; init; }
 
-    /// <summary>
-    /// The share of users whose clock is wrong: their events' times and the times at which they say they send. Default
-    /// 0.
-    /// </summary>
+    /// <summary>The fraction of users with clock skew, which affects both event timestamps and send times.</summary>
     public double SkewShare { get; init; }
 
     public int ProjectCount => Projects > 0 ? Projects : Math.Max(2, Users / 10);
@@ -52,7 +43,7 @@ sealed record SimulationOptions
 
     public long FromMs => UntilMs - (Days * 24L * 3600 * 1000);
 
-    /// <summary>The same people at the same hours, with the rate that makes about this many events.</summary>
+    /// <summary>Returns a copy whose rate produces about this many events from the same schedules.</summary>
     public SimulationOptions WithEvents(long events)
     {
         var hours = Schedule.WorkedHours(this);
@@ -66,7 +57,7 @@ sealed record SimulationOptions
             );
     }
 
-    /// <summary>Null, or what is wrong.</summary>
+    /// <summary>The first validation error, or null if the options are valid.</summary>
     public string? Fault =>
         Users is < 1 or > UsersMax ? $"--users must be from 1 to {UsersMax}"
         : Days is < 1 or > DaysMax ? $"--days must be from 1 to {DaysMax}"
@@ -79,11 +70,9 @@ sealed record SimulationOptions
         : FromMs < YearAfter2000Ms ? "--days and --until must not reach back before 2001-01-01"
         : null;
 
-    /// <summary>
-    /// The contract takes no event from before 2000; clocks that are wrong stay on the right side of it.
-    /// </summary>
+    /// <summary>2001-01-01. Events from before 2000 are rejected, and the extra year allows for clock skew.</summary>
     const long YearAfter2000Ms = 978_307_200_000;
 
-    /// <summary>InfluxDB's times end in 2262.</summary>
+    /// <summary>InfluxDB can't store timestamps after 2262.</summary>
     const int YearMax = 2200;
 }

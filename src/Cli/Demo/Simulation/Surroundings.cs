@@ -3,18 +3,18 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Cli.Demo.Simulation;
 
 /// <summary>
-/// What happens around the work: loading, looking and clicking, how the browser does, and what goes wrong.
+/// Simulates the events that accompany annotation: loads, navigation, performance samples and errors.
 /// </summary>
 sealed class Surroundings(Desk desk)
 {
-    /// <summary>When a release made loading faster, as a share of the run.</summary>
+    /// <summary>The fraction of the simulation after which a new release of the tool makes loading faster.</summary>
     const double ReleasedAt = 0.6;
 
     ref Chance Chance => ref desk.Chance;
 
     bool IsReleased => desk.Progress > ReleasedAt;
 
-    /// <summary>An item comes onto the screen.</summary>
+    /// <summary>Simulates loading a task's item.</summary>
     public void Load(WorkItem task)
     {
         var median = task.Workbench.LoadMs * (IsReleased ? 0.65 : 1) * (desk.IsBadDay ? 2.2 : 1) / desk.User.Machine;
@@ -34,7 +34,7 @@ sealed class Surroundings(Desk desk)
             );
     }
 
-    /// <summary>A movement of the user that changes nothing.</summary>
+    /// <summary>Simulates an interaction that changes no annotation, such as zooming.</summary>
     public void Look()
     {
         var duration = Chance.Is(0.5) ? desk.Duration(700, 0.8) : -1;
@@ -48,7 +48,6 @@ sealed class Surroundings(Desk desk)
         desk.End(text);
     }
 
-    /// <summary>What comes between one object and the next.</summary>
     public void Maybe(WorkItem task)
     {
         while (Chance.Is(0.4))

@@ -3,7 +3,8 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Cli.Demo.Simulation;
 
 /// <summary>
-/// A day of one user: what was left open, what came back, reviews, and new tasks until the day is over.
+/// Simulates a user's day. In order of priority, the user continues the current task, reworks returned tasks, reviews
+/// other users' tasks, and starts new ones.
 /// </summary>
 sealed class TaskWork(Desk desk)
 {
@@ -62,7 +63,7 @@ sealed class TaskWork(Desk desk)
         Status(task, "start"u8, 0);
         if (desk.IsOver)
         {
-            // Nobody heard of it: tomorrow it starts again.
+            // The day ended, so the start event was dropped. The task starts on the next workday.
             User.Tasks--;
             return;
         }
@@ -114,7 +115,7 @@ sealed class TaskWork(Desk desk)
             return;
         Leave(task);
         task.ReadyAtMs = desk.NowMs;
-        // Something was forgotten and is seen at once.
+        // The user notices a mistake right after submitting.
         if (desk.Chance.Is(0.04 * desk.Slowness))
             User.Returned.Enqueue(task);
         // Reviewers overlook a few tasks, which then stay submitted.
@@ -152,7 +153,7 @@ sealed class TaskWork(Desk desk)
             Submit(task);
     }
 
-    /// <summary>A task of somebody else in a project of this reviewer.</summary>
+    /// <summary>Takes another user's task from the review queue of one of this user's projects.</summary>
     WorkItem? ToReview()
     {
         if (desk.Chance.Is(0.08))
@@ -176,7 +177,7 @@ sealed class TaskWork(Desk desk)
         Begin(task, isGood ? "mark_valid"u8 : "mark_invalid"u8, desk.Duration(6000)).Truth("success"u8, true);
         End();
         if (desk.IsOver)
-            // Nobody heard of the verdict.
+            // The day ended, so the review event was dropped. Queue the task again.
             task.Project.Submit(task);
         else if (!isGood)
         {

@@ -2,10 +2,10 @@ using System.Text;
 
 namespace Pipeline.Cli.Demo.Simulation;
 
-/// <summary>What events say in words. Nothing here may need an escape in JSON.</summary>
+/// <summary>The string values of simulated events. They must not contain characters that JSON escapes.</summary>
 static class Texts
 {
-    /// <summary>By <see cref="Source"/>.</summary>
+    /// <summary>Indexed by <see cref="Source"/>.</summary>
     public static readonly byte[][] Sources = Of("manual", "model", "imported");
 
     public static readonly byte[][] Interactions = Of(
@@ -38,9 +38,7 @@ static class Texts
     public static byte[][] Of(params string[] texts) => [.. texts.Select(Encoding.UTF8.GetBytes)];
 }
 
-/// <summary>
-/// What goes wrong in a browser. The fingerprint is that of the place in the code: the same each time.
-/// </summary>
+/// <summary>A simulated browser error. Its fingerprint is constant, because it identifies a code location.</summary>
 sealed record Failure(byte[] Type, byte[] Message, byte[] Severity, byte[] Fingerprint)
 {
     public static readonly Failure[] All =

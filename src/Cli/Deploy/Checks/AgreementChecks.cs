@@ -50,7 +50,7 @@ static class AgreementChecks
                 );
     }
 
-    /// <summary>A key's file can have another path in each service, so only presence and ids are compared.</summary>
+    /// <summary>Compares only presence and ids, because a key file's path may differ between services.</summary>
     static void CheckKeys(IReadOnlyList<Service> services, Problems problems)
     {
         static string Presence(List<Setting> given) => $"{given.Exists(s => s.Value != "")}";
@@ -118,7 +118,7 @@ static class AgreementChecks
         );
     }
 
-    /// <param name="valueOf">What must be equal, given a service's settings that start with the name.</param>
+    /// <param name="valueOf">Selects the value to compare from a service's settings that start with the name.</param>
     static void RequireSame(
         IEnumerable<Service> services,
         string name,

@@ -11,7 +11,9 @@ static class CapacityChecks
 
     const int HostMemory = 256;
 
-    /// <summary>Python's libraries, and the engine's cache and request bodies. The chart assumes the same.</summary>
+    /// <summary>
+    /// The memory for Python's libraries, the engine's cache and request bodies, as in the Helm chart.
+    /// </summary>
     const int PythonBaseMemory = 512;
 
     /// <summary>Unpooled sessions for rollups, retention, erasures and the like (docs/servers.md).</summary>
@@ -54,7 +56,8 @@ static class CapacityChecks
     public static int Connections(Deployment deployment) => ConnectionParts(deployment).Sum(p => p.Count * p.Each);
 
     /// <summary>
-    /// The hosts start one Python worker per core, whatever their memory limit is. So the number is set for them.
+    /// Returns the number of Python workers that fit the service's limits. By default, a host would start one per core
+    /// regardless of its memory limit.
     /// </summary>
     /// <returns>Null if the service has no Python, no memory limit, or its own setting.</returns>
     public static int? PythonWorkers(Deployment deployment, Service service)
@@ -71,7 +74,10 @@ static class CapacityChecks
         return (int)Math.Clamp(Math.Min((limit - BaseMemory(service)) / each, Math.Ceiling(cores)), 1, 256);
     }
 
-    /// <summary>The default limit of the units and of the chart fits only their default number of workers.</summary>
+    /// <summary>
+    /// Returns the memory limit to render, or null for the target's default. That default fits only the default number
+    /// of Python workers.
+    /// </summary>
     public static long? MemoryLimit(Service service) =>
         service.Resources.Memory
         ?? (WorkerMemory(service) is null || service.Find(WorkersSetting) is null ? null : MemoryNeeded(service));
@@ -101,7 +107,10 @@ static class CapacityChecks
         );
     }
 
-    /// <summary>Ingest has a second pool for statistics. The owner of an events partition keeps a session for it.</summary>
+    /// <summary>
+    /// Lists the connections by component. Ingest has a second pool for statistics, and each events partition has a
+    /// dedicated session.
+    /// </summary>
     static IEnumerable<(string Name, int Count, int Each)> ConnectionParts(Deployment deployment)
     {
         var pool = deployment.Find(Server.Postgres)?.Pool ?? Server.DefaultPool;
@@ -143,7 +152,9 @@ static class CapacityChecks
 
     static long Workers(Service service) => Number(service, WorkersSetting, 256) ?? 1;
 
-    /// <summary>A worker's own limit, and the shared memory for its input and result arrays.</summary>
+    /// <summary>
+    /// Returns a Python worker's memory limit plus the shared memory for its input and result arrays.
+    /// </summary>
     /// <returns>Null if the service runs no Python.</returns>
     static long? WorkerMemory(Service service)
     {
@@ -161,7 +172,9 @@ static class CapacityChecks
         return (own + 2 * arrays + (1 << 20) - 1) >> 20;
     }
 
-    /// <summary><see cref="SettingChecks"/> reports invalid values.</summary>
+    /// <summary>
+    /// Returns null for a missing or invalid value. <see cref="SettingChecks"/> reports invalid ones.
+    /// </summary>
     static long? Number(Service service, string setting, long max) =>
         long.TryParse(service.Find(setting)?.Value, out var number) && number > 0 && number <= max ? number : null;
 }

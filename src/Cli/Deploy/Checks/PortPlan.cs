@@ -52,7 +52,7 @@ sealed class PortPlan
 
     public IReadOnlyList<Replica> Replicas => _replicas;
 
-    /// <summary>Takes this gRPC port, or the next one that is free.</summary>
+    /// <summary>Reserves this gRPC port, or the next one that is free.</summary>
     public int TakeNext(int port)
     {
         while (port < ushort.MaxValue && _owners.GetValueOrDefault(port, Grpc) != Grpc)
@@ -61,7 +61,7 @@ sealed class PortPlan
         return port;
     }
 
-    /// <summary>The ports in a server's address that are on this machine.</summary>
+    /// <summary>Returns the ports in a server's address that are on this machine.</summary>
     public static IEnumerable<int> LoopbackPorts(Server server) =>
         from address in server.Address?.Split(',', StringSplitOptions.TrimEntries) ?? []
         let url = Uri.TryCreate(

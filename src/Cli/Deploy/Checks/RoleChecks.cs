@@ -118,7 +118,7 @@ static class RoleChecks
         }
     }
 
-    /// <summary>The number of topics that a role consumes.</summary>
+    /// <summary>Returns the number of topics that a role consumes.</summary>
     public static int Topics(Deployment deployment, string role)
     {
         var list = role == Roles.Analysis ? "Pipeline:Kafka:RequestTopics" : "Pipeline:Kafka:EventTopics";

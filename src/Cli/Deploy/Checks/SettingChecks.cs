@@ -43,7 +43,7 @@ static partial class SettingChecks
         builder.Configuration.AddInMemoryCollection(settings);
         host.Add(builder);
         using var services = builder.Services.BuildServiceProvider();
-        // The warnings are about settings without effect and ambiguous durations, so they are mistakes too.
+        // Treat warnings as errors, because they report settings without effect and ambiguous durations.
         return
         [
             .. PipelineConfiguration.Errors(services, builder.Configuration),
@@ -74,7 +74,9 @@ static partial class SettingChecks
         return settings;
     }
 
-    /// <summary>An error starts with the name of a setting, a list or a section.</summary>
+    /// <summary>
+    /// Finds the line for an error message, which starts with the name of a setting, list or section.
+    /// </summary>
     static int LineOf(string error, Service service)
     {
         var subject = error.Split(' ', ',')[0].TrimEnd(':');
@@ -91,7 +93,7 @@ static partial class SettingChecks
     [GeneratedRegex("^Pipeline:((?<keys>Privacy:DeadLetterKeys)|Connectors:Sources):[^:]+:")]
     private static partial Regex ItemWithSecret();
 
-    /// <summary>Paths, and the settings for which librdkafka opens files or starts programs.</summary>
+    /// <summary>Matches path settings, and those that make librdkafka open files or start programs.</summary>
     [GeneratedRegex(
         "File$|:Python(Folder|Algorithms)$|^Pipeline:Kafka:Client:(ssl|sasl|plugin)",
         RegexOptions.IgnoreCase

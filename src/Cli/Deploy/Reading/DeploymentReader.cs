@@ -28,7 +28,7 @@ sealed partial class DeploymentReader(Problems problems)
         [Server.Influx] = ["address"],
     };
 
-    /// <returns>Null if there is nothing to check further.</returns>
+    /// <returns>Null if the <c>services</c> mapping is missing or invalid.</returns>
     public Deployment? Read(Node root)
     {
         // As in Compose, fields that start with x- only hold anchors.

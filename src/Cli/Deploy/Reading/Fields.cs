@@ -31,7 +31,7 @@ sealed partial class Fields
 
     public Lines Lines { get; }
 
-    /// <summary>An empty node if the field is missing.</summary>
+    /// <summary>Gets the field's value, or an empty node if the field is missing.</summary>
     public Node this[string field] => _values.GetValueOrDefault(field) ?? new Node(Lines.Start, 0);
 
     public bool Has(string field) => _values.ContainsKey(field);
@@ -53,7 +53,7 @@ sealed partial class Fields
             )
         );
 
-    /// <summary>A list of known names, or one text with commas.</summary>
+    /// <summary>Reads known names from a list or a comma-separated string.</summary>
     public List<string>? Names(string field, string kind, IReadOnlyCollection<string> known)
     {
         if (!Has(field))

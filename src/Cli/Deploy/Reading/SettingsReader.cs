@@ -72,7 +72,7 @@ static partial class SettingsReader
             && k.Zip(parts).All(p => p.First == "*" || p.First.Equals(p.Second, StringComparison.OrdinalIgnoreCase))
         );
         var name = string.Join(':', known?.Zip(parts, (k, part) => k == "*" ? part : k) ?? parts);
-        // The hosts read an underscore in a librdkafka name as a dot, which systemd doesn't allow.
+        // systemd doesn't allow dots in variable names. The hosts convert the underscores back for librdkafka.
         return name.StartsWith(KafkaClient, StringComparison.Ordinal) ? name.Replace('.', '_') : name;
     }
 

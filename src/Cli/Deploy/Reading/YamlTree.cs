@@ -6,7 +6,7 @@ namespace Pipeline.Cli.Deploy.Reading;
 
 /// <summary>A YAML node: a scalar, a list, a mapping or an empty value.</summary>
 /// <param name="Line">For the value of a field, the line of the field's name.</param>
-/// <param name="Size">About the number of characters, with aliases expanded.</param>
+/// <param name="Size">The approximate number of characters, with aliases expanded.</param>
 sealed record Node(
     int Line,
     long Size,
@@ -53,7 +53,7 @@ sealed class YamlTree(Parser parser, Problems problems)
         return null;
     }
 
-    /// <summary>The parser's own messages don't name the mistakes that copying from a web page causes.</summary>
+    /// <summary>Explains a syntax error, including copy-and-paste mistakes that the parser describes poorly.</summary>
     static (int Line, string Message) Explain(Exception e, string[] lines, Parser parser)
     {
         if (Array.FindIndex(lines, l => l.TrimStart(' ').StartsWith('\t')) is >= 0 and var tab)

@@ -15,7 +15,7 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
     /// <summary>Like the replicas, these are reached without an HTTP proxy. See compose/pipeline.sh.</summary>
     const string DirectServers = "localhost,127.0.0.1,influx,rabbitmq,alertmanager";
 
-    /// <summary>A service with a profile that is not active doesn't start.</summary>
+    /// <summary>Disables a service by assigning it to an inactive profile.</summary>
     const string Off = "    profiles: [unused]";
 
     static readonly Dictionary<int, string> MonitoringPorts = new()
@@ -25,7 +25,7 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
         [9093] = "Alertmanager",
     };
 
-    /// <summary>The one-time services that belong to a server.</summary>
+    /// <summary>The one-shot setup service of each server.</summary>
     static readonly Dictionary<string, string> Helpers = new()
     {
         [Server.Postgres] = "grafana-role",

@@ -9,7 +9,7 @@ sealed class SystemdDropIns(Deployment deployment, Problems problems)
     const string FileName = "50-pipeline-yaml.conf",
         GrpcSetting = "Pipeline:Analysis:GrpcAddress";
 
-    /// <summary>The usual unit names. systemd ignores an ordering after a unit that doesn't exist.</summary>
+    /// <summary>The usual unit names. systemd ignores <c>After=</c> for a unit that doesn't exist.</summary>
     static readonly Dictionary<string, string> ServerUnits = new()
     {
         [Server.Postgres] = "postgresql.service",
@@ -27,7 +27,7 @@ sealed class SystemdDropIns(Deployment deployment, Problems problems)
         return _ports.Replicas.DistinctBy(Unit).ToDictionary(replica => $"{Unit(replica)}.d/{FileName}", DropIn);
     }
 
-    /// <summary>Removes the drop-ins of an earlier rendering, because each of them would start a unit.</summary>
+    /// <summary>Writes the drop-ins and removes earlier ones, because each leftover would start a unit.</summary>
     public static void Save(Dictionary<string, string> files, string folder)
     {
         Directory.CreateDirectory(folder);
