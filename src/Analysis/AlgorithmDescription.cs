@@ -4,16 +4,14 @@ using Pipeline.Numerics;
 
 namespace Pipeline.Analysis;
 
-/// <summary>An algorithm as <c>GET algorithms</c> lists it.</summary>
-/// <param name="Parameters">JSON Schema of its parameters.</param>
+/// <summary>An algorithm's entry in the response to <c>GET algorithms</c>.</summary>
+/// <param name="Parameters">The JSON Schema of its parameters.</param>
 /// <param name="Reads">
-/// Which inputs it takes: values, columns, texts, labels; none where the parameters hold everything.
+/// The accepted kinds of input: values, columns, texts or labels. Empty if the algorithm takes only parameters.
 /// </param>
-/// <param name="Summary">One sentence.</param>
-/// <param name="Source">The published definition that it follows. A Python file need not say.</param>
-/// <param name="Complexity">
-/// How its time grows, as it is really computed; n is the number of values, rows or texts.
-/// </param>
+/// <param name="Summary">A one-sentence description.</param>
+/// <param name="Source">The publication that defines the algorithm. Optional for Python algorithms.</param>
+/// <param name="Complexity">The implementation's time complexity for n values, rows or texts.</param>
 sealed record AlgorithmDescription(
     string Name,
     string Version,
@@ -25,12 +23,12 @@ sealed record AlgorithmDescription(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Complexity = null
 );
 
-/// <summary>A guess at what a call of n values takes: <c>fixed_ms + per_value_us × n / 1000</c> milliseconds.</summary>
+/// <summary>The estimated running time for n values: <c>fixed_ms + per_value_us × n / 1000</c> ms.</summary>
 sealed record AlgorithmCost(double FixedMs, double PerValueUs)
 {
     public TimeSpan Of(long values) =>
         TimeSpan.FromMilliseconds(Math.Clamp(FixedMs + (PerValueUs * values / 1000), 0, MostMs));
 
-    /// <summary>A year: whoever guesses more has not guessed.</summary>
+    /// <summary>Estimates are capped at one year.</summary>
     const double MostMs = 365 * 86_400e3;
 }

@@ -6,7 +6,7 @@ using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis;
 
-/// <summary>Who executes a request: one of the two is not null.</summary>
+/// <summary>The implementation that runs a request. Exactly one of the two parameters is set.</summary>
 sealed record ChosenAlgorithm(NativeAlgorithm? Native, AlgorithmDescription? Python)
 {
     public AlgorithmDescription Description => Native?.Description ?? Python!;
@@ -14,17 +14,18 @@ sealed record ChosenAlgorithm(NativeAlgorithm? Native, AlgorithmDescription? Pyt
     public string Engine => Native is null ? "python" : "native";
 
     /// <summary>
-    /// Which text of a Python file answers, and of what it shares with others: an edited file is another algorithm to
-    /// the cache, whatever version it says.
+    /// Identifies the source code in the cache key. Editing a Python file or a shared file therefore invalidates cached
+    /// results, even if the declared version stays the same.
     /// </summary>
     public string Code { get; init; } = "native";
 }
 
-/// <summary>What can be asked for: the native algorithms, and those of the Python files that are there now.</summary>
+/// <summary>The available algorithms: the native ones and those in the loaded Python files.</summary>
 sealed class AlgorithmRegistry(PythonEngine python)
 {
     /// <summary>
-    /// By name. Of one that exists in both the native one, which is what runs unless it is not preferred.
+    /// All algorithms, sorted by name. If an algorithm has both implementations, the list has the native one, which
+    /// runs by default.
     /// </summary>
     public IReadOnlyList<AlgorithmDescription> All =>
         [
@@ -38,7 +39,7 @@ sealed class AlgorithmRegistry(PythonEngine python)
                 .OrderBy(a => a.Name, StringComparer.Ordinal),
         ];
 
-    /// <exception cref="AnalysisException">Nobody has this algorithm, or nobody who may be asked.</exception>
+    /// <exception cref="AnalysisException">The algorithm is unknown, unavailable or not allowed.</exception>
     public ChosenAlgorithm Choose(AnalysisRequest request)
     {
         var native = NativeAlgorithms.ByName.GetValueOrDefault(request.Algorithm);
@@ -65,7 +66,6 @@ sealed class AlgorithmRegistry(PythonEngine python)
             : new ChosenAlgorithm(native, null);
     }
 
-    /// <summary>Whether the parameters name one that the Python version has and the native one has not.</summary>
     static bool OnlyPythonKnows(JsonElement? parameters, NativeAlgorithm native, AlgorithmDescription other) =>
         parameters is { } given
         && given.EnumerateObject().Any(p => !Has(native.Description, p.Name) && Has(other, p.Name));
@@ -75,8 +75,8 @@ sealed class AlgorithmRegistry(PythonEngine python)
         && properties.TryGetProperty(parameter, out _);
 
     /// <summary>
-    /// While Python's algorithms cannot be had, nobody knows whether this is one of them: another engine may, or this
-    /// one later.
+    /// Creates the error for an unknown name. While Python is down or still loading, the name may be a Python
+    /// algorithm, so the error is transient: a retry or another engine may succeed.
     /// </summary>
     AnalysisException Unknown(string name)
     {

@@ -7,8 +7,8 @@ using Pipeline.Contracts.Analysis;
 namespace Pipeline.Analysis;
 
 /// <summary>
-/// Runs chosen algorithms, a bounded number at a time, each within its time: native ones in this process, Python's in
-/// workers.
+/// Runs algorithms with a concurrency limit and a timeout. Native algorithms run in this process, and Python algorithms
+/// in worker processes.
 /// </summary>
 sealed class AlgorithmRuns(
     AnalysisSettings settings,
@@ -18,14 +18,14 @@ sealed class AlgorithmRuns(
 )
 {
     /// <summary>
-    /// From here a kernel is worth a thread of its own; below, starting one would cost as much. One that takes
-    /// everything from its parameters cannot be estimated, and gets one.
+    /// A kernel with a higher estimate gets a dedicated thread. Below it, starting the thread would cost as much as the
+    /// work. An algorithm that takes only parameters can't be estimated, so it always gets a thread.
     /// </summary>
     static readonly TimeSpan Long = TimeSpan.FromMilliseconds(5);
 
     /// <summary>
-    /// Long kernels run on as many threads as there are cores: threads of the pool are what stores and brokers are
-    /// waited for with.
+    /// Limits long-running kernels to one per core. They stay off the thread pool, which is needed for database and
+    /// broker I/O.
     /// </summary>
     readonly SemaphoreSlim _cores = new(Environment.ProcessorCount);
 
@@ -35,7 +35,7 @@ sealed class AlgorithmRuns(
 
     public bool HasRoom => _running < settings.MaxConcurrent;
 
-    /// <summary>The time of one request, from now on.</summary>
+    /// <summary>Tracks the elapsed and remaining time of one request.</summary>
     public readonly record struct RequestTime(TimeProvider Clock, long Began, TimeSpan Timeout)
     {
         public TimeSpan Elapsed => Clock.GetElapsedTime(Began);
@@ -46,7 +46,9 @@ sealed class AlgorithmRuns(
     public RequestTime Begin(AnalysisRequest request) =>
         new(clock, clock.GetTimestamp(), TimeSpan.FromMilliseconds(request.Options.TimeoutMs));
 
-    /// <returns>Whether there is room; then <see cref="RunAsync"/> is to be called, which gives it back.</returns>
+    /// <returns>
+    /// True if a slot was reserved. The caller must then call <see cref="RunAsync"/>, which frees it.
+    /// </returns>
     public bool TryEnter()
     {
         if (Interlocked.Increment(ref _running) <= settings.MaxConcurrent)
@@ -73,8 +75,8 @@ sealed class AlgorithmRuns(
             : RunPythonAsync(request, metadata, left, stop);
 
     /// <summary>
-    /// Not on the caller's thread, so that it is answered in time whatever the kernel does; kernels that take long look
-    /// at the token between their pieces.
+    /// Runs a kernel on another thread, so that the timeout applies even if the kernel keeps running. Long-running
+    /// kernels check for cancellation between chunks of work.
     /// </summary>
     async Task<AnalysisOutcome> RunAsync(
         NativeAlgorithm algorithm,
@@ -110,7 +112,7 @@ sealed class AlgorithmRuns(
         }
         catch (Exception e)
         {
-            // A kernel never throws for what is in the values: this is our bug, and the request's own loss alone.
+            // Kernels don't throw for bad input, so this is a bug. Only this request fails.
             log.KernelFailed(algorithm.Name, e);
             return AnalysisOutcome.Failed(
                 AnalysisFaultCode.AlgorithmFailed,
@@ -122,7 +124,7 @@ sealed class AlgorithmRuns(
         }
         finally
         {
-            // The kernel may still look at the token.
+            // Dispose of the token sources only after the kernel has finished, because it may still use the token.
             _ = work.ContinueWith(
                 _ =>
                 {

@@ -5,11 +5,11 @@ using Pipeline.Contracts.Analysis;
 namespace Pipeline.Analysis;
 
 /// <summary>
-/// Executes analyses, whoever asks: the topic, gRPC, HTTP. A request goes through one method from top to bottom: which
-/// algorithm, is there room, is the result known, run, remember.
+/// Executes analysis requests from Kafka, gRPC and HTTP. For each request, it chooses the algorithm, checks the cache,
+/// runs the algorithm if there is capacity, and caches the result.
 /// </summary>
-/// <param name="stored">Null where no store is at hand: then <c>input.events</c> is refused.</param>
-/// <param name="metrics">Null where nothing is counted.</param>
+/// <param name="stored">Null if the engine has no database. It then rejects <c>input.events</c>.</param>
+/// <param name="metrics">Null to record no metrics.</param>
 /// <param name="labels">Null if the engine has no access to stored labels.</param>
 sealed class AnalysisEngine(
     AlgorithmRegistry registry,
@@ -24,17 +24,14 @@ sealed class AnalysisEngine(
 
     public IReadOnlyList<AlgorithmDescription> Algorithms => registry.All;
 
-    /// <summary>
-    /// Requests that are being executed, those included whose caller has already been answered with a timeout.
-    /// </summary>
+    /// <summary>The number of running analyses, including those that have timed out but not yet stopped.</summary>
     public int Running => runs.Running;
 
-    /// <summary>Whether one more would be executed now.</summary>
     public bool HasRoom => runs.HasRoom;
 
     /// <summary>
-    /// About what a request takes: the algorithm's own estimate, corrected by how it did before. Zero for what cannot
-    /// be asked for, which fails at once.
+    /// Returns the algorithm's own time estimate, corrected by its measured running times. Returns zero for a request
+    /// that would be rejected immediately.
     /// </summary>
     public TimeSpan CostOf(AnalysisRequest request)
     {
@@ -56,7 +53,7 @@ sealed class AnalysisEngine(
     public async Task<AnalysisOutcome> ExecuteAsync(AnalysisRequest request, CancellationToken stop)
     {
         var outcome = await TryAsync(request, stop);
-        // A name that nobody has would be a label of the sender's choice.
+        // Unknown names share one metric label, so that clients can't create arbitrary label values.
         metrics?.Executed(outcome.Metadata is null ? "unknown" : request.Algorithm, outcome);
         return outcome;
     }
@@ -66,7 +63,7 @@ sealed class AnalysisEngine(
         var time = runs.Begin(request);
         try
         {
-            // 1. Who does it, and on what. What cannot be asked for is told before anything is reserved.
+            // 1. Choose the algorithm and load the input. Invalid requests are rejected before they take a slot.
             var chosen = registry.Choose(request);
             (request, var events) = request.Input is ProjectLabelsInput project
                 ? await WithLabelsAsync(request, chosen.Description, project, stop)
@@ -77,22 +74,23 @@ sealed class AnalysisEngine(
             {
                 Events = events,
             };
-            // 2. Whether it was done before.
+            // 2. Look for a cached result.
             var known = results.Of(chosen, request, n);
             if (await known.FindAsync(stop) is { } remembered)
                 return StoredOutcomes.Complete(
                     new AnalysisOutcome(remembered, null, metadata with { Duration = time.Elapsed, IsCached = true }),
                     chosen.Description
                 );
-            // 3. The work, if there is room, within the request's timeout.
+            // 3. If there is capacity, run the algorithm within the request's timeout.
             if (!runs.TryEnter())
                 return StoredOutcomes.Complete(runs.Full with { Metadata = metadata }, chosen.Description);
             var outcome = await runs.RunTracedAsync(chosen, request, metadata, time.Left, stop);
-            // 4. A result is what would come out again; a fault may not be.
+            // 4. Cache the result. Faults aren't cached, because a retry may succeed.
             var took = time.Elapsed;
             if (outcome.Fault is null)
                 await known.AddAsync(outcome.Result, stop);
-            // A timeout says that it takes at least as long. Reading a project takes far longer than its analysis.
+            // A timeout counts as a lower bound for the running time. Stored labels are left out, because reading them
+            // takes far longer than analyzing them.
             if (request.Input is not LabelSet && outcome.Fault is null or { Reason: AnalysisFaultCode.Timeout })
                 _costs.Note(request.Algorithm, chosen.Description.Cost.Of(n), took);
             return StoredOutcomes.Complete(
@@ -109,7 +107,7 @@ sealed class AnalysisEngine(
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // While a store was asked: a cancellation is an outcome wherever it comes.
+            // The request was cancelled during a database query. Report that as an outcome, too.
             return AlgorithmRuns.Late(request, stop);
         }
     }

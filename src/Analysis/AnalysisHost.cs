@@ -11,21 +11,20 @@ using Pipeline.Reporting.Queries;
 
 namespace Pipeline.Analysis;
 
-/// <summary>The bytes of float64 bodies and of gRPC messages together.</summary>
+/// <summary>The memory budget that float64 bodies and gRPC messages share.</summary>
 sealed class BinaryBodies(AnalysisSettings settings) : InFlightBytes(settings.InFlightBytesMax);
 
-/// <summary>What roles <c>engine</c> and <c>analysis</c> execute with.</summary>
+/// <summary>Registers the analysis engine for the roles <c>engine</c> and <c>analysis</c>.</summary>
 static class AnalysisHost
 {
     const int BlockBytes = 64 * 1024;
 
     /// <summary>
-    /// What a client may send by HTTP/2 before it hears of us. By the server's own 768 KiB it stands still ten times in
-    /// 8 MB.
+    /// The HTTP/2 flow control window. With Kestrel's default of 768 KiB, an 8 MB upload stalls ten times.
     /// </summary>
     const int WindowBytes = 2 * 1024 * 1024;
 
-    /// <summary>Once, whichever roles ask for them.</summary>
+    /// <summary>Registers the settings, unless another role has already done so.</summary>
     public static void AddAnalysisSettings(this IServiceCollection services)
     {
         if (!services.Any(s => s.ServiceType == typeof(AnalysisSettings)))
@@ -53,7 +52,7 @@ static class AnalysisHost
         services.AddSingleton<AnalysisBodies>().AddSingleton<BinaryBodies>().AddSingleton<Float64Bodies>();
     }
 
-    /// <summary>What the server needs for bodies of megabytes.</summary>
+    /// <summary>Tunes Kestrel for request bodies of several megabytes.</summary>
     public static void TakeLargeBodies(this WebApplicationBuilder builder)
     {
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(new LargeBlocks(BlockBytes));

@@ -7,7 +7,7 @@ using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis;
 
-/// <summary>Everything that the engine counts.</summary>
+/// <summary>The telemetry of the analysis engine.</summary>
 sealed class AnalysisMetrics
 {
     public const string MeterName = "Pipeline.Analysis";

@@ -2,12 +2,12 @@ using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis;
 
-/// <summary>How a result was made.</summary>
+/// <summary>Describes how a result was computed.</summary>
 /// <param name="Engine"><c>native</c> or <c>python</c>.</param>
-/// <param name="N">Values that were analysed.</param>
-/// <param name="Worker">The Python worker's process.</param>
-/// <param name="IsCached">It was computed for an earlier request.</param>
-/// <param name="Attempts">Of a request that came by the topic: how often it was executed.</param>
+/// <param name="N">The number of input values.</param>
+/// <param name="Worker">The process id of the Python worker.</param>
+/// <param name="IsCached">Whether the result came from the cache.</param>
+/// <param name="Attempts">The number of times that the request was executed. Set only for analysis jobs.</param>
 sealed record AnalysisMetadata(
     string Engine,
     string AlgorithmVersion,
@@ -18,16 +18,17 @@ sealed record AnalysisMetadata(
     int? Attempts = null
 )
 {
-    /// <summary>Of an input of stored events.</summary>
+    /// <summary>Set only if the input was read from stored events or labels.</summary>
     public AnalysedEvents? Events { get; init; }
 }
 
 /// <summary>
-/// Whose events were analysed: an erasure finds a result by the users that stand here, in fields of their own.
+/// Describes the stored events that were analyzed. User ids have their own fields, so that an erasure can find the
+/// result.
 /// </summary>
-/// <param name="Rows">What each value stands for: the begin of its bucket. Null where it is none.</param>
-/// <param name="Users">The users that the values stand for. Null where they do not.</param>
-/// <param name="UserId">The one user whose events were asked for.</param>
+/// <param name="Rows">The start of each value's time bucket, or null if the input has no buckets.</param>
+/// <param name="Users">The users that the values belong to, or null if the input isn't split by user.</param>
+/// <param name="UserId">The user that the request filtered by, if any.</param>
 sealed record AnalysedEvents(IReadOnlyList<string>? Rows, IReadOnlyList<string>? Users, string? UserId)
 {
     public StoredWindow? Window { get; init; }
@@ -66,18 +67,18 @@ sealed record AnalysedEvents(IReadOnlyList<string>? Rows, IReadOnlyList<string>?
         lists.Sum(texts => texts?.Sum(t => t.Length + 3) ?? 0);
 }
 
-/// <summary>What came of a request: a result or a fault.</summary>
-/// <param name="Result">A JSON object in UTF-8; empty with a fault. NaN and infinities are null in it.</param>
-/// <param name="Metadata">Null where the request came to no algorithm.</param>
+/// <summary>The outcome of a request: a result or a fault.</summary>
+/// <param name="Result">A UTF-8 JSON object, or empty after a fault. NaN and infinity are written as null.</param>
+/// <param name="Metadata">Null if the request failed before it reached an algorithm.</param>
 sealed record AnalysisOutcome(ReadOnlyMemory<byte> Result, AnalysisFault? Fault, AnalysisMetadata? Metadata)
 {
     public static AnalysisOutcome Failed(AnalysisFaultCode code, string message, string path = "") =>
         new(default, new AnalysisFault(code, message, path), null);
 
-    /// <summary>The size in JSON of the times of unusual durations, which can exceed that of the result.</summary>
+    /// <summary>The JSON size of the timestamps of outlier durations. It can exceed the size of the result.</summary>
     public int DurationTimeBytes => Metadata?.Events is { Rows: null } events ? events.IndexBytes : 0;
 
-    /// <summary>At a size limit, callers omit these times rather than fail the request.</summary>
+    /// <summary>Removes those timestamps. At a size limit, callers do this instead of failing the request.</summary>
     public AnalysisOutcome WithoutDurationTimes() =>
         Metadata?.Events is { Rows: null } events
             ? this with
@@ -87,14 +88,15 @@ sealed record AnalysisOutcome(ReadOnlyMemory<byte> Result, AnalysisFault? Fault,
             : this;
 }
 
-/// <summary>Whoever executes analyses: the engine of this process.</summary>
+/// <summary>Executes analyses in this process.</summary>
 interface IAnalysisEngine
 {
-    /// <summary>Names and schemas of all that can be asked for, by name.</summary>
+    /// <summary>The available algorithms and their schemas, sorted by name.</summary>
     IReadOnlyList<AlgorithmDescription> Algorithms { get; }
 
     /// <summary>
-    /// Executes one request within its timeout. Never throws for what a request, an algorithm or a worker does.
+    /// Executes one request within its timeout. An invalid request or a failure of the algorithm or worker is returned
+    /// as a fault, never thrown.
     /// </summary>
     Task<AnalysisOutcome> ExecuteAsync(AnalysisRequest request, CancellationToken stop);
 }

@@ -157,7 +157,7 @@ public sealed class AnalysisSettings : PythonOptions, IValidatableObject
                 "It must be an IP address and a port, such as 127.0.0.1:50051.",
                 [nameof(GrpcAddress)]
             );
-        // What sockaddr_un holds, less the suffix of the lock.
+        // The limit is the path length that sockaddr_un allows, minus room for the suffix ".lock".
         if (
             GrpcSocket.Length > 0
             && (!Path.IsPathRooted(GrpcSocket) || System.Text.Encoding.UTF8.GetByteCount(GrpcSocket) > 100)

@@ -4,20 +4,19 @@ using Pipeline.Numerics;
 namespace Pipeline.Analysis;
 
 /// <summary>
-/// How long algorithms took beside their own estimates, on this machine: a factor for each, which follows the latest
-/// calls.
+/// Tracks the ratio of measured to estimated running time for each algorithm, as an exponential moving average.
 /// </summary>
 sealed class CostCorrections
 {
     /// <summary>
-    /// What one call moves the factor by, and how far it may go: one slow call on a busy machine must not make a long
-    /// job of every later one.
+    /// The weight of the latest call, and the bounds of its ratio. One slow call on a busy machine must not turn all
+    /// later calls into long jobs.
     /// </summary>
     const double Weight = 0.1,
         Least = 0.1,
         Most = 100;
 
-    /// <summary>Below it the clock, the cache and the thread pool are measured, and not the algorithm.</summary>
+    /// <summary>Shorter times reflect the clock, the cache and the thread pool rather than the algorithm.</summary>
     static readonly TimeSpan Measurable = TimeSpan.FromMilliseconds(1);
 
     readonly ConcurrentDictionary<string, double> _factors = new(StringComparer.Ordinal);

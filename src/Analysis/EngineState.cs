@@ -3,7 +3,7 @@ using Pipeline.Analysis.Python;
 
 namespace Pipeline.Analysis;
 
-/// <summary>What <c>/health</c> tells of an engine.</summary>
+/// <summary>The engine's section of the <c>/health</c> response.</summary>
 sealed record EngineState(
     int Algorithms,
     int Running,
@@ -20,10 +20,8 @@ sealed record EngineState(
 
     public sealed record WorkerCounts(int Living, int Idle, int Waiting, IReadOnlyDictionary<string, long> Retired);
 
-    /// <param name="runningTasks">
-    /// Requests of the topic that this process executes now; null where it takes none from there.
-    /// </param>
-    /// <returns>Null where no engine runs here.</returns>
+    /// <param name="runningTasks">The number of running analysis jobs, or null if this process consumes none.</param>
+    /// <returns>Null if this process has no engine.</returns>
     public static EngineState? Of(IServiceProvider services, int? runningTasks)
     {
         if (services.GetService<AnalysisEngine>() is not { } engine)

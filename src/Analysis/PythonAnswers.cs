@@ -5,7 +5,7 @@ using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis;
 
-/// <summary>What Python workers answer, in the terms of the engine.</summary>
+/// <summary>Converts the results and errors of Python workers to the engine's types.</summary>
 static class PythonAnswers
 {
     public static AnalysisFault Fault(PythonError error) =>
@@ -23,7 +23,7 @@ static class PythonAnswers
                 PythonErrorCode.Busy => AnalysisFaultCode.Overloaded,
                 PythonErrorCode.Unavailable => AnalysisFaultCode.Unavailable,
                 PythonErrorCode.Cancelled => AnalysisFaultCode.Cancelled,
-                // The worker's end, whatever it sent before: the same call may end well in another one.
+                // The remaining errors count as crashes, because the call may succeed in another worker.
                 _ => AnalysisFaultCode.WorkerCrashed,
             },
             error.Message,
@@ -37,7 +37,7 @@ static class PythonAnswers
             }
         );
 
-    /// <summary>The result's JSON with its arrays in their places.</summary>
+    /// <summary>Serializes the result, replacing each <c>$array</c> placeholder with its array.</summary>
     public static ReadOnlyMemory<byte> Json(PythonResult result)
     {
         var buffer = new ArrayBufferWriter<byte>(256);

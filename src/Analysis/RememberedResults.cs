@@ -4,24 +4,21 @@ using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis;
 
-/// <summary>
-/// Results of earlier requests, at two levels: those of this process in memory, and those of all engines in PostgreSQL.
-/// </summary>
-/// <param name="shared">Null where no store is at hand.</param>
+/// <summary>The two-level result cache: this process's memory, and a PostgreSQL table that all engines share.</summary>
+/// <param name="shared">Null if the engine has no database.</param>
 sealed class RememberedResults(ResultCache cache, SharedCache? shared = null)
 {
-    /// <summary>The place of one request's result.</summary>
-    /// <param name="n">Values that it analyses.</param>
+    /// <summary>Returns the slot in which a request's result is looked up and stored.</summary>
     public Place Of(ChosenAlgorithm chosen, AnalysisRequest request, long n)
     {
-        // The result for a stored project names people, and an erasure doesn't clear the caches.
+        // Results for stored labels aren't cached. They contain user ids, and an erasure doesn't clear the caches.
         if (request.Input is LabelSet || !cache.ShouldCache(chosen.Description, n))
             return default;
         var key = CacheKey.Of(request.Tenant, chosen.Code, chosen.Description, request.Parameters, request.Input);
         return new Place(this, key, request.Algorithm, shared?.ShouldCache(chosen.Description.Cost.Of(n)) == true);
     }
 
-    /// <summary>By default none: the result is neither looked for nor remembered.</summary>
+    /// <summary>The cache location of one result. The default value finds and stores nothing.</summary>
     public readonly record struct Place(RememberedResults? Results, CacheKey Key, string Algorithm, bool IsShared)
     {
         public async Task<ReadOnlyMemory<byte>?> FindAsync(CancellationToken stop)

@@ -12,12 +12,12 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis;
 
-/// <summary>What stored events come to as an input.</summary>
+/// <summary>An algorithm's input that was read from the database, and a description of its events.</summary>
 sealed record StoredInput(AnalysisInput Input, AnalysedEvents Events);
 
 /// <summary>
-/// Makes inputs of stored events: a series of one metric by hour, day, week or month of a time zone, single durations, or a matrix of
-/// the users of a project. The metrics are those of docs/metrics.md, under the same names.
+/// Builds an algorithm's input from stored events: a time series of one metric, individual durations, or a feature
+/// matrix of a project's users. The metric names are those in docs/metrics.md.
 /// </summary>
 sealed class StoredInputs(
     MetricsReader metrics,
@@ -30,7 +30,7 @@ sealed class StoredInputs(
     public const string Durations = "durations",
         UserFeatures = "user_features";
 
-    /// <summary>A series longer than this, or a matrix of more users, is refused and not cut.</summary>
+    /// <summary>An input that exceeds these limits is rejected, not truncated.</summary>
     public const int BucketsMax = 10_000,
         DurationsMax = 1_000_000,
         UsersMax = 10_000;
@@ -38,8 +38,8 @@ sealed class StoredInputs(
     const int UsersPage = 500;
 
     /// <summary>
-    /// Reads at a time. They may last seconds; what admits and answers tasks, from the same pool, must not stand behind
-    /// them.
+    /// A read can take seconds, and must not delay the queries that admit and complete analysis jobs, which use the
+    /// same connection pool.
     /// </summary>
     const int ReadsMax = 4;
 
@@ -48,10 +48,10 @@ sealed class StoredInputs(
         StringComparer.Ordinal
     );
 
-    /// <summary>Every metric that can be asked for.</summary>
+    /// <summary>All valid metric names.</summary>
     public static IEnumerable<string> Metrics => Figures.Keys.Append(Durations).Append(UserFeatures);
 
-    /// <summary>What tells users apart that work in different ways; the columns of the matrix, in this order.</summary>
+    /// <summary>The columns of the feature matrix, in order. These metrics distinguish working styles.</summary>
     static readonly string[] Features =
     [
         "annotations_per_hour",
@@ -66,7 +66,7 @@ sealed class StoredInputs(
 
     readonly Turns _reading = new(ReadsMax);
 
-    /// <summary>About how many values it will be, before anything is read.</summary>
+    /// <summary>Estimates the number of values without querying the database.</summary>
     public static long Estimate(EventsInput input) =>
         input.Metric switch
         {
@@ -75,9 +75,7 @@ sealed class StoredInputs(
             _ => (long)Math.Min(BucketsMax, LengthOf(input) / LengthOf(UnitOf(input.Bucket))),
         };
 
-    /// <exception cref="AnalysisException">
-    /// What is asked for does not exist, is too much, or the store does not answer now.
-    /// </exception>
+    /// <exception cref="AnalysisException">The input is invalid or too large, or PostgreSQL is unavailable.</exception>
     public async Task<StoredInput> ReadAsync(string tenant, EventsInput input, CancellationToken stop)
     {
         if (input.ProjectId is null && (input.UserId is null || input.Metric == UserFeatures))
@@ -106,7 +104,7 @@ sealed class StoredInputs(
         return found with { Events = found.Events with { Window = window } };
     }
 
-    /// <summary>A misspelled id would otherwise be analyzed as a series of zeros.</summary>
+    /// <summary>Rejects unknown ids. A misspelled id would otherwise be analyzed as a series of zeros.</summary>
     public async Task RequireKnownAsync(string tenant, EventsInput input, CancellationToken cancellationToken)
     {
         if (input.ProjectId is { } project && !await IsKnownAsync(null, project))
@@ -123,8 +121,8 @@ sealed class StoredInputs(
     }
 
     /// <summary>
-    /// One question to the store. What is wrong with a request is found outside of it: the breaker would take it for a
-    /// fault of the store, and a few bad requests would stop every consumer.
+    /// Runs a query through the circuit breaker. Validate requests outside the query: the breaker would count a
+    /// validation error as a database failure, and a few bad requests would stop every consumer.
     /// </summary>
     async Task<T> AskAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken stop)
     {
@@ -146,7 +144,7 @@ sealed class StoredInputs(
         }
     }
 
-    /// <summary>With the ids as they are stored.</summary>
+    /// <summary>Replaces the user and project ids with their stored spelling.</summary>
     async Task<EventsInput> SpelledAsync(string tenant, EventsInput input, CancellationToken stop)
     {
         var stored = await AskAsync(
@@ -179,7 +177,7 @@ sealed class StoredInputs(
             new AnalysedEvents(
                 [.. buckets.Select(b => Text(b.Start))],
                 null,
-                // An erasure looks for it as ids are spelled.
+                // An erasure searches for the normalized id.
                 input.UserId
                     is null
                     ? null
@@ -249,7 +247,7 @@ sealed class StoredInputs(
                 ),
             stop
         );
-        // Who did nothing in the window has no way of working.
+        // Leave out users without activity in the window.
         var present = answer.Parts.ToHashSet();
         users.RemoveAll(u => !present.Contains(u));
         if (input.SkipEmpty)
@@ -292,7 +290,7 @@ sealed class StoredInputs(
         : ZoneNames.TryFind(name, out var zone) ? zone
         : throw Invalid("tz", "tz must be an IANA time zone, such as Europe/Berlin.");
 
-    /// <summary>About how long one is.</summary>
+    /// <summary>Returns the approximate length of a bucket.</summary>
     static TimeSpan LengthOf(BucketUnit unit) =>
         unit switch
         {
@@ -302,7 +300,7 @@ sealed class StoredInputs(
             _ => TimeSpan.FromDays(1),
         };
 
-    /// <summary>The approximate length of the window.</summary>
+    /// <summary>Returns the approximate length of the window.</summary>
     static TimeSpan LengthOf(EventsInput input) =>
         input switch
         {

@@ -4,12 +4,12 @@ using Pipeline.Contracts.Analysis;
 namespace Pipeline.Analysis;
 
 /// <summary>
-/// Completes the outcome of an analysis of stored events. Algorithms see only numbers, so they can neither date a
-/// result nor explain a missing value.
+/// Adds timestamps to the result of an analysis of stored events, and explains errors about missing values. Algorithms
+/// can't do either, because they see only numbers.
 /// </summary>
 static class StoredOutcomes
 {
-    /// <summary>How native and Python algorithms reject a missing value.</summary>
+    /// <summary>Part of the error message for a missing value, in both native and Python algorithms.</summary>
     const string NotFinite = "is not a finite number";
 
     /// <summary>The parameters with which algorithms accept missing values.</summary>
@@ -61,7 +61,9 @@ static class StoredOutcomes
             items is null ? null : Array.ConvertAll(indexes, index => items[index]);
     }
 
-    /// <summary>A custom algorithm may use the same field names for something else.</summary>
+    /// <summary>
+    /// Finds a list of valid row indexes. A custom algorithm may use these field names for other data.
+    /// </summary>
     static int[]? FindIndexes(JsonElement result, int rowCount)
     {
         foreach (var name in IndexFields)

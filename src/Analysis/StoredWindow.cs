@@ -15,7 +15,8 @@ sealed record StoredWindow(DateTime From, DateTime To, BucketUnit? Unit, TimeZon
     static readonly TimeSpan Quarter = TimeSpan.FromMinutes(15);
 
     /// <summary>
-    /// Without an end, a series stops before the unfinished bucket: an algorithm would take it for a drop in the metric.
+    /// Resolves the requested window. By default, a series ends before the unfinished bucket, which an algorithm would
+    /// mistake for a drop in the metric.
     /// </summary>
     public static StoredWindow Of(EventsInput input, BucketUnit? unit, TimeZoneInfo zone, DateTime now)
     {
@@ -25,7 +26,7 @@ sealed record StoredWindow(DateTime From, DateTime To, BucketUnit? Unit, TimeZon
                 { To: { } time } => time.UtcDateTime,
                 { ToDate: { } date } => TimeBuckets.Begin(date < DateOnly.MaxValue ? date.AddDays(1) : date, zone),
                 { EndsNow: false } when unit is { } bucket => TimeBuckets.Begin(now, bucket, zone),
-                // Aggregates are kept by 15 minutes. This includes the latest events.
+                // Round up to the end of the current 15-minute bucket, to include the latest events.
                 _ => now.AddTicks(Quarter.Ticks - (now.Ticks % Quarter.Ticks)),
             }
         );
@@ -50,7 +51,7 @@ sealed record StoredWindow(DateTime From, DateTime To, BucketUnit? Unit, TimeZon
         );
     }
 
-    /// <summary>The starts of the buckets after the window, up to the end of the calendar.</summary>
+    /// <summary>Returns the starts of the buckets after the window, up to the latest supported time.</summary>
     public IEnumerable<DateTime> BucketsAfter()
     {
         for (var start = To; Unit is { } unit && start < TimeLimits.End; start = TimeBuckets.Next(start, unit, Zone))
@@ -68,7 +69,7 @@ sealed record StoredWindow(DateTime From, DateTime To, BucketUnit? Unit, TimeZon
                 ),
             ];
 
-    /// <summary>No event occurred before or after.</summary>
+    /// <summary>Clamps a time to the range that events can have.</summary>
     static DateTime Within(DateTime time) =>
         time < TimeLimits.Beginning ? TimeLimits.Beginning
         : time > TimeLimits.End ? TimeLimits.End

@@ -3,7 +3,7 @@ using Pipeline.Hosting;
 
 namespace Pipeline.Analysis;
 
-/// <summary>The span of an execution, which is named after its algorithm.</summary>
+/// <summary>Wraps an algorithm's execution in a tracing span that is named after the algorithm.</summary>
 static class TracedRuns
 {
     /// <inheritdoc cref="AlgorithmRuns.RunAsync"/>

@@ -11,7 +11,7 @@ namespace Pipeline.Analysis.Gateway;
 /// <summary>Synchronous analyses: forwards the request to an engine, and the engine's response to the client.</summary>
 static class EngineEndpoints
 {
-    /// <summary>The buffers that a streamed body uses, here and in the server.</summary>
+    /// <summary>The memory reserved for the buffers of a streamed body, including Kestrel's.</summary>
     const long StreamBytes = 1024 * 1024;
 
     static Problem NotConfigured =>

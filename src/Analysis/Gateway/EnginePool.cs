@@ -24,7 +24,7 @@ sealed record EngineResponse(Uri Address, int Pending, JsonElement? State, strin
 /// </summary>
 sealed class EnginePool : IDisposable
 {
-    /// <summary>How often a request moves away from an engine that hangs.</summary>
+    /// <summary>How many times a request may fail over from a hung engine.</summary>
     const int MovesMax = 2;
 
     static readonly TimeSpan StateTimeout = TimeSpan.FromSeconds(3);
@@ -46,7 +46,7 @@ sealed class EnginePool : IDisposable
                 AutomaticDecompression = DecompressionMethods.None,
                 // After this time, a streamed body is sent anyway and can no longer go to another engine.
                 Expect100ContinueTimeout = directory.HangDetectionTime + TimeSpan.FromSeconds(2),
-                // A redirect would take the caller's key to an address that no source has listed.
+                // A redirect would send the caller's key to an address that isn't a known engine.
                 AllowAutoRedirect = false,
                 Proxy = directory.Proxy,
                 // Tenant names aren't limited to ASCII.
@@ -107,10 +107,10 @@ sealed class EnginePool : IDisposable
             {
                 if (abandoned.IsCancellationRequested)
                 {
-                    // The request may be what freezes the engines.
+                    // Limit failovers, because this request may be causing the hangs.
                     if (++moves > MovesMax)
                         break;
-                    // The engine that responds now may be one that failed earlier.
+                    // Engines that failed earlier may have recovered, so they can be tried again.
                     tried.RemoveAll(other => other != engine);
                     continue;
                 }
@@ -132,7 +132,8 @@ sealed class EnginePool : IDisposable
     /// other engine can be tried.
     /// </summary>
     /// <returns>
-    /// The buffered response, or null if no engine responded or the body failed. The body then says why.
+    /// The buffered response, or null if no engine responded or the body could not be read. In the second case,
+    /// <paramref name="body"/> has the error.
     /// </returns>
     public async Task<HttpResponseMessage?> StreamAsync(
         string path,
@@ -171,7 +172,10 @@ sealed class EnginePool : IDisposable
         return rejection;
     }
 
-    /// <summary>Returning another engine's rejection is better than waiting for an engine that hangs.</summary>
+    /// <summary>
+    /// Chooses an engine that hasn't been tried. After a rejection, hung engines are skipped, because returning the
+    /// rejection is better than waiting for them.
+    /// </summary>
     Engine? Next(List<Engine> tried, HttpResponseMessage? rejection, Lazy<ulong>? key)
     {
         var next = _directory.Choose(
@@ -183,7 +187,7 @@ sealed class EnginePool : IDisposable
         return next;
     }
 
-    /// <summary>Buffers the whole response, so that an engine that crashes in the middle only costs time.</summary>
+    /// <summary>Buffers the whole response, so that the request can be retried if the engine crashes midway.</summary>
     async Task<HttpResponseMessage> AttemptAsync(
         Engine engine,
         HttpRequestMessage request,

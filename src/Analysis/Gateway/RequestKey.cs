@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Pipeline.Analysis.Gateway;
 
-/// <summary>Hashes what a request's result depends on, so that equal requests reach the same engine's cache.</summary>
+/// <summary>Hashes the fields that determine a result, so that equal requests reach the same engine's cache.</summary>
 static class RequestKey
 {
     // FNV-1a. A collision only sends two requests to the same engine.

@@ -9,20 +9,19 @@ using Pipeline.Processors.Analysis.Grpc.Messages;
 
 namespace Pipeline.Analysis.Grpc;
 
-/// <summary>
-/// <c>analytics.AnalyticsEngine</c> over the engine. What the request brought about (its own faults, an algorithm or a
-/// worker that failed) is an answer with <c>success = false</c> and the error <c>code: message</c>, because clients
-/// look there; what the same request need not meet again is a status, because clients' retries look at that: overloaded
-/// is RESOURCE_EXHAUSTED, unavailable UNAVAILABLE, timeout DEADLINE_EXCEEDED, cancelled CANCELLED. In a batch every
-/// fault is an answer.
-/// </summary>
+/// <summary>Implements the gRPC service <c>analytics.AnalyticsEngine</c>.</summary>
+/// <remarks>
+/// An invalid request or a failed algorithm or worker gets a response with <c>success = false</c> and the error
+/// <c>code: message</c>, because clients check those fields. A transient fault gets a gRPC status, because retry
+/// policies check the status. In a batch, every fault is returned as a response.
+/// </remarks>
 sealed class AnalyticsCalls(IAnalysisEngine engine, HealthCheckService health) : AnalyticsEngine.AnalyticsEngineBase
 {
     public const string Name = "analytics.AnalyticsEngine";
 
     const int BatchRequestsMax = 1000;
 
-    /// <summary>Smaller messages do not shrink by more than compressing them takes.</summary>
+    /// <summary>Smaller messages aren't worth compressing.</summary>
     const int CompressedFrom = 1024;
 
     static readonly string Version = typeof(AnalyticsCalls)
@@ -63,7 +62,7 @@ sealed class AnalyticsCalls(IAnalysisEngine engine, HealthCheckService health) :
         };
         await Parallel.ForAsync(0, requests.Count, options, async (i, stop) =>
         {
-            // Whoever gave no name knows an answer by its place.
+            // A request without an id is identified by its index in the batch.
             var name =
                 requests[i].RequestId.Length > 0 ? requests[i].RequestId : i.ToString(CultureInfo.InvariantCulture);
             var response = Response(name, requests[i], await ExecuteAsync(requests[i], tenant, stop));
@@ -91,7 +90,9 @@ sealed class AnalyticsCalls(IAnalysisEngine engine, HealthCheckService health) :
         };
     }
 
-    /// <summary>An answer is compressed as its request was; the server sees to it that the client takes it.</summary>
+    /// <summary>
+    /// Enables compression if the request was compressed. The gRPC server checks that the client accepts gzip.
+    /// </summary>
     static WriteOptions Compression(ServerCallContext context, AnalyzeResponse response) =>
         new(
             context.GetHttpContext().Request.Headers["grpc-encoding"] == CountedGzip.Name
@@ -112,7 +113,7 @@ sealed class AnalyticsCalls(IAnalysisEngine engine, HealthCheckService health) :
         }
     }
 
-    /// <summary>As <see cref="AnalysisRequestReader"/> reads JSON.</summary>
+    /// <summary>Converts a request, with the same validation as <see cref="AnalysisRequestReader"/>.</summary>
     AnalysisRequest Read(AnalyzeRequest request)
     {
         Check("request_id", request.RequestId, AnalysisLimits.RequestIdCharactersMax);

@@ -4,10 +4,10 @@ using Pipeline.Processors.Analysis.Grpc.Messages;
 
 namespace Pipeline.Analysis.Grpc;
 
-/// <summary>What a request gives an algorithm to read, within the limits of a request in JSON.</summary>
+/// <summary>Reads the input of a gRPC request, with the same limits as for JSON.</summary>
 static class AnalyticsInputs
 {
-    /// <exception cref="AnalysisException">There are two kinds of input, or too much of one.</exception>
+    /// <exception cref="AnalysisException">The input is invalid, too large or of more than one kind.</exception>
     public static AnalysisInput? Read(AnalyzeRequest request, AlgorithmDescription? algorithm)
     {
         ReadOnlySpan<int> sizes =
@@ -29,7 +29,8 @@ static class AnalyticsInputs
                 : throw TooLarge($"A request is limited to {AnalysisLimits.TextsMax} texts.", "/texts");
         if (request.Data.Count > AnalysisLimits.ValuesMax)
             throw TooLarge($"A request is limited to {AnalysisLimits.ValuesMax} numbers.", "/data");
-        // The message cannot tell an empty series from none: what reads a series was given an empty one, as in JSON.
+        // Protobuf doesn't distinguish an empty list from a missing one. If the algorithm takes a series, treat the
+        // input as an empty series.
         return request.Data.Count > 0 || algorithm?.Reads.Contains("values") == true
             ? new ValuesInput(request.Data.ToArray())
             : null;

@@ -8,18 +8,18 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Analysis.Grpc;
 
 /// <summary>
-/// Parameters that come as strings, read as what the algorithm's JSON Schema wants of each: <c>"2"</c> is 2 where it
-/// wants a number.
+/// Converts string parameters to the types in the algorithm's JSON Schema. For example, <c>"2"</c> becomes 2 if the
+/// schema expects a number.
 /// </summary>
 static class AnalyticsParameters
 {
-    /// <summary>The request and its parameters are two levels around it.</summary>
+    /// <summary>In a JSON request, the root object and <c>parameters</c> take two levels of the depth limit.</summary>
     static readonly JsonDocumentOptions Reading = new() { MaxDepth = AnalysisLimits.DepthMax - 2 };
 
     /// <summary>
-    /// Where the schema names no type a string stays one: what is wrong with it is for the engine to say.
+    /// Converts all parameters. Those without a declared type stay strings, for the engine to validate.
     /// </summary>
-    /// <exception cref="AnalysisException">A string is none of the types.</exception>
+    /// <exception cref="AnalysisException">A string can't be converted to any of the allowed types.</exception>
     public static JsonElement? Read(IReadOnlyDictionary<string, string> given, JsonElement? schema)
     {
         if (given.Count == 0)
@@ -40,7 +40,6 @@ static class AnalyticsParameters
             ? one
             : null;
 
-    /// <summary>One type, several, or none.</summary>
     static List<string> Types(JsonElement schema)
     {
         if (schema.TryGetProperty("type", out var type))
@@ -81,7 +80,7 @@ static class AnalyticsParameters
             "integer" when Number(text) is { } number && Math.Abs(number) < 1L << 53 && Math.Floor(number) == number =>
                 JsonValue.Create((long)number),
             "number" when Number(text) is { } number => JsonValue.Create(number),
-            // Python writes them with a capital.
+            // The parsing ignores case, so it accepts Python's True and False.
             "boolean" when bool.TryParse(text, out var flag) => JsonValue.Create(flag),
             "array" => Json(text, JsonValueKind.Array),
             "object" => Json(text, JsonValueKind.Object),

@@ -7,10 +7,10 @@ using Pipeline.Hosting.Access;
 
 namespace Pipeline.Analysis.Grpc;
 
-/// <summary>What is served by gRPC: the engine, its health, and the messages of both.</summary>
+/// <summary>Registers and maps the gRPC services: the engine, health checks and server reflection.</summary>
 static class AnalyticsServices
 {
-    /// <summary>Of every service but the engine.</summary>
+    /// <summary>The message size limit of every service except the engine.</summary>
     const int SmallMessageBytesMax = 64 * 1024;
 
     static readonly string[] Names = ["", AnalyticsCalls.Name, "grpc.health.v1.Health"];
@@ -34,11 +34,11 @@ static class AnalyticsServices
             foreach (var name in Names)
                 o.Services.Map(name, _ => true);
         });
-        // Whoever watches hears of a change within a second.
+        // Clients of the health service's Watch method see a change within a second.
         services.Configure<HealthCheckPublisherOptions>(o =>
             (o.Delay, o.Period) = (TimeSpan.Zero, TimeSpan.FromSeconds(1))
         );
-        // Readiness is told by /health/ready, and refused calls by their status.
+        // These logs are redundant: /health/ready reports readiness, and a rejected call gets a status.
         services.AddLogging(l =>
             l.AddFilter("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None)
                 .AddFilter("Grpc", LogLevel.Error)
@@ -46,7 +46,8 @@ static class AnalyticsServices
     }
 
     /// <summary>
-    /// Without TLS their address must be one of HTTP/2 alone, as there is nothing by which to choose a protocol.
+    /// Maps the services. Without TLS there is no protocol negotiation, so they need an address that serves only
+    /// HTTP/2.
     /// </summary>
     public static void MapAnalytics(this IEndpointRouteBuilder app)
     {
@@ -59,7 +60,7 @@ static class AnalyticsServices
         reflection.MapGrpcReflectionService().Needs(Scope.None);
     }
 
-    /// <summary>A client may keep such a call open for ever, and the host would wait for it.</summary>
+    /// <summary>Aborts open calls at shutdown. Otherwise, a client could delay it by keeping a stream open.</summary>
     static void EndWithHost(EndpointBuilder endpoint, IServiceProvider services)
     {
         var answer = endpoint.RequestDelegate!;

@@ -3,14 +3,14 @@ using Grpc.Net.Compression;
 
 namespace Pipeline.Analysis.Grpc;
 
-/// <summary>gzip that asks for room before a message unpacks to more.</summary>
+/// <summary>A gzip provider that counts decompressed bytes against the size limit and the memory budget.</summary>
 sealed class CountedGzip : ICompressionProvider
 {
     public const string Name = "gzip";
 
     static readonly AsyncLocal<IncomingMessage?> Current = new();
 
-    /// <summary>What is unpacked in this call; the interface does not say whose stream it is.</summary>
+    /// <summary>The message of the current call. The provider interface doesn't identify a stream's call.</summary>
     public static IncomingMessage? Message
     {
         set => Current.Value = value;
@@ -27,7 +27,9 @@ sealed class CountedGzip : ICompressionProvider
     {
         long _bytes;
 
-        /// <summary>Every other way to read of a derived stream comes here.</summary>
+        /// <summary>
+        /// In a subclass of <see cref="GZipStream"/>, the other synchronous reads call this overload.
+        /// </summary>
         public override int Read(byte[] buffer, int offset, int count)
         {
             var read = base.Read(buffer, offset, count);

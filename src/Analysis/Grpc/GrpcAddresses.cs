@@ -6,15 +6,15 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Pipeline.Analysis.Grpc;
 
-/// <summary>Knows the gRPC port once the server listens, even if the setting is port 0.</summary>
+/// <summary>Provides the actual gRPC port after the server has started, even if the setting is port 0.</summary>
 sealed class GrpcListener
 {
     public ListenOptions? Options { get; set; }
 }
 
 /// <summary>
-/// Where the engine is called by HTTP/2: an address and a Unix socket of their own, because without TLS there is
-/// nothing by which to choose a protocol.
+/// Configures the TCP address and Unix socket for gRPC. They serve only HTTP/2, because without TLS there is no
+/// protocol negotiation.
 /// </summary>
 static class GrpcAddresses
 {
@@ -25,7 +25,7 @@ static class GrpcAddresses
 
     public static void AddGrpcAddresses(this WebApplicationBuilder builder)
     {
-        // The server reads its addresses before settings are validated; those that cannot be read are reported there.
+        // The addresses are needed before the settings are validated. Validation reports invalid ones later.
         var settings = builder.Configuration.GetSection(AnalysisSettings.Section);
         IPEndPoint.TryParse(
             settings[nameof(AnalysisSettings.GrpcAddress)] ?? new AnalysisSettings().GrpcAddress,
@@ -44,7 +44,7 @@ static class GrpcAddresses
                             ? files.Bind(unix)
                             : SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint)
             );
-        // Whoever names addresses in code is given no others: the usual ones are named here, too, and first.
+        // Kestrel ignores the configured URLs once code adds an address, so add those URLs too, before the gRPC ones.
         var usual = builder.Configuration.GetSection("Kestrel:Endpoints").Exists()
             ? []
             : TakeUrls(builder.Configuration);
@@ -62,7 +62,8 @@ static class GrpcAddresses
     }
 
     /// <summary>
-    /// As the platform reads them; taken away, so that it does not warn of addresses that are passed over.
+    /// Reads the configured URLs as ASP.NET Core does, and clears the setting so that Kestrel doesn't warn about
+    /// overridden addresses.
     /// </summary>
     static List<string> TakeUrls(IConfigurationManager configuration)
     {
@@ -75,7 +76,7 @@ static class GrpcAddresses
                 .. Split(configuration[HttpPorts]).Select(p => $"http://*:{p}"),
                 .. Split(configuration[HttpsPorts]).Select(p => $"https://*:{p}"),
             ];
-        // An empty list; where there is no list at all, the platform looks for others.
+        // This is an empty list. With an empty string, ASP.NET Core would fall back to other settings.
         configuration[Urls] = ";";
         return urls.Count > 0 ? urls : [UrlDefault];
     }

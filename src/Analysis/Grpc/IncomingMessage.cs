@@ -8,8 +8,8 @@ using Pipeline.Hosting;
 namespace Pipeline.Analysis.Grpc;
 
 /// <summary>
-/// The body of a call that takes one message: a byte that says whether it is compressed, four of length (big-endian),
-/// the message.
+/// Enforces the size limit, memory budget and timeout while the single message of a gRPC call is read. The body
+/// consists of a one-byte compression flag, a four-byte big-endian length and the message.
 /// </summary>
 sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes inFlight, TimeSpan timeout)
     : PipeReader,
@@ -18,7 +18,7 @@ sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes inFlig
 {
     const int PrefixBytes = 5;
 
-    /// <summary>Below, a message takes no more than its connection does.</summary>
+    /// <summary>Smaller messages need no reservation, because they use no more memory than their connection.</summary>
     const int ReservedFrom = 64 * 1024;
 
     readonly CancellationTokenSource _patience = new(timeout);
@@ -46,7 +46,7 @@ sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes inFlig
         return read;
     }
 
-    /// <summary>Refuses a message by its length, before more of it is kept.</summary>
+    /// <summary>Reads the length prefix, and rejects an oversized message before the rest is buffered.</summary>
     void ReadLength(in ReadOnlySequence<byte> buffer)
     {
         Span<byte> prefix = stackalloc byte[PrefixBytes];
@@ -64,11 +64,11 @@ sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes inFlig
         }
     }
 
-    /// <summary>Asks for room for what a compressed message has unpacked to so far.</summary>
+    /// <summary>Reserves memory for the total number of bytes that have been decompressed so far.</summary>
     public void ReserveUnpacked(long bytes) => Reserve(bytes, _packed + bytes);
 
-    /// <param name="length">Of the message, as sent or as unpacked.</param>
-    /// <param name="bytes">That are held for it.</param>
+    /// <param name="length">The size of the message, either as sent or after decompression.</param>
+    /// <param name="bytes">The total memory that the message uses.</param>
     void Reserve(long length, long bytes)
     {
         if (length > bytesMax)

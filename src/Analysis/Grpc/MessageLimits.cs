@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace Pipeline.Analysis.Grpc;
 
 /// <summary>
-/// Bounds what the messages of all calls hold together, and the time that each takes to come. The server reads a
-/// message whole before anything else sees the call.
+/// Limits the total memory of incoming gRPC messages, and the time that each may take to arrive. It wraps the endpoint,
+/// because the server buffers a whole message before the service sees the call.
 /// </summary>
 sealed class MessageLimits(AnalysisSettings settings, BinaryBodies inFlight)
 {
@@ -21,7 +21,7 @@ sealed class MessageLimits(AnalysisSettings settings, BinaryBodies inFlight)
 
     async Task AnswerAsync(HttpContext context, RequestDelegate answer)
     {
-        // The message's own length and time are bounded instead.
+        // IncomingMessage enforces its own size limit and timeout instead.
         context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = null;
         context.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
         using var message = new IncomingMessage(
@@ -33,7 +33,7 @@ sealed class MessageLimits(AnalysisSettings settings, BinaryBodies inFlight)
         context.Features.Set<IRequestBodyPipeFeature>(message);
         CountedGzip.Message = message;
         await answer(context);
-        // As statuscodes.md of gRPC has it for messages that are none.
+        // gRPC's statuscodes.md specifies INTERNAL for a message that can't be parsed.
         var place = context.Response.HasStarted
             ? context.Features.Get<IHttpResponseTrailersFeature>()?.Trailers
             : context.Response.Headers;

@@ -9,8 +9,8 @@ static class Refusals
     static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// A status that says when the same call may succeed, in both ways: the one that clients' retries keep (gRFC A6),
-    /// and <see cref="RetryInfo"/>, which programs read.
+    /// Creates an error with a retry delay in two forms: the pushback trailer for automatic retries (gRFC A6), and
+    /// <see cref="RetryInfo"/> for application code.
     /// </summary>
     public static RpcException Later(StatusCode code, string message)
     {

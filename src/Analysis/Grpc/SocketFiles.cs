@@ -5,9 +5,9 @@ using System.Runtime.Versioning;
 namespace Pipeline.Analysis.Grpc;
 
 /// <summary>
-/// Binds Unix sockets as files for this user alone. Beside each lies <c>PATH.lock</c>, locked while its process lives:
-/// the kernel gives that up even where the process was killed, so that the next one knows a file that nobody serves
-/// from one that somebody does.
+/// Binds Unix sockets that only the current user can access. Each has a file <c>PATH.lock</c>, which stays locked while
+/// the process runs. The OS releases the lock even if the process is killed, so the next process can distinguish a
+/// stale socket from one that is in use.
 /// </summary>
 sealed class SocketFiles : IDisposable
 {
@@ -15,7 +15,7 @@ sealed class SocketFiles : IDisposable
 
     readonly List<FileStream> _locks = [];
 
-    /// <exception cref="IOException">Somebody serves it, or the path is something else's.</exception>
+    /// <exception cref="IOException">The socket is in use, or another file exists at its path.</exception>
     public Socket Bind(UnixDomainSocketEndPoint endpoint)
     {
         if (OperatingSystem.IsWindows())
@@ -23,8 +23,8 @@ sealed class SocketFiles : IDisposable
                 "On Windows, a Unix socket can't be restricted to one user. Use GrpcAddress instead."
             );
         var path = endpoint.ToString();
-        // 1. the place is ours; 2. what a killed process left, its lock beside it, goes; 3. the file is closed to
-        // others before anything listens.
+        // Take the lock, remove any stale socket, and restrict the new socket's permissions before it starts listening.
+        // A leftover lock file means that the previous process was killed.
         var wasKilled = File.Exists(path + ".lock");
         _locks.Add(Lock(path));
         if (File.Exists(path) && wasKilled)
@@ -72,7 +72,7 @@ sealed class SocketFiles : IDisposable
     }
 
     /// <summary>
-    /// Whoever serves it without a lock of ours, and a file that is no socket, are nobody's to remove.
+    /// Deletes the file only if a connection is refused. Another program may be listening without holding the lock.
     /// </summary>
     static void RemoveStale(string path, UnixDomainSocketEndPoint endpoint)
     {
@@ -91,7 +91,7 @@ sealed class SocketFiles : IDisposable
         }
         catch (SocketException)
         {
-            // It is busy, so it lives.
+            // Any other error, such as a full backlog, may mean that a process is listening.
         }
         throw Taken(path);
     }

@@ -4,8 +4,8 @@ using Pipeline.Contracts.Analysis;
 namespace Pipeline.Analysis.Http;
 
 /// <summary>
-/// How an outcome is told by HTTP: <c>{request_id, status, result | error, metadata}</c>; a single request that has no
-/// result, by problem details (RFC 9457).
+/// Writes an outcome as <c>{request_id, status, result | error, metadata}</c>. A failed request outside a batch gets
+/// problem details (RFC 9457) instead.
 /// </summary>
 static class AnalysisAnswer
 {
@@ -31,13 +31,13 @@ static class AnalysisAnswer
             json.WritePropertyName("result");
             json.WriteRawValue(outcome.Result.Span, skipInputValidation: true);
         }
-        // Without them an answer about stored events says nothing of whom it speaks.
+        // A result for stored events always includes the metadata, which identifies its users and time buckets.
         if ((withMetadata || outcome.Metadata?.Events is not null) && outcome.Metadata is { } metadata)
             Write(json, metadata);
         json.WriteEndObject();
     }
 
-    /// <summary>With the members of Ingest's own problems, and the <c>error</c> that batches and tasks have.</summary>
+    /// <summary>Writes Ingest's usual problem details, plus the <c>error</c> object of batches and jobs.</summary>
     public static void WriteProblem(Utf8JsonWriter json, int status, string? requestId, AnalysisFault fault)
     {
         json.WriteStartObject();
@@ -119,8 +119,8 @@ static class AnalysisAnswer
     }
 
     /// <summary>
-    /// What the request, its values or its algorithm are at fault for is 4xx; what may succeed later is 429, 503 or
-    /// 504. Nothing that a client sends is a 500.
+    /// Returns 4xx for a fault in the request, its values or its algorithm, and 429, 503 or 504 for a transient fault.
+    /// Never returns 500.
     /// </summary>
     public static int StatusOf(AnalysisFault? fault) =>
         fault?.Reason switch

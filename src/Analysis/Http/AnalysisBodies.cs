@@ -6,8 +6,8 @@ using Pipeline.Hosting;
 namespace Pipeline.Analysis.Http;
 
 /// <summary>
-/// Reads bodies whole, each bounded, and all of them together: what reading makes of a body takes many times its bytes,
-/// before the engine counts the request.
+/// Buffers JSON request bodies, and limits both their individual and their total size. Parsing takes many times a
+/// body's size in memory, and happens before the engine's concurrency limit applies.
 /// </summary>
 sealed class AnalysisBodies(AnalysisSettings settings)
 {
@@ -17,10 +17,10 @@ sealed class AnalysisBodies(AnalysisSettings settings)
 
     JsonBodyLimit Limit => new(settings.BodyBytesMax, _budget.Max);
 
-    /// <param name="use">Has the body until it completes.</param>
+    /// <param name="use">Handles the body, which is valid until the returned task completes.</param>
     public async Task ReadAsync(HttpContext http, Func<ReadOnlyMemory<byte>, Task> use, Func<AnalysisFault, Task> fail)
     {
-        // A body that does not say its length is taken for the longest there may be.
+        // Without a Content-Length, reserve the maximum size.
         var reserved = http.Request.ContentLength ?? settings.BodyBytesMax;
         if (reserved > Limit.WithLabels)
         {
@@ -61,7 +61,7 @@ sealed class AnalysisBodies(AnalysisSettings settings)
 
     Task TooLargeAsync(HttpContext http, Func<AnalysisFault, Task> fail)
     {
-        // What is left of the body is not read: the connection cannot carry another request.
+        // The rest of the body isn't read, so the connection can't be reused.
         http.Response.Headers.Connection = "close";
         return fail(new AnalysisFault(AnalysisFaultCode.TooLarge, Limit.Message));
     }

@@ -5,7 +5,7 @@ using Pipeline.Hosting.Access;
 
 namespace Pipeline.Analysis.Http;
 
-/// <summary>The engine by HTTP, for Ingest: one request, or up to 1,000 of them with an outcome each.</summary>
+/// <summary>The engine's HTTP API, which Ingest calls with single requests or batches of up to 1,000.</summary>
 static class AnalysisEndpoints
 {
     const long BatchAnswerBytesMax = 64L << 20;
@@ -22,7 +22,7 @@ static class AnalysisEndpoints
     {
         var routes = app.MapGroup("").Needs(Scope.Analyses);
         var cache = app.MapGroup("").Needs(Scope.Operations, forAllTenants: true);
-        // The second is Ingest's own path, for those who go to an engine directly.
+        // The second path matches Ingest's, for clients that call an engine directly.
         foreach (var path in (string[])["analysis/analyze", "api/v1/analyze"])
             routes.MapPost(
                 path,

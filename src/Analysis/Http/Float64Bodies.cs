@@ -11,16 +11,16 @@ using Pipeline.Hosting;
 namespace Pipeline.Analysis.Http;
 
 /// <summary>
-/// Reads bodies of raw little-endian float64 straight into pooled memory, which kernels read and workers are given a
-/// copy of. What may be held is asked for before it is rented.
+/// Reads bodies of raw little-endian float64 values into pooled arrays. Kernels read an array in place, and Python
+/// workers get a copy. Memory is reserved in the budget before it is rented.
 /// </summary>
 sealed class Float64Bodies(AnalysisEngine engine, AnalysisSettings settings, BinaryBodies budget)
 {
     const int FirstBytes = 64 * 1024;
 
     /// <param name="execute">
-    /// Has the numbers until it completes. Says whether nothing reads them any more: a kernel that was left behind by a
-    /// timeout may.
+    /// Processes the values, and returns true if the array can be reused. After a timeout, a kernel may still be
+    /// reading it.
     /// </param>
     public async Task ReadAsync(
         HttpContext http,
@@ -62,13 +62,13 @@ sealed class Float64Bodies(AnalysisEngine engine, AnalysisSettings settings, Bin
                         or BadHttpRequestException
             )
         {
-            // The client has gone: nobody reads an answer.
+            // The client has disconnected, so no response is needed.
         }
     }
 
     /// <summary>
-    /// What can be said before a byte of the body is asked for: a client that waits for 100 Continue has sent nothing
-    /// yet.
+    /// Runs the checks that don't need the body, so that a client that waits for 100 Continue is rejected before it
+    /// sends any data.
     /// </summary>
     AnalysisFault? Refuse(HttpRequest request)
     {
@@ -90,7 +90,7 @@ sealed class Float64Bodies(AnalysisEngine engine, AnalysisSettings settings, Bin
     async Task<AnalysisFault?> FillAsync(HttpContext http, Rented body)
     {
         http.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = null;
-        // By HTTP/2 the server would end the whole connection; the time for all of the body is kept here.
+        // With HTTP/2, Kestrel would close the whole connection for a slow body. BodyTimeout applies instead.
         if (HttpProtocol.IsHttp2(http.Request.Protocol))
             http.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
@@ -130,7 +130,7 @@ sealed class Float64Bodies(AnalysisEngine engine, AnalysisSettings settings, Bin
 
     static Task RefuseAsync(HttpContext http, AnalysisFault fault, Func<AnalysisFault, int?, Task> fail)
     {
-        // What is left of the body is not read: by HTTP/1.1 the connection cannot carry another request.
+        // The rest of the body isn't read, so an HTTP/1.1 connection can't be reused.
         if (!HttpProtocol.IsHttp2(http.Request.Protocol))
             http.Response.Headers.Connection = "close";
         return fail(fault, fault.Reason == AnalysisFaultCode.Timeout ? StatusCodes.Status408RequestTimeout : null);
@@ -145,7 +145,7 @@ sealed class Float64Bodies(AnalysisEngine engine, AnalysisSettings settings, Bin
             $"The engine is already processing its limit of {budget.Max} bytes. Retry later."
         );
 
-    /// <summary>One array of the pool that grows with what comes.</summary>
+    /// <summary>A pooled array that grows as data arrives.</summary>
     sealed class Rented(InFlightBytes budget) : IDisposable
     {
         double[] _values = [];
@@ -153,7 +153,7 @@ sealed class Float64Bodies(AnalysisEngine engine, AnalysisSettings settings, Bin
 
         public int Bytes { get; private set; }
 
-        /// <summary>An array that somebody may still read goes to the garbage collector instead.</summary>
+        /// <summary>False if a kernel may still read the array, which is then left to the garbage collector.</summary>
         public bool MayReturn { get; set; } = true;
 
         public ReadOnlyMemory<double> Values => _values.AsMemory(0, Bytes / sizeof(double));
@@ -162,7 +162,7 @@ sealed class Float64Bodies(AnalysisEngine engine, AnalysisSettings settings, Bin
         {
             if (bytes <= _values.Length * sizeof(double))
                 return true;
-            // The pool's arrays have a power of two of elements; that is what is counted.
+            // The pool rounds sizes up to a power of two, so reserve the rounded size.
             var room = (long)BitOperations.RoundUpToPowerOf2((ulong)Math.Max(bytes, FirstBytes));
             if (!budget.TryReserve(room - _reserved))
                 return false;

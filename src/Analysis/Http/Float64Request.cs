@@ -7,8 +7,8 @@ using Pipeline.Contracts.Analysis;
 namespace Pipeline.Analysis.Http;
 
 /// <summary>
-/// What the query of a float64 body says: the request without its numbers, and the names of the columns, which follow
-/// one another in the body.
+/// The parsed query string of a float64 request: the analysis request without its input, and the column names. The body
+/// holds the columns one after another.
 /// </summary>
 /// <param name="Columns">Null for one series of plain values.</param>
 sealed record Float64Request(AnalysisRequest Request, IReadOnlyList<string>? Columns)
@@ -22,7 +22,7 @@ sealed record Float64Request(AnalysisRequest Request, IReadOnlyList<string>? Col
     public static bool Is(string? contentType) =>
         contentType?.Split(';', 2)[0].Trim().Equals(ContentType, StringComparison.OrdinalIgnoreCase) == true;
 
-    /// <exception cref="AnalysisException">The query is no request.</exception>
+    /// <exception cref="AnalysisException">The query string is invalid.</exception>
     public static Float64Request Read(IQueryCollection query)
     {
         foreach (var (name, values) in query)
@@ -33,7 +33,7 @@ sealed record Float64Request(AnalysisRequest Request, IReadOnlyList<string>? Col
                         ? "This parameter is given twice."
                         : $"Unknown parameter. Valid parameters: {string.Join(", ", Known)}."
                 );
-        // The same reader as for JSON, so that what is wrong has the same codes and places.
+        // Reuse the JSON reader, so that errors have the same codes and paths.
         return AnalysisRequestReader.Read(Json(query), out var request) is { } fault
             ? throw new AnalysisException(fault)
             : new Float64Request(request!, query["columns"] is [{ } columns] ? Names(columns) : null);
@@ -58,7 +58,7 @@ sealed record Float64Request(AnalysisRequest Request, IReadOnlyList<string>? Col
             }
             catch (Exception e) when (e is JsonException or ArgumentException)
             {
-                // An empty text is the other one.
+                // WriteRawValue throws ArgumentException for an empty string.
                 throw new AnalysisException(
                     new AnalysisFault(AnalysisFaultCode.MalformedRequest, $"{name} is not valid JSON.", "/" + name)
                 );
@@ -69,7 +69,9 @@ sealed record Float64Request(AnalysisRequest Request, IReadOnlyList<string>? Col
         return buffer.WrittenSpan;
     }
 
-    /// <summary>Names, or their number, by which they are <c>c0</c>, <c>c1</c>, ….</summary>
+    /// <summary>
+    /// Parses a list of names, or a column count, which gives the names <c>c0</c>, <c>c1</c> and so on.
+    /// </summary>
     static string[] Names(string columns)
     {
         if (int.TryParse(columns, NumberStyles.None, CultureInfo.InvariantCulture, out var count))
@@ -92,7 +94,7 @@ sealed record Float64Request(AnalysisRequest Request, IReadOnlyList<string>? Col
     static AnalysisException Invalid(string name, string message) =>
         new(new AnalysisFault(AnalysisFaultCode.InvalidRequest, message, "/" + NearNames.Shown(name)));
 
-    /// <param name="values">Column after column.</param>
+    /// <param name="values">The values in column-major order.</param>
     public AnalysisRequest With(ReadOnlyMemory<double> values)
     {
         if (Columns is null)

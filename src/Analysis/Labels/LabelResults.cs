@@ -44,7 +44,9 @@ static class LabelResults
             call.Json.WriteEndArray();
     }
 
-    /// <summary>An accuracy leaves out the tasks with one vote, where the worker would only confirm themselves.</summary>
+    /// <summary>
+    /// Writes each worker's accuracy. Tasks with one vote are left out, because there is nothing to compare it with.
+    /// </summary>
     public static void WriteWorkers(this NativeCall call, LabelSet labels, DawidSkene fit)
     {
         var votes = labels.Votes;

@@ -3,10 +3,10 @@ using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis.Labels;
 
-/// <summary>What the label algorithms work on: votes, and what their numbers stand for.</summary>
+/// <summary>The input of the label algorithms: the votes, and the tasks, workers and answers that they index.</summary>
 /// <param name="Classes">The answers, if they are choices.</param>
 /// <param name="RegionSets">The answers, if they are spans or boxes.</param>
-/// <param name="NotCompared">The parts of answers that were left out.</param>
+/// <param name="NotCompared">The number of answer parts that were left out because they can't be compared.</param>
 sealed record LabelSet(
     Votes Votes,
     IReadOnlyList<string> Tasks,
@@ -34,7 +34,7 @@ sealed record LabelSet(
         var lastTaskOfWorker = Enumerable.Repeat(-1, input.Workers.Count).ToArray();
         foreach (var (task, worker, answer) in ByTaskLatestFirst(input))
         {
-            // An empty list of choices is no label, so it doesn't replace an earlier one.
+            // An empty list of choices doesn't count as a label, so it doesn't replace an earlier one.
             if (lastTaskOfWorker[worker] == task || (!asRegions && numbers[answer] == NoAnswer))
                 continue;
             lastTaskOfWorker[worker] = task;
@@ -56,7 +56,7 @@ sealed record LabelSet(
         return new(votes, tasks, input.Workers, classes, regionSets, notCompared);
     }
 
-    /// <summary>A counting sort.</summary>
+    /// <summary>Uses a counting sort.</summary>
     static LabelRow[] ByTaskLatestFirst(LabelsInput input)
     {
         var (ends, sorted) = (new int[input.Tasks.Count], new LabelRow[input.Rows.Length]);

@@ -15,7 +15,7 @@ namespace Pipeline.Analysis.Labels;
 /// <summary>Reads the votes on one question of a stored project, as the input of an algorithm.</summary>
 sealed class StoredLabelInputs(NpgsqlDataSource database)
 {
-    /// <summary>Each read holds a connection and a whole project.</summary>
+    /// <summary>Each read holds a database connection, and keeps a whole project in memory.</summary>
     const int ReadsMax = 2;
 
     const int QuestionsShownMax = 20;

@@ -5,10 +5,10 @@ using static Pipeline.Analysis.Native.NativeParameters;
 
 namespace Pipeline.Analysis.Native;
 
-/// <summary>What relates columns, each of shape (n), or matrices.</summary>
+/// <summary>The algorithms for several columns or matrices: correlation, regression and multiplication.</summary>
 static class ColumnAlgorithms
 {
-    /// <summary>A million numbers of result.</summary>
+    /// <summary>Limits the correlation matrix to a million elements.</summary>
     const int CorrelatedMax = 1000;
 
     static readonly Parameter Confidence = new(

@@ -3,10 +3,10 @@ using MathNet.Numerics.RootFinding;
 
 namespace Pipeline.Analysis.Native;
 
-/// <summary>An estimate's t statistic, two-sided p-value and confidence interval. What is undefined is NaN.</summary>
+/// <summary>An estimate's t statistic, two-sided p-value and confidence interval. Undefined values are NaN.</summary>
 readonly record struct Inference(double StandardError, double T, double P, double Low, double High)
 {
-    /// <summary>For a regression coefficient, as in statsmodels' OLS.</summary>
+    /// <summary>Computes the statistics of a regression coefficient, like statsmodels' OLS.</summary>
     /// <param name="criticalT">From <see cref="CriticalT"/>.</param>
     public static Inference OfCoefficient(double estimate, double standardError, int freedom, double criticalT)
     {
@@ -14,7 +14,9 @@ readonly record struct Inference(double StandardError, double T, double P, doubl
         return new(standardError, t, TwoSidedP(t, freedom), estimate - margin, estimate + margin);
     }
 
-    /// <summary>For Pearson's r of n pairs, as in scipy's <c>pearsonr</c>. The interval uses Fisher's z.</summary>
+    /// <summary>
+    /// Computes the statistics of Pearson's r for n pairs, like scipy's <c>pearsonr</c>. The interval uses Fisher's z.
+    /// </summary>
     public static Inference OfCorrelation(double r, int n, double confidence)
     {
         if (double.IsNaN(r))

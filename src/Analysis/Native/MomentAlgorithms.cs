@@ -3,7 +3,7 @@ using static Pipeline.Analysis.Native.NativeParameters;
 
 namespace Pipeline.Analysis.Native;
 
-/// <summary>Sums, moments and extremes: one number of one series, shape (n), in O(n).</summary>
+/// <summary>The algorithms that compute the sum, moments or extremes of one series in O(n).</summary>
 static class MomentAlgorithms
 {
     const string Merged = "Chan, Golub and LeVeque 1983; Pébay 2008",

@@ -2,7 +2,7 @@ using Pipeline.Analysis.Labels;
 
 namespace Pipeline.Analysis.Native;
 
-/// <summary>All algorithms of this process, by name. A new one is one more entry of one of these lists.</summary>
+/// <summary>All native algorithms, by name. To add an algorithm, add an entry to one of these lists.</summary>
 static class NativeAlgorithms
 {
     public static readonly IReadOnlyDictionary<string, NativeAlgorithm> ByName = MomentAlgorithms

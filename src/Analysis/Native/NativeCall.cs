@@ -4,8 +4,8 @@ using Pipeline.Numerics;
 
 namespace Pipeline.Analysis.Native;
 
-/// <summary>An algorithm of this process. <paramref name="Run"/> writes the fields of the result's object.</summary>
-/// <param name="Run">Throws <see cref="AnalysisException"/> for what cannot be answered.</param>
+/// <summary>An algorithm that is written in C# and runs in this process.</summary>
+/// <param name="Run">Writes the result's fields, or throws <see cref="AnalysisException"/> for a bad request.</param>
 sealed record NativeAlgorithm(
     string Name,
     string Version,
@@ -42,7 +42,7 @@ sealed class NativeCall(Arguments arguments, AnalysisInput? input, Utf8JsonWrite
     public QuantileMethod Method =>
         (QuantileMethod)(Array.IndexOf(NativeParameters.Methods, arguments.Text("method")) + (int)QuantileMethod.R1);
 
-    /// <summary>The one series: the values, or the only column.</summary>
+    /// <summary>Returns the input as one series: its values, or its only column.</summary>
     public ReadOnlySpan<double> Series() =>
         input switch
         {
@@ -58,7 +58,7 @@ sealed class NativeCall(Arguments arguments, AnalysisInput? input, Utf8JsonWrite
             ),
         };
 
-    /// <summary>All columns; plain values are one.</summary>
+    /// <summary>Returns the input's columns. Plain values count as one column.</summary>
     public (IReadOnlyList<string> Names, IReadOnlyList<ReadOnlyMemory<double>> Columns) Columns() =>
         input switch
         {
@@ -67,10 +67,10 @@ sealed class NativeCall(Arguments arguments, AnalysisInput? input, Utf8JsonWrite
             _ => throw Fault(AnalysisFaultCode.InvalidInput, "This algorithm needs columns or values."),
         };
 
-    /// <summary>How many values a result is of: those that were left out are not among them.</summary>
+    /// <summary>Counts the values that the result is based on, without omitted NaNs.</summary>
     public int Used(ReadOnlySpan<double> x) => Nan == NanPolicy.Omit ? x.Length - NotFinite.Count(x).Nan : x.Length;
 
-    /// <summary>The same of rows, of which one that lacks a value is left out whole.</summary>
+    /// <summary>Counts the rows that the result is based on. Omitting a NaN omits its whole row.</summary>
     public int Used(IReadOnlyList<ReadOnlyMemory<double>> columns) =>
         Nan != NanPolicy.Omit
             ? columns[0].Length
@@ -127,7 +127,7 @@ sealed class NativeCall(Arguments arguments, AnalysisInput? input, Utf8JsonWrite
         json.WriteEndArray();
     }
 
-    /// <summary>An array of arrays, row by row.</summary>
+    /// <summary>Writes a matrix as an array of rows.</summary>
     public void WriteMatrix(string name, ReadOnlySpan<double> values, int columns)
     {
         json.WriteStartArray(name);
@@ -141,10 +141,10 @@ sealed class NativeCall(Arguments arguments, AnalysisInput? input, Utf8JsonWrite
         json.WriteEndArray();
     }
 
-    /// <summary>For what has a shape of its own.</summary>
+    /// <summary>The underlying writer, for results with a custom structure.</summary>
     public Utf8JsonWriter Json => json;
 
-    /// <summary>JSON has no NaN and no infinity.</summary>
+    /// <summary>Writes a number, or null for NaN and infinity, which JSON can't represent.</summary>
     public void WriteValue(double value)
     {
         if (double.IsFinite(value))

@@ -15,7 +15,7 @@ static class NativeParameters
         Choices = ["raise", "omit", "propagate"],
     };
 
-    /// <summary>For a matrix, of which nothing can be left out.</summary>
+    /// <summary>Doesn't offer <c>omit</c>, because the elements of a matrix can't be skipped.</summary>
     public static readonly Parameter NanOfMatrix = Nan with
     {
         Choices = ["raise", "propagate"],

@@ -4,7 +4,7 @@ using static Pipeline.Analysis.Native.NativeParameters;
 
 namespace Pipeline.Analysis.Native;
 
-/// <summary>Order statistics, histograms, and values far from the rest.</summary>
+/// <summary>The algorithms for order statistics, histograms and outliers.</summary>
 static class OrderAlgorithms
 {
     const int PercentilesMax = 10_000,
@@ -201,7 +201,7 @@ static class OrderAlgorithms
         call.Check(Histogram.Of(x, range, call.Nan, counts, edges));
         call.Write("counts", counts);
         call.Write("edges", edges);
-        // Beyond a range that was given they are in no bin.
+        // Values outside an explicit range aren't in any bin, so n excludes them.
         call.Write("n", counts.Sum());
     }
 

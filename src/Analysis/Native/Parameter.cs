@@ -15,12 +15,8 @@ enum ParameterType
     Matrix,
 }
 
-/// <summary>
-/// One parameter of a native algorithm: what is told of it and how it is read come from the same lines.
-/// </summary>
-/// <param name="Default">
-/// What an absent one is; null: it may be absent, or must be there if <see cref="IsRequired"/>.
-/// </param>
+/// <summary>A parameter of a native algorithm. It defines both the published JSON Schema and the validation.</summary>
+/// <param name="Default">The value to use if the parameter is omitted, or null if there is no default.</param>
 sealed record Parameter(string Name, ParameterType Type, string Summary, object? Default = null)
 {
     public bool IsRequired { get; init; }
@@ -54,7 +50,7 @@ sealed record Parameter(string Name, ParameterType Type, string Summary, object?
         schema["description"] = Summary;
         if (Choices is not null)
             schema["enum"] = new JsonArray([.. Choices.Select(c => JsonValue.Create(c))]);
-        // The limits of an array are those of its items.
+        // For an array, the limits apply to its items.
         var limited = Type == ParameterType.Numbers ? schema["items"]!.AsObject() : schema;
         foreach (
             var (keyword, limit) in ((string, double?)[])
@@ -98,7 +94,7 @@ sealed record Parameter(string Name, ParameterType Type, string Summary, object?
 
     int Integer(JsonElement given)
     {
-        // 2.0 is an integer to JSON Schema.
+        // JSON Schema counts 2.0 as an integer.
         var number = Number(given, "");
         return number == Math.Truncate(number) && Math.Abs(number) <= int.MaxValue
             ? (int)number
@@ -141,7 +137,7 @@ sealed record Parameter(string Name, ParameterType Type, string Summary, object?
         return [.. given.EnumerateArray().Select(n => Number(n, $"/{at++}"))];
     }
 
-    /// <summary>Rows of one length, row by row in one array. A null is NaN.</summary>
+    /// <summary>Reads rows of equal length. A JSON null becomes NaN.</summary>
     NumberMatrix Matrix(JsonElement given)
     {
         if (
@@ -175,10 +171,10 @@ sealed record Parameter(string Name, ParameterType Type, string Summary, object?
     }
 }
 
-/// <summary>Row by row.</summary>
+/// <summary>A matrix in row-major order.</summary>
 sealed record NumberMatrix(int Rows, int Columns, double[] Values);
 
-/// <summary>The parameters of an algorithm, and how an object of them is read.</summary>
+/// <summary>The parameters of an algorithm. Validates a request's <c>parameters</c> object against them.</summary>
 sealed class ParameterSet(params Parameter[] parameters)
 {
     public JsonElement Schema { get; } =
@@ -196,7 +192,7 @@ sealed class ParameterSet(params Parameter[] parameters)
             }
         );
 
-    /// <exception cref="AnalysisException">With the path of what is wrong.</exception>
+    /// <exception cref="AnalysisException">A parameter is invalid. The fault contains its path.</exception>
     public Arguments Read(JsonElement? given)
     {
         var values = new Dictionary<string, object>(StringComparer.Ordinal);
@@ -229,7 +225,7 @@ sealed class ParameterSet(params Parameter[] parameters)
         new(new AnalysisFault(AnalysisFaultCode.InvalidParameters, message, $"/parameters/{NearNames.Shown(name)}"));
 }
 
-/// <summary>Parameters of one call, checked and with their defaults.</summary>
+/// <summary>The validated parameter values of one call, with defaults applied.</summary>
 sealed class Arguments(IReadOnlyDictionary<string, object> values)
 {
     public int Integer(string name) => (int)values[name];

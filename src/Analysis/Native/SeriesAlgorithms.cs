@@ -4,7 +4,7 @@ using static Pipeline.Analysis.Native.NativeParameters;
 
 namespace Pipeline.Analysis.Native;
 
-/// <summary>What depends on the order of a series' values.</summary>
+/// <summary>The time series algorithms, whose results depend on the order of the values.</summary>
 static class SeriesAlgorithms
 {
     public static IEnumerable<NativeAlgorithm> All =>

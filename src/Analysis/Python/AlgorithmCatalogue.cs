@@ -2,15 +2,15 @@ using System.Collections.Immutable;
 
 namespace Pipeline.Analysis.Python;
 
-/// <summary>An algorithm and the text of the file that holds it.</summary>
+/// <summary>A Python algorithm, the file that defines it, and the digest of that file's contents.</summary>
 sealed record AlgorithmEntry(AlgorithmDescription Algorithm, string File, string Digest);
 
-/// <summary>A file of algorithms that could not be taken, and why.</summary>
+/// <summary>An error in loading an algorithm file.</summary>
 sealed record AlgorithmFault(string File, string Reason);
 
 /// <summary>
-/// What the algorithms' folder holds, as it was looked at last: files are asked again when they have changed. Files
-/// whose names begin with _ are shared by others.
+/// The algorithms in the Python folder as of the last scan. Changed files are loaded again. Files whose names start
+/// with an underscore, and files that aren't Python, are shared by all algorithms.
 /// </summary>
 sealed class AlgorithmCatalogue(string folder)
 {
@@ -33,14 +33,17 @@ sealed class AlgorithmCatalogue(string folder)
 
     public IReadOnlyList<AlgorithmFault> Faults => _faults;
 
-    /// <summary>Why the file named after an algorithm could not be loaded; null if there is no such file.</summary>
+    /// <summary>
+    /// Returns the load error of the file that is named after an algorithm, or null if there is none.
+    /// </summary>
     public string? LoadErrorOf(string algorithm) =>
         _faults.Find(fault => fault.File == $"{algorithm}.py") is { } fault
             ? $"The algorithm {algorithm} could not be loaded from {fault.File}: {fault.Reason}"
             : null;
 
     /// <summary>
-    /// Files that came, changed or went since the last look. <c>Others</c>: something changed that any of them may use.
+    /// Returns the algorithm files that were added, changed or deleted since the last scan. If a shared file changed,
+    /// returns all algorithm files.
     /// </summary>
     public (IReadOnlyList<string> Files, bool Others) Changes()
     {
@@ -71,7 +74,7 @@ sealed class AlgorithmCatalogue(string folder)
 
     static bool IsAlgorithms(string file) => file.EndsWith(".py", StringComparison.Ordinal) && file[0] != '_';
 
-    /// <summary>It could not be asked now: it counts as changed at the next look.</summary>
+    /// <summary>Makes the next scan report the file as changed.</summary>
     public void Forget(string file) => _seen.TryRemove(file, out _);
 
     public bool Holds(string file) => File.Exists(Path.Combine(folder, file));
@@ -91,8 +94,8 @@ sealed class AlgorithmCatalogue(string folder)
     }
 
     /// <param name="isLate">
-    /// It did not answer in time: it counts as changed at the next look, the first few times, and what was known of it
-    /// is until then.
+    /// Whether the import timed out. If so, the next scan retries it, up to <see cref="LateMax"/> attempts. Until then,
+    /// the file keeps its previous algorithms.
     /// </param>
     public void Failed(string file, string reason, bool isLate)
     {
@@ -106,7 +109,7 @@ sealed class AlgorithmCatalogue(string folder)
             _late.TryRemove(file, out _);
     }
 
-    /// <summary>Whether files are to be asked again that did not answer in time: what they hold is not known.</summary>
+    /// <summary>Whether an import timed out and will be retried, so that the catalog may be incomplete.</summary>
     public bool IsLate => !_late.IsEmpty;
 
     public void Gone(string file)
@@ -122,7 +125,7 @@ sealed class AlgorithmCatalogue(string folder)
         > change
     )
     {
-        // A call that found its file changed asks beside the loop that looks at the folder.
+        // A call that finds its file changed reloads the file concurrently with the polling loop.
         lock (_sync)
             Enter(_files = change(_files));
     }

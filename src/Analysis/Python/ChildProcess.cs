@@ -3,14 +3,12 @@ using System.Diagnostics;
 
 namespace Pipeline.Analysis.Python;
 
-/// <summary>
-/// A program of Python's that this host started: without the host's environment, and with the end of what it prints.
-/// </summary>
+/// <summary>A Python child process. It gets a minimal environment, and the end of its output is captured.</summary>
 sealed class ChildProcess : IDisposable
 {
     const int OutputCharactersMax = 4096;
 
-    /// <summary>Passwords of ours may stand in the environment; algorithms need none of it.</summary>
+    /// <summary>Only these variables are passed on, because the host's environment may contain passwords.</summary>
     static readonly string[] Kept = OperatingSystem.IsWindows()
         ? ["PATH", "SystemRoot", "TEMP", "TMP", "USERPROFILE", "APPDATA", "TZ", "VIRTUAL_ENV"]
         : ["PATH", "HOME", "LANG", "TZ", "VIRTUAL_ENV"];
@@ -22,7 +20,7 @@ sealed class ChildProcess : IDisposable
 
     public Process Process { get; }
 
-    /// <summary>The end of what it printed.</summary>
+    /// <summary>The end of the process's standard output and standard error.</summary>
     public string Output
     {
         get
@@ -69,7 +67,7 @@ sealed class ChildProcess : IDisposable
                 $"{_tail}{line}\n" is var all && all.Length > OutputCharactersMax ? all[^OutputCharactersMax..] : all;
     }
 
-    /// <param name="withChildren">Whether what it started is killed too; no kernel does it then.</param>
+    /// <param name="withChildren">Whether to kill its descendants too. Set it if the OS won't kill them.</param>
     public void Kill(bool withChildren = false)
     {
         try
@@ -78,7 +76,7 @@ sealed class ChildProcess : IDisposable
         }
         catch (Exception e) when (e is InvalidOperationException or Win32Exception or AggregateException)
         {
-            // It was gone already, or one of its children was.
+            // The process or one of its children has already exited.
         }
     }
 

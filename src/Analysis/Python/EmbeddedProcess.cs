@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Pipeline.Analysis.Python;
 
-/// <summary>The program of src/PythonWorker, which holds an interpreter.</summary>
+/// <summary>A process that runs src/PythonWorker, a .NET program with an embedded Python interpreter.</summary>
 sealed class EmbeddedProcess : IWorkerProcess
 {
     readonly ChildProcess _child;
@@ -21,7 +21,7 @@ sealed class EmbeddedProcess : IWorkerProcess
 
     public string Output => _child.Output;
 
-    /// <param name="host">The host's port, and 64 characters by which it recognizes the worker that connects.</param>
+    /// <param name="host">The port that the worker connects to, and its 64-character authentication token.</param>
     public static EmbeddedProcess Start(
         Interpreter interpreter,
         string folder,
@@ -57,13 +57,16 @@ sealed class EmbeddedProcess : IWorkerProcess
             // A killed process would leave the debugger's sockets in the temporary folder.
             ("DOTNET_EnableDiagnostics", "0")
         );
-        // Not an argument: every user of the machine can read those. The stream stays open, its end ends the worker.
+        // Send the token through standard input, because every local user can read command-line arguments. The stream
+        // stays open, because the worker exits when it closes.
         child.Process.StandardInput.Write(host.Token);
         child.Process.StandardInput.Flush();
         return new EmbeddedProcess(child);
     }
 
-    /// <summary>The program that runs .NET programs lies three folders above the runtime that this host uses.</summary>
+    /// <summary>
+    /// Finds the <c>dotnet</c> executable, which is three folders above this host's runtime directory.
+    /// </summary>
     static string DotNet()
     {
         var name = OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet";

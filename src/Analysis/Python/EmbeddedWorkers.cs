@@ -8,8 +8,8 @@ using System.Text.Json;
 namespace Pipeline.Analysis.Python;
 
 /// <summary>
-/// Workers for systems that cannot fork: each is a program of its own, which imports the libraries anew. It connects to
-/// a port of the loopback address and shares a temporary file. Nothing isolates it but that it is another process.
+/// Starts workers on systems that can't fork. Each worker is a separate program that imports the libraries itself,
+/// connects to a loopback port, and shares memory through a temporary file. Workers aren't sandboxed.
 /// </summary>
 sealed class EmbeddedWorkers : IWorkerSource
 {
@@ -31,12 +31,12 @@ sealed class EmbeddedWorkers : IWorkerSource
 
     public int? ProcessId => null;
 
-    /// <summary>Workers do not depend on each other: there is nothing that could end all of them.</summary>
+    /// <summary>Completes only on disposal, because embedded workers have no common parent that could fail.</summary>
     public Task<string> Ended => _ended.Task;
 
     public CancellationToken Gone => CancellationToken.None;
 
-    /// <summary>Returns when a first worker has imported the libraries.</summary>
+    /// <summary>Starts the first worker, and waits until it has imported the libraries.</summary>
     public static async Task<EmbeddedWorkers> StartAsync(
         Interpreter interpreter,
         string folder,
@@ -112,7 +112,7 @@ sealed class EmbeddedWorkers : IWorkerSource
 
     async Task<string> ReasonAsync(Exception e, EmbeddedProcess? process, CancellationToken deadline)
     {
-        // It was killed: its last words are complete once it has ended.
+        // The process was killed, but its output is complete only after it has exited.
         if (process is not null)
             await Task.WhenAny(process.Exit, Task.Delay(OutputWithin, _clock, CancellationToken.None));
         var why = deadline.IsCancellationRequested
@@ -121,7 +121,7 @@ sealed class EmbeddedWorkers : IWorkerSource
         return $"{why}. {process?.Output}".TrimEnd();
     }
 
-    /// <summary>The connection that begins with the token; any program of this machine can connect.</summary>
+    /// <summary>Accepts the first connection that sends the token. Any local program can connect to the port.</summary>
     async Task<Socket> AcceptAsync(Socket listener, string token, EmbeddedProcess process, CancellationToken stop)
     {
         while (true)

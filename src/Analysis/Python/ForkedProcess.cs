@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Pipeline.Analysis.Python;
 
-/// <summary>A worker that the zygote forked, by the kernel's handle; the zygote tells how it ended.</summary>
+/// <summary>A worker process that the zygote forked, identified by a pidfd. The zygote reports its exit.</summary>
 sealed class ForkedProcess(SafeFileHandle handle, Task<WorkerExit> exit) : IWorkerProcess
 {
     public int? Number { get; } = Kernel.ProcessOf(handle);
@@ -11,7 +11,7 @@ sealed class ForkedProcess(SafeFileHandle handle, Task<WorkerExit> exit) : IWork
 
     public void Dispose()
     {
-        // Process 1 of its namespace: with it ends whatever it started.
+        // The worker is PID 1 of its namespace, so killing it also kills its descendants.
         Kernel.Kill(handle);
         handle.Dispose();
     }

@@ -20,8 +20,7 @@ enum FrameType : ushort
 }
 
 /// <summary>
-/// The first 16 bytes of a frame, see docs/python-workers.md. Lengths are checked before anything is
-/// made room for.
+/// The first 16 bytes of a frame (see docs/python-workers.md). Its lengths are validated before memory is allocated.
 /// </summary>
 readonly record struct FrameHead(FrameType Type, int HeaderBytes, int PayloadBytes)
 {
@@ -62,10 +61,10 @@ readonly record struct FrameHead(FrameType Type, int HeaderBytes, int PayloadByt
     }
 }
 
-/// <summary>What came is no frame of ours.</summary>
+/// <summary>A frame violates the worker protocol.</summary>
 sealed class FrameException(string message) : Exception(message);
 
-/// <summary>One frame after the other in the same memory.</summary>
+/// <summary>Builds frames one at a time in a reusable buffer.</summary>
 sealed class FrameWriter
 {
     readonly ArrayBufferWriter<byte> _frame = new(4096);
@@ -75,7 +74,9 @@ sealed class FrameWriter
 
     public FrameWriter() => _json = new Utf8JsonWriter(_frame, new JsonWriterOptions { SkipValidation = true });
 
-    /// <summary>Begins a frame; its header is written to the answer, then <see cref="EndHeader"/> is called.</summary>
+    /// <summary>
+    /// Starts a frame. Write its header to the returned writer, and then call <see cref="EndHeader"/>.
+    /// </summary>
     public Utf8JsonWriter Begin(FrameType type)
     {
         _frame.ResetWrittenCount();
@@ -113,7 +114,7 @@ sealed class FrameWriter
     }
 }
 
-/// <summary>Header of a frame that a worker or the zygote sends; each type uses its own fields.</summary>
+/// <summary>The JSON header of a worker's result or failure frame. Each frame type uses only some fields.</summary>
 sealed record Reply
 {
     public long Call { get; init; }
@@ -146,10 +147,10 @@ sealed record Reply
 
 sealed record ReplyArray(int[] Shape, long At);
 
-/// <summary>What the zygote tells of a worker. <c>Code</c> or <c>Signal</c>: how it ended.</summary>
+/// <summary>The zygote's report that a worker was forked or has exited. An exit has a code or a signal.</summary>
 sealed record ZygoteNews(int Worker, int? Code, int? Signal, string? Output);
 
-/// <summary>The first words of the zygote, or of an embedded worker.</summary>
+/// <summary>The handshake message of the zygote or an embedded worker.</summary>
 sealed record PythonHello(
     string Python,
     IReadOnlyDictionary<string, string> Libraries,

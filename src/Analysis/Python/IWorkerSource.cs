@@ -1,35 +1,34 @@
 namespace Pipeline.Analysis.Python;
 
 /// <summary>
-/// Makes workers for the pool: a <see cref="Zygote"/> forks them, <see cref="EmbeddedWorkers"/> start each as a program
-/// of its own.
+/// Creates workers for the pool. <see cref="Zygote"/> forks them, and <see cref="EmbeddedWorkers"/> starts each as a
+/// separate program.
 /// </summary>
 interface IWorkerSource : IAsyncDisposable
 {
     PythonHello Hello { get; }
 
-    /// <summary>The process that all workers come from, where there is one.</summary>
+    /// <summary>The id of the zygote process, or null if there is none.</summary>
     int? ProcessId { get; }
 
-    /// <summary>Completes when no worker can come from here any more, with the reason.</summary>
+    /// <summary>Completes with the reason when this source can no longer create workers.</summary>
     Task<string> Ended { get; }
 
-    /// <summary>Cancelled at the same moment.</summary>
+    /// <summary>Cancelled when the zygote exits. Never cancelled for embedded workers.</summary>
     CancellationToken Gone { get; }
 
-    /// <summary>
-    /// A new worker that can take a call. Throws <see cref="InvalidOperationException"/> where none could be made.
-    /// </summary>
+    /// <summary>Starts a worker that is ready for a call.</summary>
+    /// <exception cref="InvalidOperationException">The worker could not be started.</exception>
     Task<PythonWorker> StartWorkerAsync(CancellationToken stop);
 }
 
-/// <summary>How a worker ended; neither code nor signal where its zygote ended first and could not tell.</summary>
+/// <summary>A worker's exit status. The code and signal are both null if the zygote exited first.</summary>
 sealed record WorkerExit(int? Code, int? Signal, string Output);
 
-/// <summary>A worker's process. Disposing of it kills it, and what it started with it.</summary>
+/// <summary>A worker's process. Disposing of it kills the process and its descendants.</summary>
 interface IWorkerProcess : IDisposable
 {
-    /// <summary>Its number, as this process sees it; null once it is gone.</summary>
+    /// <summary>The process id in the host's PID namespace, or null if the process exited before it was read.</summary>
     int? Number { get; }
 
     Task<WorkerExit> Exit { get; }

@@ -3,16 +3,16 @@ using System.Diagnostics;
 
 namespace Pipeline.Analysis.Python;
 
-/// <summary>An interpreter that has the packages, or why there is none.</summary>
+/// <summary>A usable Python interpreter, or the reason why none was found.</summary>
 sealed record Interpreter(string? Path, string Reason)
 {
-    /// <summary>The file that an embedded worker loads to hold the interpreter; null for forked workers.</summary>
+    /// <summary>The shared library (libpython) that an embedded worker loads. Null for forked workers.</summary>
     public string? Library { get; init; }
 }
 
 /// <summary>
-/// The first <c>python3</c> on PATH is often one that a version tool or a virtual environment put there, and that does
-/// not see the system's packages: each candidate is asked whether it finds them.
+/// Finds an interpreter that has the required packages. Each candidate is tested, because the first <c>python3</c> on
+/// PATH often belongs to a version manager or virtual environment that lacks the system's packages.
 /// </summary>
 static class InterpreterSearch
 {

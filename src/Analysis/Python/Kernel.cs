@@ -6,8 +6,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Pipeline.Analysis.Python;
 
 /// <summary>
-/// The system calls that .NET has no name for: descriptors that come with a message, memory shared with a worker, a
-/// process by its handle.
+/// Wraps Linux system calls that .NET doesn't expose, for passing file descriptors, shared memory and pidfds.
 /// </summary>
 static unsafe partial class Kernel
 {
@@ -43,10 +42,8 @@ static unsafe partial class Kernel
         public nuint Bytes;
     }
 
-    /// <summary>
-    /// Reads what is there and the descriptors that came with it; 0 at the end of the stream, -1 where nothing is there
-    /// yet.
-    /// </summary>
+    /// <summary>Reads the available bytes and any attached file descriptors, without blocking.</summary>
+    /// <returns>The number of bytes read, 0 at the end of the stream, or -1 if no data is available yet.</returns>
     public static int Receive(Socket socket, Span<byte> into, Queue<int> descriptors)
     {
         const int controlBytes = 16 + (DescriptorsMax * 4);
@@ -80,7 +77,7 @@ static unsafe partial class Kernel
         }
     }
 
-    /// <summary>The process that made the other end, as this one sees it.</summary>
+    /// <summary>Returns the peer's process id (SO_PEERCRED) in this process's PID namespace.</summary>
     public static int PeerProcess(Socket socket)
     {
         Span<byte> credentials = stackalloc byte[12];
@@ -89,8 +86,8 @@ static unsafe partial class Kernel
     }
 
     /// <summary>
-    /// Maps a worker's memory. Its seals are looked at first: memory that could shrink would end this process when it
-    /// is read.
+    /// Maps a worker's memfd after checking that it is sealed against resizing. If the worker could shrink it, a read
+    /// would crash this process.
     /// </summary>
     public static nint Map(SafeFileHandle memory, long bytes)
     {
@@ -103,18 +100,18 @@ static unsafe partial class Kernel
 
     public static void Unmap(nint start, long bytes) => _ = MUnmap(start, (nuint)bytes);
 
-    /// <summary>Gives the pages of a range back to the kernel; they read as zeros afterwards.</summary>
+    /// <summary>Frees the pages of a range. They read as zeros afterwards.</summary>
     public static void PunchHole(SafeFileHandle memory, long from, long bytes) =>
         _ = FAllocate((int)memory.DangerousGetHandle(), 3, from, bytes);
 
-    /// <summary>SIGKILL to the process of a handle; never to another one that got its number.</summary>
+    /// <summary>Sends SIGKILL through a pidfd, so it can't hit another process that has reused the id.</summary>
     public static void Kill(SafeFileHandle process)
     {
         if (!process.IsClosed)
             _ = SysCall(PidfdSendSignal, (int)process.DangerousGetHandle(), 9, 0, 0);
     }
 
-    /// <summary>The number of a handle's process, as the kernel tells it; null once it is gone.</summary>
+    /// <summary>Returns the process id of a pidfd, or null if the process no longer exists.</summary>
     public static int? ProcessOf(SafeFileHandle process)
     {
         var line = File.ReadLines($"/proc/self/fdinfo/{process.DangerousGetHandle()}")

@@ -11,7 +11,7 @@ sealed class PythonCall
 {
     public required string Algorithm { get; init; }
 
-    /// <summary>A JSON object; nothing where none is given.</summary>
+    /// <summary>A JSON object, or undefined if there are no parameters.</summary>
     public JsonElement Parameters { get; init; }
 
     /// <summary>Plain values are one column without a name.</summary>
@@ -19,7 +19,7 @@ sealed class PythonCall
 
     public IReadOnlyList<string>? Texts { get; init; }
 
-    /// <summary>From the beginning of the call until it has its answer, waiting for a worker included.</summary>
+    /// <summary>The time limit of the whole call, including the wait for a worker.</summary>
     public required TimeSpan Deadline { get; init; }
 
     public long ArrayBytes => Columns.Sum(c => 8L * c.Values.Length);
@@ -41,87 +41,88 @@ sealed class PythonCall
 
 enum PythonErrorCode
 {
-    /// <summary>No algorithm has this name; the message has near ones.</summary>
+    /// <summary>No algorithm has this name. The message suggests similar names.</summary>
     UnknownAlgorithm,
 
-    /// <summary>A parameter is refused; <see cref="PythonError.Path"/> says which.</summary>
+    /// <summary>A parameter is invalid. <see cref="PythonError.Path"/> identifies it.</summary>
     InvalidParameters,
 
     /// <summary>The numbers or texts cannot be analysed.</summary>
     InvalidInput,
     TooFewValues,
 
-    /// <summary>More than a call may bring.</summary>
+    /// <summary>The input exceeds a size limit.</summary>
     InputTooLarge,
 
-    /// <summary>More than a result may hold.</summary>
+    /// <summary>The result exceeds a size limit.</summary>
     ResultTooLarge,
 
-    /// <summary>The algorithm threw.</summary>
+    /// <summary>The algorithm raised an exception.</summary>
     AlgorithmFailed,
 
-    /// <summary>Deadline passed: by the alarm in the worker, else by killing it.</summary>
+    /// <summary>
+    /// The call timed out. A running algorithm is interrupted by SIGALRM, or else its worker is killed.
+    /// </summary>
     Timeout,
     MemoryLimit,
 
-    /// <summary>The worker ended in the middle of the call.</summary>
+    /// <summary>The worker exited during the call.</summary>
     Crashed,
 
     /// <summary>Processes that the algorithm started outlived its call.</summary>
     LeftProcesses,
 
-    /// <summary>What came over the worker's socket was no answer.</summary>
+    /// <summary>The worker sent an invalid response.</summary>
     ProtocolError,
 
-    /// <summary>As many calls wait as may, or no worker came free in time.</summary>
+    /// <summary>Too many calls are waiting, or no worker became available in time.</summary>
     Busy,
 
-    /// <summary>There is no Python here, or not at the moment; the message says why.</summary>
+    /// <summary>Python is disabled, missing or not ready. The message gives the reason.</summary>
     Unavailable,
     Cancelled,
 
     /// <summary>
-    /// The algorithm's file was changed while the call was on its way. Callers of the engine never see it: the call is
-    /// repeated.
+    /// The algorithm's file has changed since it was loaded. The engine reloads it and retries the call.
     /// </summary>
     Changed,
 }
 
-/// <summary>Why there is no result.</summary>
+/// <summary>The reason why a call failed.</summary>
 sealed record PythonError(PythonErrorCode Code, string Message)
 {
-    /// <summary>JSON pointer of the parameter at fault.</summary>
+    /// <summary>The JSON pointer of the invalid parameter.</summary>
     public string? Path { get; init; }
 
     /// <summary>The end of the algorithm's traceback.</summary>
     public string? Trace { get; init; }
 
-    /// <summary>The end of what a worker that died had printed, at most 4 KiB.</summary>
+    /// <summary>The last 4 KiB of a crashed worker's output.</summary>
     public string? Output { get; init; }
 
-    /// <summary>The signal that ended the worker.</summary>
+    /// <summary>The signal that terminated the worker.</summary>
     public int? Signal { get; init; }
 
     public int? ExitCode { get; init; }
 }
 
-/// <summary>An array of a result: one or two dimensions, row by row.</summary>
+/// <summary>A result array with one or two dimensions, in row-major order.</summary>
 sealed record PythonArray(int[] Shape, double[] Values);
 
-/// <summary>A result: JSON, in which <c>{"$array": i}</c> stands for <c>Arrays[i]</c>.</summary>
+/// <summary>A JSON result, in which <c>{"$array": i}</c> is a placeholder for <c>Arrays[i]</c>.</summary>
 sealed record PythonResult(JsonElement Json, IReadOnlyList<PythonArray> Arrays);
 
-/// <summary>How a call ended: with a result or with an error.</summary>
+/// <summary>The outcome of a call: a result or an error.</summary>
 sealed record PythonOutcome(PythonResult? Result, PythonError? Error)
 {
     /// <summary>The version of the algorithm that ran.</summary>
     public string? Version { get; init; }
 
-    /// <summary>The worker's process, where one was involved.</summary>
+    /// <summary>The worker's process id, or null if the call didn't reach a worker.</summary>
     public int? Worker { get; init; }
 
     /// <summary>
-    /// What the worker measured: the algorithm's own time, reading its arrays and packing its result included.
+    /// The running time as measured by the worker, including reading the arrays and serializing the result.
     /// </summary>
     public TimeSpan Elapsed { get; init; }
 

@@ -11,37 +11,37 @@ enum PythonStatus
     Starting,
     Ready,
 
-    /// <summary>What makes the workers ended or did not start, and is started again.</summary>
+    /// <summary>Python exited or failed to start, and is being restarted.</summary>
     Restarting,
 
-    /// <summary>No interpreter has the packages.</summary>
+    /// <summary>No usable interpreter was found.</summary>
     Unavailable,
 }
 
 sealed class PythonStatusConverter() : JsonStringEnumConverter<PythonStatus>(JsonNamingPolicy.SnakeCaseLower);
 
-/// <summary>What <c>/health</c> shows of Python.</summary>
+/// <summary>The Python section of the <c>/health</c> response.</summary>
 sealed record PythonState(PythonStatus Status, string Reason)
 {
     public string? Interpreter { get; init; }
 
-    /// <summary>The zygote's process; embedded workers have none.</summary>
+    /// <summary>The zygote's process id. Null for embedded workers.</summary>
     public int? Process { get; init; }
 
     public string? Version { get; init; }
 
     public IReadOnlyDictionary<string, string>? Libraries { get; init; }
 
-    /// <summary>The level in force: processes, network, files, system_calls.</summary>
+    /// <summary>The active isolation for processes, network, files and system_calls.</summary>
     public IReadOnlyDictionary<string, string>? Isolation { get; init; }
 
     public int Restarts { get; init; }
 }
 
 /// <summary>
-/// Runs Python algorithms in processes of their own, and keeps what runs them: finds an interpreter, starts what makes
-/// workers and starts it again, looks at the algorithms' folder, keeps the workers. A call never throws for what an
-/// algorithm, a worker or its caller does.
+/// Runs Python algorithms in worker processes. In the background, it finds an interpreter, starts and restarts the
+/// worker source, polls the algorithms folder and keeps the pool filled. A failed call returns an error instead of
+/// throwing.
 /// </summary>
 sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<PythonEngine> log) : BackgroundService
 {
@@ -49,7 +49,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         AgainAfterMax = TimeSpan.FromSeconds(30),
         LookAgainAfter = TimeSpan.FromMinutes(1);
 
-    /// <summary>Timers know no longer time than some weeks.</summary>
+    /// <summary>Timeouts are capped because .NET timers support only about 49 days.</summary>
     static readonly TimeSpan DeadlineMax = TimeSpan.FromDays(1);
 
     const int TriesMax = 3;
@@ -79,8 +79,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
     public AlgorithmCatalogue Catalogue => _catalogue;
 
     /// <summary>
-    /// Completes when the algorithms' folder was read for the first time, or when it is known that Python did not
-    /// start.
+    /// Completes after the first scan of the algorithms folder, or when Python is disabled or has failed to start.
     /// </summary>
     public Task Ready => _ready.Task;
 
@@ -96,18 +95,17 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         var (began, deadline) = (clock.GetTimestamp(), call.Deadline < DeadlineMax ? call.Deadline : DeadlineMax);
         for (var tries = 1; ; tries++)
         {
-            // 1. What it is. A name that came since the last look is found by its file being looked at now and then,
-            // not here.
+            // 1. Look up the algorithm. A new file is found only by the periodic scan.
             if (!_catalogue.Entries.TryGetValue(call.Algorithm, out var entry))
                 return Unknown(call.Algorithm);
-            // 2. Who runs it, within the same deadline.
+            // 2. Rent a worker. The wait counts toward the timeout.
             var left = deadline - clock.GetElapsedTime(began);
             if (left <= TimeSpan.Zero)
                 return PythonOutcome.Failed(PythonErrorCode.Timeout, "the timeout expired before the call started");
             var (worker, error) = await _pool.RentAsync(left, stop);
             if (worker is null)
                 return new PythonOutcome(null, error);
-            // 3. The call. Its worker goes back before anyone learns of the outcome.
+            // 3. Run the call, and return the worker to the pool before reporting the outcome.
             PythonOutcome outcome;
             bool begun;
             try
@@ -127,7 +125,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
             {
                 _pool.Return(worker);
             }
-            // 4. A worker that died idle costs no call, and a file that changed meanwhile is looked at again.
+            // 4. Retry if the worker failed before it started the call, or if the file changed and must be reloaded.
             if (
                 tries >= TriesMax
                 || (outcome.Error?.Code, begun)
@@ -161,7 +159,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
             _ready.TrySetResult();
             return;
         }
-        // Not in the way of the host's start.
+        // Don't block the host's startup.
         await Task.Yield();
         var keeping = _pool.KeepAsync(stoppingToken);
         for (
@@ -174,7 +172,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
             {
                 if (await FindAsync(stoppingToken) is not var (folder, interpreter))
                 {
-                    // Packages may be installed while we run.
+                    // Keep searching, because the packages may be installed later.
                     await Task.Delay(LookAgainAfter, clock, stoppingToken);
                     continue;
                 }
@@ -230,7 +228,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         return null;
     }
 
-    /// <summary>Until no worker can come from there: looks at the folder again and again.</summary>
+    /// <summary>Polls the algorithms folder until the worker source exits.</summary>
     async Task RunAsync(IWorkerSource source, string interpreter, CancellationToken stop)
     {
         var hello = source.Hello;
@@ -239,7 +237,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         try
         {
             using var timer = new PeriodicTimer(options.PythonWatchInterval, clock);
-            // Not before: until the folder was read, a name that is not known may be one of Python's.
+            // Report Ready only after the first scan. Until then, an unknown name may be a Python algorithm.
             while (!await LookAsync(either.Token))
                 await timer.WaitForNextTickAsync(either.Token);
             _state = new(PythonStatus.Ready, "")
@@ -258,7 +256,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            // The zygote ended.
+            // The zygote exited.
         }
         finally
         {
@@ -266,7 +264,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         }
     }
 
-    /// <returns>False where the folder could not be read.</returns>
+    /// <returns>False if the folder could not be read.</returns>
     async Task<bool> LookAsync(CancellationToken stop)
     {
         IReadOnlyList<string> files;
@@ -277,7 +275,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It changes while we look, or cannot be read: at the next look.
+            // The folder changed during the scan or is unreadable. The next scan tries again.
             return false;
         }
         if (others)
@@ -288,8 +286,8 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
     }
 
     /// <summary>
-    /// Asks a worker what a file holds. What importing it does, be it a crash, is the file's own fault and costs no
-    /// other.
+    /// Imports a file in a worker, and records its algorithms. An import that fails or crashes doesn't affect other
+    /// files.
     /// </summary>
     async Task DiscoverAsync(string file, CancellationToken stop)
     {
@@ -322,8 +320,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
                 ? "the worker did not list the file's algorithms"
                 : $"{error.Message}{(error.Output is { Length: > 0 } said ? $" ({said.Trim().Split('\n')[^1]})" : "")}";
             log.AlgorithmsRefused(file, reason);
-            // On a busy machine an import may take longer than it is given: such a file is asked again, though not for
-            // ever.
+            // An import can time out on a busy machine, so a timeout is retried a few times.
             _catalogue.Failed(file, reason, isLate: error?.Code == PythonErrorCode.Timeout);
         }
         else

@@ -99,7 +99,7 @@ public class PythonOptions : IValidatableObject
             yield return new ValidationResult("It must be a multiple of 8.", [nameof(PythonArrayBytesMax)]);
     }
 
-    /// <summary>The folder of worker.py, or null.</summary>
+    /// <summary>Returns the folder that contains worker.py, or null if none is found.</summary>
     public string? FindFolder()
     {
         if (PythonFolder.Length > 0)
@@ -110,6 +110,7 @@ public class PythonOptions : IValidatableObject
         return null;
     }
 
+    /// <summary>Returns the algorithms folder, given the folder that contains worker.py.</summary>
     public string AlgorithmsIn(string folder) =>
         PythonAlgorithms.Length > 0 ? PythonAlgorithms : Path.Combine(folder, "algorithms");
 }

@@ -6,15 +6,18 @@ using Pipeline.Hosting;
 namespace Pipeline.Analysis.Python;
 
 /// <summary>
-/// One worker process: it takes one call at a time. After anything but an answer it is to be disposed of, which kills
-/// it.
+/// A worker process, which handles one call at a time. If a call ends without a valid response, the worker must be
+/// disposed of, which kills it.
 /// </summary>
 sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerProcess process, TimeProvider clock)
     : IDisposable
 {
     static readonly TimeSpan ExitToldWithin = TimeSpan.FromSeconds(2);
 
-    /// <summary>The worker's alarm comes before the hard deadline by a fifth of the time left, at most this.</summary>
+    /// <summary>
+    /// The soft deadline (SIGALRM in the worker) precedes the hard deadline by a fifth of the timeout, up to this
+    /// limit.
+    /// </summary>
     static readonly TimeSpan HardAfterSoftMax = TimeSpan.FromMilliseconds(250);
 
     readonly FrameWriter _writer = new();
@@ -33,17 +36,17 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
 
     public long Resident { get; private set; }
 
-    /// <summary>Which state of the algorithms' folder it came with.</summary>
+    /// <summary>The <see cref="WorkerPool.Generation"/> in which the worker was started.</summary>
     public int Generation { get; set; }
 
-    /// <summary>Why it must not be given another call.</summary>
+    /// <summary>The reason why the worker must be replaced, or null if it can be reused.</summary>
     public string? Retire { get; set; }
 
-    /// <summary>Whether it can be given a call: it lives, and said nothing that nobody asked for.</summary>
+    /// <summary>Whether the worker is reusable, is still running and has sent no unexpected data.</summary>
     public bool IsWell =>
         Retire is null && !process.Exit.IsCompleted && _held == 0 && !socket.Poll(0, SelectMode.SelectRead);
 
-    /// <summary>The first words of a worker that no zygote speaks for.</summary>
+    /// <summary>Reads an embedded worker's handshake. For forked workers, the zygote sends the handshake.</summary>
     public async Task<PythonHello> GreetAsync(CancellationToken stop)
     {
         var head = await ReceiveAsync(stop);
@@ -138,8 +141,8 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
     }
 
     /// <summary>
-    /// The one place where a worker is waited for. Each way out but an answer leaves it unfit, with the reason in <see
-    /// cref="Retire"/>.
+    /// Sends a request frame and waits for the response. If no valid response arrives, <see cref="Retire"/> is set, so
+    /// that the pool replaces the worker.
     /// </summary>
     async Task<PythonOutcome> ExchangeAsync(
         TimeSpan left,
@@ -284,7 +287,9 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
             Trace = reply.Trace,
         };
 
-    /// <summary>The socket ended; how the process ended is told apart from it.</summary>
+    /// <summary>
+    /// Builds the error after the socket has closed. The exit status arrives separately, so it is awaited.
+    /// </summary>
     async Task<PythonOutcome> CrashedAsync()
     {
         try
@@ -313,9 +318,7 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
         }
     }
 
-    /// <summary>
-    /// Whether the worker said that it began its latest call: one that it did not begin can be given to another worker.
-    /// </summary>
+    /// <summary>Whether the worker started its latest call. If it didn't, another worker can run the call.</summary>
     public bool BeganItsCall => memory.CallBegun == _calls;
 
     PythonOutcome Failed(PythonErrorCode code, string message) =>

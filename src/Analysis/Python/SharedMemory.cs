@@ -2,24 +2,24 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Pipeline.Analysis.Python;
 
-/// <summary>Where the bytes of a <see cref="SharedMemory"/> are. Disposing of it unmaps them.</summary>
+/// <summary>The memory mapping behind a <see cref="SharedMemory"/>. Disposing of it unmaps the memory.</summary>
 interface IMapping : IDisposable
 {
     nint Start { get; }
 
-    /// <summary>Nobody needs the contents of this range any more.</summary>
+    /// <summary>Allows the pages of a range to be freed.</summary>
     void Release(long from, long bytes);
 }
 
 /// <summary>
-/// Memory that one worker and this process see: a page that names the call that was begun, the arrays of a call, the
-/// arrays of its result.
+/// The memory that the host shares with one worker. It has three regions: a page with the id of the last started call,
+/// the request's arrays, and the result's arrays.
 /// </summary>
 sealed unsafe class SharedMemory(IMapping mapping, int arrayBytes) : IDisposable
 {
     /// <summary>
-    /// Pages that stay with the worker after a call, on either side: what is larger is rare, and making pages anew
-    /// costs 0.3 ms a MiB.
+    /// The part of each array region that stays allocated after a call. Larger calls are rare, and allocating pages
+    /// again costs 0.3 ms per MiB.
     /// </summary>
     const int KeptBytes = 16 * 1024 * 1024;
 
@@ -27,7 +27,7 @@ sealed unsafe class SharedMemory(IMapping mapping, int arrayBytes) : IDisposable
 
     public static long Bytes(int arrayBytes) => Environment.SystemPageSize + (2L * arrayBytes);
 
-    /// <summary>The last call that the worker began, by its own word.</summary>
+    /// <summary>The id that the worker writes when it starts a call.</summary>
     public long CallBegun => Volatile.Read(ref *(long*)mapping.Start);
 
     public Span<byte> Request(int bytes) =>
@@ -35,7 +35,9 @@ sealed unsafe class SharedMemory(IMapping mapping, int arrayBytes) : IDisposable
             ? new((byte*)mapping.Start + _page, bytes)
             : throw new ArgumentOutOfRangeException(nameof(bytes));
 
-    /// <summary>A copy of a part of the result's side. What a worker says of it is not believed.</summary>
+    /// <summary>
+    /// Copies an array from the result region. The bounds come from the worker, so they are validated.
+    /// </summary>
     public double[] Read(long at, int count)
     {
         if (at < 0 || at % 8 != 0 || at > arrayBytes - (8L * count))
@@ -43,7 +45,7 @@ sealed unsafe class SharedMemory(IMapping mapping, int arrayBytes) : IDisposable
         return new ReadOnlySpan<double>((byte*)mapping.Start + _page + arrayBytes + at, count).ToArray();
     }
 
-    /// <summary>After a call that used more than is kept.</summary>
+    /// <summary>Frees the pages that a call used beyond <see cref="KeptBytes"/>.</summary>
     public void Trim(long requestBytes, long resultBytes)
     {
         if (requestBytes > KeptBytes)
@@ -56,7 +58,7 @@ sealed unsafe class SharedMemory(IMapping mapping, int arrayBytes) : IDisposable
 }
 
 /// <summary>
-/// Memory that the zygote made for a worker. It has no name in any file system and ends with the last who has it open.
+/// A sealed memfd that the zygote created for a worker. It has no path, and is freed when the last process closes it.
 /// </summary>
 sealed class SealedMemory(SafeFileHandle memory, long bytes) : IMapping
 {

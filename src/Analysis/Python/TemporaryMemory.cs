@@ -3,8 +3,8 @@ using System.IO.MemoryMappedFiles;
 namespace Pipeline.Analysis.Python;
 
 /// <summary>
-/// Memory in a temporary file, which every system can share between two programs. The room on the disk is taken at
-/// once: a full disk is an error here, not a fault at the first write.
+/// Shared memory that is backed by a temporary file, which works on every operating system. The file is preallocated,
+/// so a full disk causes an exception here instead of a crash at the first write.
 /// </summary>
 sealed class TemporaryMemory : IMapping
 {
@@ -50,7 +50,8 @@ sealed class TemporaryMemory : IMapping
     public nint Start => _view.SafeMemoryMappedViewHandle.DangerousGetHandle();
 
     /// <summary>
-    /// Once both sides have it open. Where a file may be deleted while it is mapped, a killed host leaves none.
+    /// Unlinks the file, so that a killed host doesn't leave it behind. Call this after both processes have opened it.
+    /// Does nothing on Windows, which can't delete a mapped file.
     /// </summary>
     public void RemoveName()
     {
@@ -60,7 +61,7 @@ sealed class TemporaryMemory : IMapping
 
     public void Release(long from, long bytes)
     {
-        // The file keeps its size until its worker ends.
+        // The file keeps its size until its worker exits.
     }
 
     public void Dispose()

@@ -4,12 +4,12 @@ using Pipeline.Hosting;
 
 namespace Pipeline.Analysis.Python;
 
-/// <summary>A worker for one call, or why there is none.</summary>
+/// <summary>A worker that is rented for one call, or the reason why none is available.</summary>
 readonly record struct Rented(PythonWorker? Worker, PythonError? Error);
 
 /// <summary>
-/// So many workers, each with one call at a time; those who wait for one are bounded too. One loop makes them: it keeps
-/// the number, so that what a call leaves unfit is replaced in the background and the next call finds a warm worker.
+/// A fixed-size pool of Python workers with a bounded wait queue. A background loop replaces retired workers, so that
+/// the next call finds a warm one.
 /// </summary>
 sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
 {
@@ -27,18 +27,18 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
         _living,
         _generation;
 
-    /// <summary>Workers that live: idle ones and those with a call.</summary>
+    /// <summary>The number of workers, both idle and busy.</summary>
     public int Living => Volatile.Read(ref _living);
 
-    /// <summary>How often everything that workers had imported was given up.</summary>
+    /// <summary>Incremented whenever a shared file changes and all workers must be replaced.</summary>
     public int Generation => Volatile.Read(ref _generation);
 
     public int Idle => _idle.Reader.Count;
 
-    /// <summary>Why the latest worker could not be started, while none lives.</summary>
+    /// <summary>The last error in starting a worker. Null while any worker is running.</summary>
     public string? Failure => Living == 0 ? _failure : null;
 
-    /// <summary>Calls that wait for a worker.</summary>
+    /// <summary>The number of calls that are waiting for a worker.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
 
     /// <summary>The time that workers spent on calls.</summary>
@@ -47,17 +47,17 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
     /// <summary>The time that calls waited for a worker.</summary>
     public BusyTime Waited { get; } = new(clock);
 
-    /// <summary>Workers replaced, by reason.</summary>
+    /// <summary>The number of replaced workers, by reason.</summary>
     public IReadOnlyDictionary<string, long> Retired => _retired;
 
-    /// <summary>From now on workers come from here.</summary>
+    /// <summary>Starts filling the pool from this source.</summary>
     public void Begin(IWorkerSource source)
     {
         _source.TrySetResult(source);
         _wanted.Writer.TryWrite(true);
     }
 
-    /// <summary>What made the workers is gone, and the workers with it: calls wait for the next ones.</summary>
+    /// <summary>Discards the idle workers after their source has exited. Calls then wait for the next source.</summary>
     public void End()
     {
         if (_source.Task.IsCompleted)
@@ -65,7 +65,7 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
         Clear();
     }
 
-    /// <summary>Idle workers go now, busy ones after their call: what they have imported has changed.</summary>
+    /// <summary>Replaces idle workers now and busy ones after their call, because their imports are outdated.</summary>
     public void Renew()
     {
         Interlocked.Increment(ref _generation);
@@ -130,8 +130,8 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
     }
 
     /// <summary>
-    /// A worker may die while it is idle, of memory or of a thread that an algorithm left; and one that came back just
-    /// as all were renewed is an old one.
+    /// Returns true if an idle worker is usable, and otherwise discards it. It may have crashed while idle, from lack
+    /// of memory or in a leftover thread. It is outdated if it was returned during <see cref="Renew"/>.
     /// </summary>
     bool IsWell(PythonWorker worker)
     {
@@ -141,7 +141,7 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
         return false;
     }
 
-    /// <summary>Takes a worker back after its call: it waits for the next one, or is replaced.</summary>
+    /// <summary>Returns a worker to the pool after its call, or retires it.</summary>
     public void Return(PythonWorker worker)
     {
         var why = worker.Retire
@@ -164,7 +164,7 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
         _wanted.Writer.TryWrite(true);
     }
 
-    /// <summary>Keeps as many workers as there may be, until it is told to stop.</summary>
+    /// <summary>Keeps the pool at its full size until cancellation.</summary>
     public async Task KeepAsync(CancellationToken stop)
     {
         var pause = StartAgainAfter;

@@ -6,9 +6,9 @@ using Microsoft.Win32.SafeHandles;
 namespace Pipeline.Analysis.Python;
 
 /// <summary>
-/// The process that has imported the libraries and forks workers. It connects to an abstract socket, which is in no
-/// file system, and hands over each worker with three descriptors: a socket to it, the memory it shares, and a handle
-/// of its process. When this host dies, the socket ends and the zygote with all its workers.
+/// The Python process that imports the libraries once and then forks workers. It connects to the host through an
+/// abstract Unix socket, and sends three file descriptors for each worker: a socket, the shared memory and a pidfd. If
+/// the host dies, the socket closes, and the zygote and its workers exit.
 /// </summary>
 sealed class Zygote : IWorkerSource
 {
@@ -35,16 +35,15 @@ sealed class Zygote : IWorkerSource
 
     public int? ProcessId => _process.Process.Id;
 
-    /// <summary>Completes when the zygote has ended, with its last words.</summary>
+    /// <summary>Completes when the zygote has exited, with any error and the end of its output.</summary>
     public Task<string> Ended => _ended.Task;
 
-    /// <summary>Cancelled when the zygote has ended.</summary>
     public CancellationToken Gone => _gone.Token;
 
     readonly TaskCompletionSource<string> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly CancellationTokenSource _gone = new();
 
-    /// <summary>Returns when the libraries are imported.</summary>
+    /// <summary>Starts the zygote, and waits until it has imported the libraries.</summary>
     public static async Task<Zygote> StartAsync(
         string interpreter,
         string folder,
@@ -71,7 +70,7 @@ sealed class Zygote : IWorkerSource
                 throw new InvalidOperationException($"it exited with code {process.Process.ExitCode}");
             var socket = await accepting;
             zygote = new Zygote(process, socket, options.PythonArrayBytesMax, clock);
-            // The socket's name is no secret: who else connects is turned away.
+            // Any local process can find the socket's name, so verify the peer.
             if (Kernel.PeerProcess(socket) != process.Process.Id)
                 throw new FrameException("another process connected");
             var hello = new TaskCompletionSource<PythonHello>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -111,9 +110,7 @@ sealed class Zygote : IWorkerSource
             ]
         );
 
-    /// <summary>
-    /// A new worker. It is answered for: whatever happens to the wait, the process ends with its handles.
-    /// </summary>
+    /// <summary>Forks a worker. If the worker arrives after a timeout or cancellation, it is killed.</summary>
     public async Task<PythonWorker> StartWorkerAsync(CancellationToken stop)
     {
         var id = Interlocked.Increment(ref _workers);
@@ -144,7 +141,8 @@ sealed class Zygote : IWorkerSource
         }
         finally
         {
-            // Whoever takes the entry out answers for the worker: one that comes later finds none, and is disposed of.
+            // If the read loop has already removed the entry, dispose of the worker that it delivers. Otherwise, the
+            // read loop will find no entry and dispose of the worker itself.
             if (!taken && !_forking.TryRemove(id, out _))
                 _ = DisposeAsync(forked.Task);
         }
@@ -160,7 +158,7 @@ sealed class Zygote : IWorkerSource
         {
             while (true)
             {
-                // Waits until something is there; it is read together with the descriptors that come with it.
+                // The zero-byte read only waits for data. Then recvmsg reads the data with its file descriptors.
                 await _socket.ReceiveAsync(Memory<byte>.Empty, _stop.Token);
                 var read = Kernel.Receive(_socket, buffer.AsSpan(held), _descriptors);
                 if (read == 0)
@@ -183,7 +181,7 @@ sealed class Zygote : IWorkerSource
         }
         catch (Exception e)
         {
-            // Whatever it was, this zygote is of no use any more, and those who wait must learn of it.
+            // After any error the zygote is unusable, and waiting callers must be notified.
             why = e is OperationCanceledException or ObjectDisposedException ? "" : e.Message;
         }
         await EndAsync(hello, why);
@@ -230,7 +228,7 @@ sealed class Zygote : IWorkerSource
 
     async Task EndAsync(TaskCompletionSource<PythonHello> hello, string why)
     {
-        // 1. The process, which may have been the one to blame. 2. Those who wait for it, who find its last words.
+        // Stop the process first, so that its final output is available. Then complete all pending tasks.
         _socket.Dispose();
         try
         {
@@ -254,7 +252,7 @@ sealed class Zygote : IWorkerSource
 
     public async ValueTask DisposeAsync()
     {
-        // The end of the socket ends the zygote, and the kernel ends what lived in its namespace.
+        // Closing the socket makes the zygote exit, and Linux then kills all processes in its PID namespace.
         await _stop.CancelAsync();
         await _reading;
         if (!_ended.Task.IsCompleted)

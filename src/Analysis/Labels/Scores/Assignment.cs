@@ -5,8 +5,8 @@ static class Assignment
 {
     const int Free = -1;
 
-    /// <summary>The highest total weight of any assignment of each row to a column of its own.</summary>
-    /// <param name="weights">Row by row.</param>
+    /// <summary>Assigns each row to a different column, and returns the highest possible total weight.</summary>
+    /// <param name="weights">The weights in row-major order.</param>
     /// <param name="columns">At least <paramref name="rows"/>, and few enough for the stack.</param>
     public static double MaxTotal(ReadOnlySpan<double> weights, int rows, int columns)
     {

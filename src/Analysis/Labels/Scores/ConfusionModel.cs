@@ -26,13 +26,12 @@ sealed class ConfusionModel : IWorkerModel
 
     readonly Votes _votes;
 
-    /// <summary>One or two, whatever the number of cores, so that every machine adds in the same order.</summary>
+    /// <summary>One or two parts, regardless of the core count, so that every machine sums in the same order.</summary>
     readonly Part[] _parts;
 
-    /// <summary>The length of a row.</summary>
     readonly int _blocks;
 
-    /// <summary>A row of probabilities for each worker and given class.</summary>
+    /// <summary>A row of probabilities for each worker and each class that the worker can vote for.</summary>
     readonly ArraySegment<double> _confusion;
 
     readonly double[] _priors;

@@ -1,6 +1,6 @@
 namespace Pipeline.Analysis.Labels.Scores;
 
-/// <summary>Describes the errors of each worker. A new model has had its first round, on the shares of the votes.</summary>
+/// <summary>Models the errors of each worker. The constructor runs the first round, using the vote shares.</summary>
 interface IWorkerModel
 {
     /// <summary>Estimates the tasks' classes from the model, and then the model from those.</summary>
@@ -31,7 +31,7 @@ sealed class DawidSkene
 
     DawidSkene(Votes votes, int rounds, string preferredModel, CancellationToken cancellationToken)
     {
-        // Classes and workers without votes, such as those of gold, must not affect the result.
+        // Classes and workers without votes, such as those that occur only in gold labels, must not affect the result.
         var (answers, classes) = WithoutGaps(votes.Answers, votes.AnswerCount);
         var (workers, voters) = WithoutGaps(votes.Workers, votes.WorkerCount);
         var used = new Votes(votes.Starts, workers, answers, voters.Length, classes.Length);
@@ -59,7 +59,6 @@ sealed class DawidSkene
 
     public bool HasConverged { get; }
 
-    /// <param name="rounds">The maximum.</param>
     public static DawidSkene Fit(Votes votes, int rounds, CancellationToken cancellationToken) =>
         new(votes, rounds, Auto, cancellationToken);
 

@@ -36,8 +36,9 @@ sealed record KrippendorffAlpha(double? Value, double? Low = null, double? High 
         var margin =
             StudentT.InvCDF(0, 1, Math.Min(freedom, 1000), 0.975) * Math.Sqrt(freedom * leftOut.PopulationVariance);
 
-        // The jackknife sees no variance in what didn't occur, such as a disagreement. Like a score interval, each side
-        // therefore also allows for a few unseen tasks: four disputed pairs, or two unanimous tasks of the second class.
+        // The jackknife can't estimate variance from outcomes that never occurred, such as a disagreement. As in a
+        // score interval, each bound therefore also allows for a few hypothetical tasks: four disputed pairs, or two
+        // unanimous tasks of the second most frequent class.
         Array.Sort(classCounts);
         double Shift(double first, double second, double disputed)
         {

@@ -10,16 +10,16 @@ sealed class OneCoinModel : IWorkerModel
 
     readonly Votes _votes;
 
-    /// <summary>By worker. A vote adds its worker's log odds to the score of its class.</summary>
+    /// <summary>Indexed by worker. A vote adds its worker's log odds to the score of its class.</summary>
     readonly double[] _accuracies,
         _logOdds,
         _right,
         _compared;
 
-    /// <summary>By class, for one task. All zero between tasks.</summary>
+    /// <summary>The current task's scores, indexed by class. They are reset to zero after each task.</summary>
     readonly double[] _scores;
 
-    /// <summary>By vote: the number of equal votes on its task, itself included, and its probability.</summary>
+    /// <summary>For each vote, the number of equal votes on its task (itself included) and its probability.</summary>
     readonly double[] _equalVotes,
         _ofVotes;
 
@@ -77,7 +77,8 @@ sealed class OneCoinModel : IWorkerModel
 
     double Maximize()
     {
-        // With two right votes of three in advance, no accuracy is 0 or 1, and an unknown worker beats chance.
+        // A prior of two correct votes in three keeps accuracies away from 0 and 1, and rates an unknown worker better
+        // than chance.
         Array.Fill(_right, 2);
         Array.Fill(_compared, 3);
         for (var task = 0; task < _votes.TaskCount; task++)

@@ -20,7 +20,7 @@ sealed record RegionSet(LabelRegion[] Regions, int NotCompared)
         return new(kept, notCompared + regions.Count - kept.Length);
     }
 
-    /// <summary>The intersection over the union, whatever the classes.</summary>
+    /// <summary>Returns the intersection over union of two regions, ignoring their classes.</summary>
     public static double Iou(in LabelRegion a, in LabelRegion b)
     {
         var (width, height) = (Overlap(a.X, a.Width, b.X, b.Width), Overlap(a.Y, a.Height, b.Y, b.Height));
@@ -44,11 +44,17 @@ sealed record RegionSet(LabelRegion[] Regions, int NotCompared)
         return total / Math.Max(1, Math.Max(CountAgainst(other), other.CountAgainst(this)));
     }
 
-    /// <summary>Whether each region of either answer may be one that can't be compared in the other.</summary>
+    /// <summary>
+    /// Returns true if there is nothing to compare, because the match of every region may be among the other answer's
+    /// non-comparable regions.
+    /// </summary>
     public bool SharesNothingWith(RegionSet other) =>
         NotCompared > 0 && CountAgainst(other) + other.CountAgainst(this) == 0;
 
-    /// <summary>A region without a partner may belong to one that the other answer has, but that can't be compared.</summary>
+    /// <summary>
+    /// Counts the regions that go into the score. An unmatched region is left out if its match may be one of the other
+    /// answer's non-comparable regions.
+    /// </summary>
     int CountAgainst(RegionSet other) =>
         other.NotCompared == 0
             ? Regions.Length

@@ -14,7 +14,7 @@ sealed class TaskBatch(int votesPerTask)
 {
     public const int SmallSize = 64;
 
-    /// <summary>Every probability is above 1e-17, so a prior times this many can't underflow.</summary>
+    /// <summary>Every probability is above 1e-17, so the product of a prior and this many can't underflow.</summary>
     const int FactorsMax = 16;
 
     /// <summary>Each vote's row in the matrices.</summary>
