@@ -1,9 +1,9 @@
 namespace Pipeline.Sinks;
 
-/// <summary>For segments that replace a nullable array. The default segment, which has no array, stands for null.</summary>
+/// <summary>Converts between nullable byte arrays and segments. The default segment represents null.</summary>
 static class ByteSegments
 {
-    /// <summary>The segment's array if the segment covers all of it, and otherwise a copy of the segment.</summary>
+    /// <summary>Returns the underlying array if the segment covers all of it, and otherwise a copy.</summary>
     public static byte[]? AsArray(this ArraySegment<byte> bytes) =>
         bytes.Array?.Length > bytes.Count ? bytes.AsSpan().ToArray() : bytes.Array;
 

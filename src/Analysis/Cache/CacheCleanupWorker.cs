@@ -3,7 +3,7 @@ using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Analysis.Cache;
 
-/// <summary>Keeps the shared cache within its limits of age and size.</summary>
+/// <summary>Enforces the age and size limits of the shared cache.</summary>
 sealed class CacheCleanupWorker(
     CachedResults results,
     SchemaReady schema,

@@ -106,8 +106,8 @@ static class CacheEndpoints
         ILogger<CachePurge> log
     )
     {
-        // 1. Purge PostgreSQL first, so that no engine reloads from there what it has just dropped. A crash after this
-        // step leaves the engines unchanged.
+        // 1. Purge PostgreSQL first, so that engines can't reload purged results from it. A crash after this step
+        // leaves the engines unchanged.
         var store = await StoreAsync(
             async () => new StorePurge(await results.PurgeAsync(algorithm, http.RequestAborted), null),
             error => new StorePurge(null, error)

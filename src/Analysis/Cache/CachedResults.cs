@@ -14,7 +14,7 @@ sealed class CachedResults(NpgsqlDataSource database)
 {
     const string RowBytes = "octet_length(result) + 200";
 
-    /// <summary>The last use is updated at most once a minute, so that most hits don't write.</summary>
+    /// <summary>Updates <c>used_at</c> at most once a minute, so that most hits don't write.</summary>
     const string FindSql = """
         WITH used AS (
             UPDATE control.cached_results SET used_at = now() WHERE key = $1 AND used_at < now() - interval '1 minute'

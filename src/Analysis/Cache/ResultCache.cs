@@ -112,7 +112,7 @@ sealed class ResultCache(AnalysisSettings settings, TimeProvider clock)
 readonly record struct CacheKey(UInt128 High, UInt128 Low)
 {
     /// <param name="tenant">Without it, a cache hit would reveal that another tenant sent the request.</param>
-    /// <param name="engine">The engine that computes the result, and the state of its code.</param>
+    /// <param name="engine">Identifies the engine that computes the result, and the version of its code.</param>
     public static CacheKey Of(
         string tenant,
         string engine,

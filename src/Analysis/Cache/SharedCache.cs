@@ -16,7 +16,7 @@ sealed class SharedCache(
     [FromKeyedServices(Dependencies.Postgres)] Breaker postgres
 )
 {
-    /// <summary>The longest that a request waits for the lookup, and again for storing its result.</summary>
+    /// <summary>The timeout for each cache read or write.</summary>
     static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
 
     long _hits,
@@ -24,7 +24,7 @@ sealed class SharedCache(
 
     public (long Hits, long Misses) Statistics => (Volatile.Read(ref _hits), Volatile.Read(ref _misses));
 
-    /// <summary>For a cheaper call, the lookup would take a large part of the time to compute it.</summary>
+    /// <summary>Excludes cheap calls, for which a lookup would cost a large part of the computation time.</summary>
     public bool ShouldCache(TimeSpan cost) => settings.SharedCacheBytesMax > 0 && cost >= settings.SharedCacheFrom;
 
     public async Task<byte[]?> FindAsync(CacheKey key, CancellationToken cancellationToken)

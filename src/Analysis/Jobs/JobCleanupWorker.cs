@@ -29,7 +29,7 @@ sealed class JobCleanupWorker(
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        // In batches, so that no statement locks many rows.
+        // Work in batches, so that no statement locks many rows.
         while (await results.AbandonUnreadAsync(settings.UnreadAfter, cancellationToken) is > 0 and var abandoned)
             Logger.UnreadJobsAbandoned(abandoned);
         while (await results.AbandonLostAsync(settings.UnreadAfter, cancellationToken) is > 0 and var lost)

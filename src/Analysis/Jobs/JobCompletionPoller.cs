@@ -5,8 +5,8 @@ using Pipeline.Sinks.AnalysisJobs;
 namespace Pipeline.Analysis.Jobs;
 
 /// <summary>
-/// Lets clients wait for jobs to finish. One query, ten times a second, serves all waiting clients, and none runs while
-/// no client is waiting.
+/// Lets clients wait for jobs to finish. It polls ten times a second with one query for all waiting clients, and pauses
+/// while no client is waiting.
 /// </summary>
 sealed class JobCompletionPoller(JobReader jobs, TimeProvider clock, ILogger<JobCompletionPoller> log)
     : PeriodicWorker(clock, log)

@@ -19,7 +19,9 @@ namespace Pipeline.Analysis.Jobs;
 /// <param name="TaskId">The request's id.</param>
 sealed record JobAccepted(string TaskId, string RequestId, string Status, string Location);
 
-/// <summary>Asynchronous analyses: a job is accepted at once, and the client reads its result later.</summary>
+/// <summary>
+/// The API for asynchronous analyses. A job is accepted immediately, and the client reads its result later.
+/// </summary>
 static class JobEndpoints
 {
     public static IServiceCollection AddJobApi(this IServiceCollection services) =>
@@ -173,8 +175,8 @@ static class JobEndpoints
     }
 
     /// <summary>
-    /// The server decodes everything in a path except %2F, which then looks the same as %252F, so the id comes from the
-    /// raw path. PostgreSQL can't store NUL, so no job has an id that contains it.
+    /// Reads the job id from the raw path, because %2F and %252F look the same in the decoded path. NUL is replaced,
+    /// because PostgreSQL can't store it and no job id contains it.
     /// </summary>
     public static JobKey KeyOf(HttpContext http, string id, int behind = 0) =>
         new(http.Tenant(), (http.LastSegment(behind) ?? id).Replace('\0', '\uFFFD'));

@@ -36,7 +36,7 @@ sealed class JobErasureFilter
             || metadata.Contains("\"user_id\"", StringComparison.Ordinal)
         );
 
-    /// <summary>The users whose events a result was computed from, according to its metadata.</summary>
+    /// <summary>Returns the users whose events a result was computed from, according to its metadata.</summary>
     public static List<string> UsersIn(JsonElement metadata)
     {
         var users = new List<JsonElement>();
@@ -78,7 +78,7 @@ sealed class JobErasureFilter
         CancellationToken cancellationToken
     )
     {
-        // Either an erasure waits for this transaction to commit its tombstone, or the tombstone is visible here.
+        // The lock ensures that an erasure's tombstone is either visible here or committed after this transaction.
         var version = await session.Command(Tombstones.ReadVersion + " FOR SHARE").SingleAsync<long>(cancellationToken);
         List<(JobKey Key, byte[] UserHash)> named = [];
         await _tombstonesLock.WaitAsync(cancellationToken);

@@ -4,7 +4,7 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Jobs;
 
-/// <summary>What to do with a request that was read from the topic.</summary>
+/// <summary>The decision on how to handle a request that was read from Kafka.</summary>
 enum Admission
 {
     Execute = 1,
@@ -15,7 +15,7 @@ enum Admission
     /// <summary>A different request already has this id.</summary>
     Conflict = 3,
 
-    /// <summary>Another process started the job and didn't finish it. The job may have crashed it.</summary>
+    /// <summary>Another process started the job and didn't finish it. The job may have caused a crash.</summary>
     Interrupted = 4,
 
     /// <summary>The job was abandoned as unread before this record was read.</summary>
@@ -27,17 +27,17 @@ enum Admission
     /// </summary>
     InterruptedInIsolation = 6,
 
-    /// <summary>The job has failed permanently. Its dead letter is stored, but maybe not yet its result.</summary>
+    /// <summary>The job has failed permanently. Its dead letter is stored, but its result may not be yet.</summary>
     Failed = 7,
 }
 
-/// <summary>Whether this process may run a job now.</summary>
+/// <summary>The result of an attempt to acquire a job's lease.</summary>
 enum Claim
 {
     Missing = 0,
     Acquired = 1,
 
-    /// <summary>Also if the finished job was deleted and a different request has reused its id.</summary>
+    /// <summary>The job has finished, or it was deleted and a different request has reused its id.</summary>
     Finished = 2,
 
     /// <summary>Another process is running the job.</summary>
@@ -210,7 +210,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
         CancellationToken cancellationToken
     ) => await database.CommandFor(jobs, RenewSql, owner, lease).ToListAsync<JobKey>(cancellationToken);
 
-    /// <summary>Releases jobs that this process didn't finish, so that they aren't suspected of a crash.</summary>
+    /// <summary>Releases this process's unfinished jobs, so that they aren't suspected of causing a crash.</summary>
     public Task ReleaseAsync(IReadOnlyCollection<JobKey> jobs, CancellationToken cancellationToken) =>
         UpdateOwnedAsync(RequeueSql, jobs, cancellationToken);
 

@@ -14,8 +14,9 @@ static class JobLimits
     /// <summary>Replaces an outcome that is too large for a record with an error.</summary>
     public static AnalysisOutcome Bounded(AnalysisOutcome outcome)
     {
-        // An escaped character takes at most six bytes, as in \uFFFD. The times in Rows need no escaping, which
-        // leaves 100 bytes per row for its value and for the time and date of an index.
+        // An escaped character takes at most six bytes, as in \uFFFD. The timestamps in Rows need no escaping, so this
+        // overestimates each row by 100 bytes. That covers the row's value, and the time and date that are added for a
+        // row index in the result.
         var events = outcome.Metadata?.Events;
         var bytes =
             outcome.Result.Length

@@ -27,8 +27,8 @@ sealed record JobStatistics(double WithinS, IReadOnlyList<AlgorithmStatistics> A
 
 sealed record JobCounts(long Tasks, long Unfinished, long Completed, long Abandoned, long Cancelled);
 
-// These two only describe responses in OpenAPI. Each state is passed on unparsed, because the engine may be of another
-// release.
+// These two types only describe responses in OpenAPI. An engine's state is forwarded unparsed, because the engine may
+// run a different release.
 sealed record EngineReports<TState>(IReadOnlyList<EngineReport<TState>> Engines)
     where TState : class;
 

@@ -84,8 +84,8 @@ sealed class JobResultStore(NpgsqlDataSource database)
         database.Command(AbandonUnreadSql, age).RunAsync(cancellationToken);
 
     /// <summary>
-    /// Abandons a batch of jobs that haven't changed since Kafka lost records, at least this long ago. Any topic
-    /// counts, because the loss of an unread result isn't detected.
+    /// Abandons a batch of jobs that haven't changed since Kafka lost records, once the loss is older than
+    /// <paramref name="age"/>. A loss in any topic counts, because the loss of an unread result isn't detected.
     /// </summary>
     public async Task<int> AbandonLostAsync(TimeSpan age, CancellationToken cancellationToken)
     {
@@ -101,7 +101,7 @@ sealed class JobResultStore(NpgsqlDataSource database)
     public Task<int> DeleteFinishedAsync(TimeSpan age, CancellationToken cancellationToken) =>
         database.Command(DeleteSql, age).RunAsync(cancellationToken);
 
-    /// <summary>Counts the jobs in this range of ages that were read but haven't finished.</summary>
+    /// <summary>Counts the unfinished jobs in this age range that a processor has read.</summary>
     public Task<long> CountOverdueAsync(TimeSpan minAge, TimeSpan maxAge, CancellationToken cancellationToken) =>
         database.Command(OverdueSql, minAge, maxAge).SingleAsync<long>(cancellationToken);
 

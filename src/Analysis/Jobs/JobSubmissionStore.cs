@@ -16,7 +16,7 @@ enum Submission
     Conflict,
 }
 
-/// <summary>Ingest's side of the jobs table: submitting and cancelling.</summary>
+/// <summary>Submits and cancels jobs in <c>control.tasks</c>, on behalf of Ingest.</summary>
 sealed class JobSubmissionStore(NpgsqlDataSource database)
 {
     const string IsSameJob = "tenant = $1 AND request_id = $2 AND digest = $3";
@@ -30,9 +30,9 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
         """;
 
     /// <summary>
-    /// Resets the submission time of a known job that hasn't been read. This keeps an earlier submission that the
-    /// broker rejected from deleting the row, and keeps the job from being abandoned as unread. A job that was already
-    /// abandoned as unread starts over, because it never ran.
+    /// Resets the submission time of an existing unread job. The job then isn't abandoned as unread, and its row isn't
+    /// deleted if the broker rejects an earlier submission. A job that was already abandoned as unread starts over,
+    /// because it never ran.
     /// </summary>
     const string ResubmitSql = $$"""
         WITH again AS (
@@ -55,7 +55,10 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
         WHERE tenant = $1 AND request_id = $2 AND state < 7
         """;
 
-    /// <summary>Call it before producing the request, so that a read right after the response finds the job.</summary>
+    /// <summary>
+    /// Inserts the job's row. Call it before producing the request, so that the client can read the job right after the
+    /// response.
+    /// </summary>
     /// <returns><c>At</c> is the row's submission time, for <see cref="RemoveAsync"/>.</returns>
     public async Task<(Submission Submission, TaskState State, DateTime At)> SubmitAsync(
         NewJob job,
@@ -76,7 +79,7 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
                 case { State: not TaskState.Submitted, IsUnread: false } known:
                     return (Submission.Known, known.State, default);
             }
-            // The row was deleted after the insert, or deleted or read while the second statement ran.
+            // The row was deleted or picked up by a processor in the meantime, so retry.
         }
     }
 
@@ -93,7 +96,8 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
     /// that reads it recreates the row.
     /// </summary>
     /// <param name="at">
-    /// From <see cref="SubmitAsync"/>. A row that was resubmitted since is kept: that submission may have succeeded.
+    /// The time that <see cref="SubmitAsync"/> returned. If the job has been resubmitted since, its row is kept,
+    /// because that submission may have succeeded.
     /// </param>
     public Task RemoveAsync(NewJob job, DateTime at, CancellationToken cancellationToken) =>
         Command($"DELETE FROM control.tasks WHERE {IsSameJob} AND submitted_at = $4 AND state = 1", job, at)

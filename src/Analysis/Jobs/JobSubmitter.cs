@@ -4,8 +4,8 @@ using Pipeline.Sinks.AnalysisJobs;
 namespace Pipeline.Analysis.Jobs;
 
 /// <param name="State">The job's current state.</param>
-/// <param name="Problem">Why the request may not be in the topic. Null if it is, or no longer needs to be.</param>
-/// <param name="IsTooLarge">The topic can never accept it, and <paramref name="Problem"/> names the limit.</param>
+/// <param name="Problem">The Kafka error. Null if the request was produced or didn't need to be.</param>
+/// <param name="IsTooLarge">Whether the request exceeds a size limit, which <paramref name="Problem"/> states.</param>
 readonly record struct JobSubmissionResult(
     Submission Submission,
     TaskState State,

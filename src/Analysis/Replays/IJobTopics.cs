@@ -16,15 +16,15 @@ interface IJobTopics
 
 interface IJobRangeReader : IDisposable
 {
-    /// <summary>How far each range has been read.</summary>
+    /// <summary>The current read position in each range.</summary>
     IReadOnlyCollection<JobReplayRange> Positions { get; }
 
     /// <returns>Null after the last record.</returns>
     Task<LoggedJob?> ReadAsync(CancellationToken cancellationToken);
 }
 
-/// <param name="Position">Its <c>Next</c> is the record's offset.</param>
-/// <param name="Job">Null, like the request, if the record is not a valid request.</param>
+/// <param name="Position">The record's range, with <c>Next</c> set to the record's offset.</param>
+/// <param name="Job">Null if the record is not a valid request. <paramref name="Request"/> is then null too.</param>
 sealed record LoggedJob(
     JobReplayRange Position,
     DateTime Timestamp,

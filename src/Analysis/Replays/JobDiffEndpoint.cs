@@ -21,7 +21,7 @@ sealed record JobDiff(
 /// <summary>Compares the replayed results of jobs with their original results.</summary>
 static class JobDiffEndpoint
 {
-    /// <summary>Adding the same numbers in a different order changes the sum by less than this.</summary>
+    /// <summary>Allows for the rounding errors from summing the same numbers in a different order.</summary>
     const double ToleranceDefault = 1e-9;
 
     /// <summary>With <c>request_id</c>, a page has one job per tenant, and its results can be of any size.</summary>

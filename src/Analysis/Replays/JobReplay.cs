@@ -9,7 +9,7 @@ enum JobReplayState
     /// <summary>Every job in its scope has an outcome.</summary>
     Done,
 
-    /// <summary>The replay is impossible. <see cref="JobReplay.Note"/> says why.</summary>
+    /// <summary>The replay was rejected. <see cref="JobReplay.Note"/> has the reason.</summary>
     Refused,
 
     /// <summary>Its rows are being deleted.</summary>
@@ -56,7 +56,9 @@ sealed record JobReplay(
     /// <summary>Enough for one job every six seconds for a week.</summary>
     public const int RequestsDefault = 100_000;
 
-    /// <summary>A row without results takes a few hundred bytes.</summary>
+    /// <summary>
+    /// The upper limit for <see cref="RequestsMax"/>. Each job takes a few hundred bytes, plus any stored results.
+    /// </summary>
     public const int RequestsLimit = 1_000_000;
 
     /// <summary>The number of replays that can be stored at a time.</summary>

@@ -86,7 +86,9 @@ sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan l
     public async Task<bool> RenewAsync(string name, CancellationToken cancellationToken) =>
         await UpdateOwnedAsync(name, Lease.Renew("$3"), [lease], cancellationToken) == 1;
 
-    /// <summary>Releases a replay. This process's attempt is taken back, but those of crashed processes count.</summary>
+    /// <summary>
+    /// Releases a replay. This process's attempt is subtracted from the count, so that only crashes are counted.
+    /// </summary>
     /// <param name="delay">No process claims the replay before this has passed.</param>
     /// <param name="note">Why the replay hasn't started. A running replay keeps its note.</param>
     public Task ReleaseAsync(string name, TimeSpan delay, string? note, CancellationToken cancellationToken) =>
@@ -100,7 +102,7 @@ sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan l
             cancellationToken
         );
 
-    /// <param name="note">What is missing from the replay.</param>
+    /// <param name="note">The reason why the replay is incomplete.</param>
     public Task SetNoteAsync(string name, string note, CancellationToken cancellationToken) =>
         UpdateOwnedAsync(name, "note = $3", [note], cancellationToken);
 
@@ -112,7 +114,7 @@ sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan l
             cancellationToken
         );
 
-    /// <param name="note">What is missing from the replay. Null keeps the current note.</param>
+    /// <param name="note">The reason why the replay is incomplete. Null keeps the current note.</param>
     public Task FinishAsync(string name, string? note, CancellationToken cancellationToken) =>
         UpdateOwnedAsync(
             name,
@@ -161,7 +163,7 @@ sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan l
         return attempts;
     }
 
-    /// <summary>Moves the replay forward. The records before these positions have an outcome or need none.</summary>
+    /// <summary>Saves the replay's progress. All records before these positions were replayed or skipped.</summary>
     public Task AdvanceAsync(
         string name,
         IReadOnlyCollection<JobReplayRange> positions,
@@ -197,7 +199,7 @@ sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan l
         return names;
     }
 
-    /// <param name="values">For $3 and up.</param>
+    /// <param name="values">The SQL parameters, starting at $3.</param>
     Task<int> UpdateOwnedAsync(string name, string set, object?[] values, CancellationToken cancellationToken) =>
         database
             .Command(

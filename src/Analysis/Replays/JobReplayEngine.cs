@@ -26,11 +26,11 @@ sealed class JobReplayEngine(
         RetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How often a job gives up its worker or core to a live one and starts over. Then it runs to the end.
+    /// The number of times that live jobs may preempt and restart a replayed job. After that, it runs to completion.
     /// </summary>
     const int YieldsMax = 5;
 
-    /// <summary>Attempts, one second apart, while a dependency such as PostgreSQL is unavailable.</summary>
+    /// <summary>The number of attempts, one second apart, while a dependency such as PostgreSQL is down.</summary>
     const int AttemptsMax = 30;
 
     readonly AnalysisEngine _engine = new(
@@ -79,8 +79,8 @@ sealed class JobReplayEngine(
     }
 
     /// <summary>
-    /// Whether live analyses used all capacity, which says nothing about the job. A job that was still waiting for a
-    /// Python worker had nothing to give up.
+    /// Checks whether the job couldn't start because live analyses used all capacity. This isn't a failure of the job.
+    /// Being cancelled while waiting for a Python worker doesn't count as a preemption either.
     /// </summary>
     static bool IsBusy(AnalysisOutcome outcome, bool hasYielded) =>
         outcome.Fault?.Reason == AnalysisFaultCode.Overloaded
@@ -115,7 +115,7 @@ sealed class JobReplayEngine(
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested && e is not OutOfMemoryException)
         {
-            // The engine should never throw. This is a bug, which must fail only this job.
+            // An exception from the engine is a bug, but it must fail only this job.
             return (
                 AnalysisOutcome.Failed(AnalysisFaultCode.AlgorithmFailed, $"{e.GetType().Name}: {e.Message}"),
                 false

@@ -3,7 +3,7 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Analysis.Replays;
 
-/// <summary>The replay is impossible.</summary>
+/// <summary>The replay can't run, and a retry won't help.</summary>
 sealed class JobReplayRejectedException(string message) : Exception(message);
 
 /// <summary>This process can't start the replay at the moment.</summary>

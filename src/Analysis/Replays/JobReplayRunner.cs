@@ -20,7 +20,10 @@ sealed class JobReplayRunner(
     /// <summary>Progress is saved after this many skipped records.</summary>
     const int CheckpointRecords = 1000;
 
-    /// <summary>How many processes may die while running one job. One of them may have been killed by an operator.</summary>
+    /// <summary>
+    /// The number of crashes after which a job is skipped. A single crash isn't enough, because an operator may have
+    /// killed the process.
+    /// </summary>
     const int AttemptsMax = 2;
 
     const string KilledCode = "killed_processor";
@@ -35,7 +38,7 @@ sealed class JobReplayRunner(
     /// <summary>The earliest start of the next job, if the replay has a rate limit.</summary>
     DateTimeOffset _nextStart;
 
-    /// <returns>What is missing from the replay, or null if it is complete.</returns>
+    /// <returns>The reason why the replay is incomplete, or null if it is complete.</returns>
     public async Task<string?> RunAsync(JobReplay replay, CancellationToken cancellationToken)
     {
         if (await SkipDeletedAsync(replay.Name, cancellationToken) is { } missing)
@@ -60,7 +63,7 @@ sealed class JobReplayRunner(
     }
 
     /// <summary>Skips the records that Kafka deleted while the replay wasn't running.</summary>
-    /// <returns>Why the replay can't continue: in a recreated topic, the same offsets are different records.</returns>
+    /// <returns>The reason why the replay can't continue, such as a recreated topic, or null if it can.</returns>
     async Task<string?> SkipDeletedAsync(string name, CancellationToken cancellationToken)
     {
         foreach (var range in (await claims.GetRangesAsync(name, cancellationToken)).Where(r => r.Next < r.End))
@@ -83,7 +86,7 @@ sealed class JobReplayRunner(
         return null;
     }
 
-    /// <returns>Null if the record needs no outcome.</returns>
+    /// <returns>Null if the record was skipped.</returns>
     async Task<ReplayedJob?> ReplayAsync(JobReplay replay, LoggedJob record, CancellationToken cancellationToken)
     {
         if (record is not { Job: { } job, Request: not null, Position: var position } || !IsInScope(replay, job))
@@ -94,7 +97,7 @@ sealed class JobReplayRunner(
         // The producer's clock may be ahead. A later erasure must not look as if it came before the job.
         var loggedAt = record.Timestamp < original.ReadAt ? record.Timestamp : original.ReadAt;
         await ThrottleAsync(replay.RateMax, cancellationToken);
-        // 1. Record the attempt. After a crash, the next process tries the record once more, and a third one doesn't.
+        // 1. Record the attempt. The job is retried after one crash, but not after two.
         var attempts = await claims.RecordAttemptAsync(
             replay.Name,
             $"{position.TopicId}/{position.Partition}/{position.Next}",

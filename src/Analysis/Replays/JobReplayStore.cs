@@ -66,7 +66,9 @@ sealed class JobReplayStore(NpgsqlDataSource database)
         }
     }
 
-    /// <summary>The process that runs the replay stops within a second, and then its rows are deleted.</summary>
+    /// <summary>
+    /// Marks the replay for deletion. Its worker stops within a second, and then its rows are deleted.
+    /// </summary>
     public Task DiscardAsync(string name, CancellationToken cancellationToken) =>
         database
             .Command("UPDATE control.request_replays SET state = 'discarding' WHERE name = $1", name)

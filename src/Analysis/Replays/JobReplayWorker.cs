@@ -69,7 +69,7 @@ sealed class JobReplayWorker(
         }
     }
 
-    /// <returns>If the replay was interrupted by an error: when to continue it, and the error.</returns>
+    /// <returns>The retry delay and the error message, if an error interrupted the replay.</returns>
     async Task<(TimeSpan Delay, string? Note)> RunAsync(string name, CancellationToken cancellationToken)
     {
         try
@@ -126,7 +126,7 @@ sealed class JobReplayLeases(JobReplayClaims claims, TimeProvider clock, ILogger
     ) => keys.SingleOrDefault() is { } name && !await claims.RenewAsync(name, cancellationToken) ? [name] : [];
 }
 
-/// <summary>Deletes discarded replays at once, and others when they are as old as the oldest retained jobs.</summary>
+/// <summary>Deletes discarded replays immediately, and others after the retention period for jobs.</summary>
 sealed class JobReplayCleanupWorker(
     JobReplayClaims claims,
     SchemaReady schema,

@@ -22,7 +22,7 @@ sealed record ReplayedResult(string? Result, string? Error, string? Version, dou
 /// <param name="ReadAt">When this was read, by PostgreSQL's clock.</param>
 sealed record OriginalJob(bool ShouldSkip, ReplayedResult? Result, DateTime ReadAt)
 {
-    /// <param name="metadata">As the engine wrote it.</param>
+    /// <param name="metadata">The JSON metadata that the engine wrote.</param>
     public static ReplayedResult Read(string? result, string? error, string? metadata, string? scheduledFor)
     {
         var fields = JsonElement.Parse(metadata ?? "{}");

@@ -9,15 +9,15 @@ namespace Pipeline.Analysis.Replays;
 static class ResultComparison
 {
     /// <summary>
-    /// A difference is relative to the larger number, but at least to this. Otherwise two rounding errors around zero
-    /// would count as the largest possible difference.
+    /// The minimum denominator of a relative difference. Without it, two rounding errors near zero would count as the
+    /// largest possible difference.
     /// </summary>
     const double ScaleMin = 1e-6;
 
-    /// <summary>From 2^53 on, different integers can be the same double.</summary>
+    /// <summary>Above 2^53, different integers can round to the same double.</summary>
     const double ExactMax = 1L << 53;
 
-    /// <summary>The largest relative difference between two numbers that are the same double.</summary>
+    /// <summary>The largest relative difference between two numbers that round to the same double.</summary>
     const double Rounding = 1.1e-16;
 
     const int CharactersMax = 200;
@@ -79,7 +79,7 @@ static class ResultComparison
         return double.IsFinite(difference) ? difference : Math.Abs(old / scale - recent / scale);
     }
 
-    /// <summary>The difference between two numbers that parse to the same double.</summary>
+    /// <summary>Returns the difference between two numbers that parse to the same double.</summary>
     static double Rounded(JsonElement before, JsonElement now) =>
         double.IsInfinity(before.GetDouble()) ? (before.GetRawText() == now.GetRawText() ? 0 : double.PositiveInfinity)
         : before.TryGetDecimal(out var old) && now.TryGetDecimal(out var recent) && old != recent ? Rounding

@@ -79,7 +79,7 @@ sealed class DueTimes
 
     static string Without(string[] fields, int one) => string.Join(' ', fields.Select((f, i) => i == one ? "*" : f));
 
-    /// <summary>The latest due time at or before this time, or null if there is none.</summary>
+    /// <summary>Returns the latest due time at or before this time, or null if there is none.</summary>
     public DateTime? Before(DateTime time) =>
         _alternatives.Max(e => e.GetPreviousOccurrence(time, _zone, inclusive: true));
 }

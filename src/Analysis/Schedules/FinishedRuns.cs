@@ -12,14 +12,15 @@ namespace Pipeline.Analysis.Schedules;
 sealed record FinishedRun(JobKey Key, ScheduledRun Run, TaskState State, string? Result, string? Metadata)
 {
     /// <summary>
-    /// False if a later run for the same schedule and subject has written its points, which must not be overwritten.
+    /// False if a later run for the same schedule, project and user has written its points, which must not be
+    /// overwritten.
     /// </summary>
     public bool IsLatest { get; init; } = true;
 }
 
 /// <summary>
-/// Finds finished runs whose points haven't been written, for one process at a time. The lock on their jobs blocks an
-/// erasure, which deletes them, but not a processor that reads their requests again.
+/// Finds finished runs whose InfluxDB points haven't been written. Only one process does this at a time. The row locks
+/// block an erasure from deleting the jobs, but don't block a processor that rereads their requests.
 /// </summary>
 /// <param name="writeTimeout">
 /// The timeout for one run's points. A process that hangs for longer loses its locks.
@@ -56,8 +57,7 @@ sealed class FinishedRuns(WorkSessions sessions, TimeSpan writeTimeout)
     /// </summary>
     /// <param name="schedules">Only runs of these schedules.</param>
     /// <param name="write">
-    /// Returns why the run will never have points, or null if they are stored. If it throws, the batch is retried
-    /// later.
+    /// Writes a run's points and returns null, or returns a permanent error. If it throws, the batch is retried later.
     /// </param>
     /// <returns>The number of runs, or 0 while another process holds the lock.</returns>
     public async Task<int> WriteAsync(

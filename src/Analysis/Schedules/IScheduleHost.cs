@@ -19,7 +19,7 @@ interface IScheduledJobProducer
 /// <summary>Writes the results of schedules to InfluxDB. The host implements it.</summary>
 interface IScheduledPointWriter
 {
-    /// <returns>Why the tenant's points can't be stored, or null if they were.</returns>
+    /// <returns>Null on success, or the reason why the tenant's points can't be stored.</returns>
     /// <exception cref="Sinks.Influx.InfluxRefusedException">InfluxDB rejected these points.</exception>
     Task<string?> WriteAsync(string tenant, ReadOnlyMemory<byte> lines, CancellationToken cancellationToken);
 }

@@ -22,7 +22,7 @@ enum ScheduleEach
     User,
 }
 
-/// <summary>Which stored events a schedule analyzes.</summary>
+/// <summary>Selects the stored events that a schedule analyzes.</summary>
 /// <param name="Window">
 /// The length of the time range, which ends with the last complete bucket before the due time.
 /// </param>
@@ -43,8 +43,8 @@ sealed record ScheduleInput(
     public bool HasNoBuckets => Metric is StoredInputs.Durations or StoredInputs.UserFeatures;
 }
 
-/// <summary>Which arrays of the result are written to InfluxDB, in addition to its numbers.</summary>
-/// <param name="Rows">Arrays with one value per input value, which belongs to a time bucket or a user.</param>
+/// <summary>Selects the arrays of the result that are written to InfluxDB in addition to its scalar values.</summary>
+/// <param name="Rows">Arrays with one value per time bucket or user in the input.</param>
 /// <param name="Ahead">Arrays with one value per bucket after the window, such as a forecast.</param>
 sealed record SchedulePoints(IReadOnlyList<string> Rows, IReadOnlyList<string> Ahead);
 
@@ -75,7 +75,10 @@ sealed record Schedule(
             _ => BucketUnit.Day,
         };
 
-    /// <summary>Complete buckets in the schedule's time zone. A partial day would look like a bad day.</summary>
+    /// <summary>
+    /// Returns the time range to analyze. It ends with the last complete bucket in the schedule's time zone, because a
+    /// partial day would look unproductive.
+    /// </summary>
     public (DateTime From, DateTime To) Window(DateTime due)
     {
         var to = TimeBuckets.Begin(due, Unit, Due.Zone);
@@ -86,7 +89,7 @@ sealed record Schedule(
         return (TimeBuckets.Begin(date.AddDays(-(int)Input.Window.TotalDays), Due.Zone), to);
     }
 
-    /// <summary>The start of each bucket, beginning with the one that starts at <paramref name="from"/>.</summary>
+    /// <summary>Enumerates the start times of the buckets, beginning at <paramref name="from"/>.</summary>
     public IEnumerable<DateTime> Buckets(DateTime from)
     {
         for (var time = from; ; time = TimeBuckets.Next(time, Unit, Due.Zone))
@@ -94,11 +97,11 @@ sealed record Schedule(
     }
 
     /// <summary>
-    /// The job and the request for one due time and one project or user. Every process computes the same bytes.
+    /// Creates the job and its request for one due time and one project or user. Every process computes the same bytes.
     /// </summary>
     public (NewJob Job, byte[] Request) Request(DateTime due, string? projectId, string? userId)
     {
-        // Hashed, because these ids can be as long as a request id, and the request id must not reveal a user.
+        // Hash the ids, because they may be too long for a request id, which also must not reveal the user.
         var subject = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{projectId}\n{userId}")))[..16];
         var id = string.Create(
             CultureInfo.InvariantCulture,
@@ -112,7 +115,7 @@ sealed record Schedule(
     {
         var (from, to) = Window(due);
         var buffer = new ArrayBufferWriter<byte>();
-        // Escape as little as other writers do, so that a user's id appears literally in the bytes.
+        // Use relaxed escaping like other producers, so that the user id appears literally in the bytes.
         using var json = new Utf8JsonWriter(
             buffer,
             new JsonWriterOptions { Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping }

@@ -14,7 +14,7 @@ sealed class ScheduleException(string file, long line, string problem)
 /// <summary>The schedules of a process, and the file they came from.</summary>
 sealed record ScheduleList(IReadOnlyList<Schedule> Schedules, string File)
 {
-    /// <summary>One sentence for each unknown algorithm or metric.</summary>
+    /// <summary>One warning for each unknown algorithm or metric.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 }
 

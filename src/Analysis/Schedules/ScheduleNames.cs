@@ -12,8 +12,8 @@ namespace Pipeline.Analysis.Schedules;
 static partial class ScheduleNames
 {
     /// <summary>
-    /// For <c>--validate</c>. Empty if this process has no schedules, or if their file or settings are invalid, which
-    /// is reported elsewhere.
+    /// Returns the errors for <c>--validate</c>. There are none if this process has no schedules, or if the file or the
+    /// settings are invalid, which is reported elsewhere.
     /// </summary>
     public static IEnumerable<string> Errors(IServiceProvider services)
     {
@@ -63,8 +63,8 @@ static partial class ScheduleNames
     }
 
     /// <summary>
-    /// Scans the Python files for names, because starting Python would take seconds. Any function could be an
-    /// algorithm, so this finds too many.
+    /// Scans the Python files for algorithm names, because starting Python would take seconds. The result also includes
+    /// functions that aren't algorithms.
     /// </summary>
     static IReadOnlyList<string> PythonNames(AnalysisSettings settings)
     {

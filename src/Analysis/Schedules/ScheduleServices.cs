@@ -48,7 +48,7 @@ static class ScheduleServices
         };
     }
 
-    /// <summary>The file, even the default one, is validated with the configuration.</summary>
+    /// <summary>Validates the schedule file, even the default one, as part of options validation.</summary>
     sealed class FileValidation : IValidateOptions<AnalysisSettings>
     {
         public ValidateOptionsResult Validate(string? name, AnalysisSettings options) =>

@@ -5,9 +5,9 @@ using Pipeline.Sinks.Postgres.Schema;
 namespace Pipeline.Analysis.Schedules;
 
 /// <summary>
-/// Submits the schedules that are due as analysis jobs. Every process with the role does this, yet each run is one job:
-/// its id derives from the schedule, the time and the subject, and only one process can insert its row. That process
-/// produces the request. If it hasn't done so a minute later, any process takes over.
+/// Submits analysis jobs for the schedules that are due. Several processes can run this worker without creating
+/// duplicates. A job's id is derived from the schedule, due time, project and user, so only one process can insert its
+/// row. That process produces the request. If it hasn't done so after a minute, any process can take over.
 /// </summary>
 sealed class ScheduleWorker(
     ScheduleList list,
@@ -55,7 +55,7 @@ sealed class ScheduleWorker(
 
     async Task SubmitIfDueAsync(Schedule schedule, CancellationToken cancellationToken)
     {
-        // Use PostgreSQL's clock. A process whose clock is ahead would take a run's id long before its data exists.
+        // Use PostgreSQL's clock. A process whose clock is ahead would submit a run before its data exists.
         var now = await submitter.NowAsync(cancellationToken);
         if (
             schedule.Due.Before(now) is not { } due

@@ -4,7 +4,7 @@ using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Analysis.Schedules;
 
-/// <summary>Creates one job for each subject of a schedule, and produces its request.</summary>
+/// <summary>Creates one job for each subject (project or user) of a schedule, and produces its request.</summary>
 sealed class ScheduledJobSubmitter(
     ScheduledRuns runs,
     IScheduledJobProducer producer,
@@ -43,7 +43,7 @@ sealed class ScheduledJobSubmitter(
         return (created, subjects.Count);
     }
 
-    /// <summary>Takes over the runs that may not be in the topic a minute after they were submitted.</summary>
+    /// <summary>Produces the requests that aren't marked as produced a minute after their submission.</summary>
     public async Task ProducePendingAsync(Dictionary<string, Schedule> schedules, CancellationToken cancellationToken)
     {
         var pending = await postgres.RunAsync(

@@ -6,10 +6,10 @@ using Pipeline.Sinks.Influx;
 namespace Pipeline.Analysis.Schedules;
 
 /// <summary>
-/// Converts a run's result to points of the measurement <c>scheduled_analyses</c>. Its numbers become one point at the
-/// due time (<c>part=run</c>). Its arrays become one point per input bucket or user (<c>part=row</c>), or per bucket
-/// after the window (<c>part=ahead</c>). A later run overwrites the points of the same bucket, so a run that finishes
-/// after a later one writes only its numbers.
+/// Converts a run's result to points of the measurement <c>scheduled_analyses</c>. Scalar values become one point at
+/// the due time (<c>part=run</c>). Arrays become one point per input bucket or user (<c>part=row</c>), or per bucket
+/// after the window (<c>part=ahead</c>). Runs overwrite each other's points for a bucket, so a run that finishes after
+/// a newer run writes only its scalar values.
 /// </summary>
 static class ScheduledPoint
 {

@@ -5,8 +5,8 @@ using Pipeline.Sinks.Influx;
 namespace Pipeline.Analysis.Schedules;
 
 /// <summary>
-/// Copies the results of scheduled jobs from PostgreSQL to InfluxDB, which may therefore be down for as long as jobs
-/// are retained. Writing a point twice is harmless.
+/// Copies the results of scheduled jobs from PostgreSQL to InfluxDB. An InfluxDB outage loses nothing unless it
+/// outlasts the retention period for jobs. Writing a point twice is harmless.
 /// </summary>
 sealed class ScheduledPointWorker(
     ScheduleList list,

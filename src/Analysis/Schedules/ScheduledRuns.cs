@@ -102,7 +102,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
     public Task<DateTime> NowAsync(CancellationToken cancellationToken) =>
         database.Command("SELECT clock_timestamp()").SingleAsync<DateTime>(cancellationToken);
 
-    /// <summary>Returns the ids as they are stored, however the schedule spells them.</summary>
+    /// <summary>Resolves the ids in a schedule to the form in which they are stored.</summary>
     public async Task<(string? ProjectId, string? UserId)> ResolveIdsAsync(
         string tenant,
         string? projectId,
@@ -136,7 +136,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
             )
             .ToListAsync<(string?, string?)>(cancellationToken);
 
-    /// <summary>Call it before producing the requests. Any number of processes may repeat it.</summary>
+    /// <summary>Inserts the runs and their jobs. Call it before producing the requests. It is idempotent.</summary>
     /// <returns>The jobs that the caller must produce: those that are new and whose users still exist.</returns>
     public async Task<IReadOnlySet<JobKey>> SubmitAsync(
         IReadOnlyCollection<(NewJob Job, ScheduledRun Run)> runs,

@@ -7,7 +7,7 @@ namespace Pipeline.Sinks.AnalysisJobs;
 
 /// <summary>A request that has failed permanently.</summary>
 /// <param name="Job">Null if the job with this id belongs to another request, or was abandoned earlier.</param>
-/// <param name="Error">What the client sees.</param>
+/// <param name="Error">The error that is returned to the client.</param>
 sealed record FailedJob(DeadLetter DeadLetter, NewJob? Job, JobError Error);
 
 /// <summary>Records errors in the jobs' rows, in the transaction that stores their dead letters.</summary>

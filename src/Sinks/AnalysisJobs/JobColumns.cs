@@ -9,10 +9,13 @@ namespace Pipeline.Sinks.AnalysisJobs;
 /// </summary>
 static class JobColumns
 {
-    /// <summary>Far more than five attempts need. Only a record that keeps crashing processes reaches it.</summary>
+    /// <summary>
+    /// Caps a job's state history. Five attempts need far fewer transitions, so only a job that keeps crashing
+    /// processes reaches the limit.
+    /// </summary>
     const int TransitionsMax = 200;
 
-    /// <summary>SET clauses that move a job through these states. It stays in the last one.</summary>
+    /// <summary>Returns SET clauses that move a job through these states, ending in the last one.</summary>
     public static string Enter(params int[] states) =>
         $"""
             state = {states[^1]},
@@ -23,13 +26,13 @@ static class JobColumns
             )} ELSE t.entered END
             """;
 
-    /// <summary>SET clauses for a final state, which is recorded even beyond the limit of transitions.</summary>
+    /// <summary>Returns SET clauses for a final state, which is recorded even if the history is full.</summary>
     public static string Finish(string state) =>
         $"state = {state}, states = {States(state)}, entered = {Entered(1)}, finished_at = clock_timestamp()";
 
     /// <summary>
-    /// A command whose $1 and $2 are arrays of tenants and request ids. They are sorted, so that two statements lock
-    /// rows in the same order and don't deadlock.
+    /// Creates a command whose $1 and $2 are arrays of tenants and request ids. They are sorted, so that concurrent
+    /// statements lock rows in the same order and don't deadlock.
     /// </summary>
     public static NpgsqlCommand CommandFor(
         this NpgsqlDataSource database,
@@ -49,7 +52,7 @@ static class JobColumns
                 .ThenBy(r => keyOf(r).RequestId, StringComparer.Ordinal),
         ];
 
-    /// <summary>One value of each row, as an argument of <c>unnest</c>.</summary>
+    /// <summary>Selects one value from each row into an array for <c>unnest</c>.</summary>
     public static TValue[] Column<TRow, TValue>(this IEnumerable<TRow> rows, Func<TRow, TValue> value) =>
         [.. rows.Select(value)];
 

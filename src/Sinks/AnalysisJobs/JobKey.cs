@@ -5,7 +5,7 @@ namespace Pipeline.Sinks.AnalysisJobs;
 /// <summary>Identifies an analysis job. Request ids are unique only within a tenant.</summary>
 readonly record struct JobKey(string Tenant, string RequestId);
 
-/// <summary>Where a job's request is in Kafka.</summary>
+/// <summary>The position of a job's request in Kafka.</summary>
 sealed record JobPosition(string Topic, int Partition, long Offset);
 
 /// <param name="Digest">The SHA-256 hash of the request's bytes.</param>
@@ -20,7 +20,10 @@ sealed record NewJob(JobKey Key, byte[] Digest, string Algorithm, AnalysisPriori
     /// <summary>Null until the request is in Kafka.</summary>
     public JobPosition? Position { get; init; }
 
-    /// <summary>This process has already produced the result. The row shows that only once it is stored.</summary>
+    /// <summary>
+    /// Whether this process has already produced the result to Kafka. The job's row doesn't show that until the result
+    /// is stored.
+    /// </summary>
     public bool HasResult { get; init; }
 }
 

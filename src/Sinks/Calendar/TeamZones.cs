@@ -29,7 +29,9 @@ sealed class TeamZones(NpgsqlDataSource database)
         }
     }
 
-    /// <summary>Fails instead of using an outdated zone. Use it where the zone decides which work is removed.</summary>
+    /// <summary>
+    /// Reads the zone without falling back to a cached value. Use this if the zone determines which work is removed.
+    /// </summary>
     public async Task<string?> ReadAsync(string tenant, CancellationToken cancellationToken)
     {
         var zones = (await database.Command(Sql).ToListAsync<(string, string)>(cancellationToken)).ToDictionary();

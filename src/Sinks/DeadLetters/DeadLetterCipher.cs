@@ -48,7 +48,7 @@ sealed class DeadLetterCipher
 
     internal static string HeaderPart(int index) => $"header {index}";
 
-    /// <param name="part">Names the key, the value or a header.</param>
+    /// <param name="part">Identifies the part of the record: its key, its value or a header.</param>
     internal byte[]? Encrypt(DeadLetterPosition position, string part, byte[]? bytes) =>
         Encrypt(KeyId, position, part, bytes);
 

@@ -39,7 +39,8 @@ sealed record DeadLetterFilter(
     public long? Offset { get; init; }
 
     /// <summary>
-    /// Dead letters with these reasons are filed under the topic's tenant, but may belong to any tenant.
+    /// An SQL condition that excludes the dead letters that are stored under the topic's tenant but may belong to any
+    /// tenant.
     /// </summary>
     internal const string HasKnownTenant =
         "reason NOT IN ('invalid_header', 'unreadable_message', 'killed_processor', 'processor_failed')";

@@ -21,8 +21,8 @@ static class DeadLetterIds
         """;
 
     /// <summary>
-    /// Fills the temporary table <c>kept_ids</c>. It reads all dead letters, because one from after <paramref
-    /// name="until"/> may have an id from before it.
+    /// Fills the temporary table <c>kept_ids</c>. All dead letters are read, because one that is newer than
+    /// <paramref name="until"/> may have an older ledger entry.
     /// </summary>
     public static async Task KeepAsync(
         NpgsqlConnection session,
@@ -94,7 +94,7 @@ static class DeadLetterIds
         Guid[]? EventIds
     );
 
-    /// <summary>All ids that the dead letter's event may be stored under.</summary>
+    /// <summary>Returns all ids that the dead letter's event may be stored under.</summary>
     internal static IEnumerable<Guid> Of(
         DeadLetterPosition position,
         string reason,
@@ -123,8 +123,8 @@ static class DeadLetterIds
     }
 
     /// <summary>
-    /// The event's own id if it has one. Otherwise the ids derived from its batch and from its offset, because only the
-    /// topic's settings tell whether its header was trusted.
+    /// Returns the event's explicit id if it has one. Otherwise returns both the id derived from its batch and the id
+    /// derived from its offset, because the topic's settings determine which was used.
     /// </summary>
     internal static IEnumerable<Guid> Of(
         string reason,

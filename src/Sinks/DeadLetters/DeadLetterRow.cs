@@ -8,7 +8,7 @@ namespace Pipeline.Sinks.DeadLetters;
 /// <summary>Selects, maps and decrypts the rows of the dead-letter tables.</summary>
 static class DeadLetterRow
 {
-    /// <summary>The columns that a list never truncates.</summary>
+    /// <summary>The columns that are never truncated when dead letters are listed.</summary>
     public const string Metadata = $"""
         consumer, topic, topic_id, partition, "offset", tenant, stage, kind, reason, fingerprint, attempts, algorithm,
         algorithm_version, logged_at, failed_first, failed_last, published_at, closed_at, discarded, headers_trusted,
@@ -36,7 +36,8 @@ static class DeadLetterRow
     }
 
     /// <summary>
-    /// A record that can't be decrypted is left out, and <see cref="StoredDeadLetter.Unreadable"/> says why.
+    /// Maps the current row. If decryption fails, the key, value and headers are omitted, and
+    /// <see cref="StoredDeadLetter.Unreadable"/> holds the error.
     /// </summary>
     public static StoredDeadLetter Read(NpgsqlDataReader row, DeadLetterCipher? cipher)
     {

@@ -9,12 +9,12 @@ using Pipeline.Sinks.Postgres.Events;
 namespace Pipeline.Sinks.DeadLetters;
 
 /// <summary>
-/// The user that a dead letter belongs to: the event's user, or the user whose events an analysis job reads. Otherwise
-/// it is the record's key, which by contract is the user id.
+/// The user that a dead letter belongs to: the event's user, or the user whose events an analysis job reads. The
+/// fallback is the record's key, which by contract is the user id.
 /// </summary>
 readonly partial record struct DeadLetterUser(string? UserId, long? TimestampUs)
 {
-    /// <summary>Whether the value was readable enough to name its user, or to show that it has none.</summary>
+    /// <summary>Whether <see cref="UserId"/>, even if null, comes from the record's value and not its key.</summary>
     public bool IsFromValue { get; private init; }
 
     /// <summary>A record that crashed its reader, or made it throw, is never parsed again.</summary>
@@ -70,9 +70,7 @@ readonly partial record struct DeadLetterUser(string? UserId, long? TimestampUs)
             : null;
     }
 
-    /// <summary>
-    /// The values of all <c>user_id</c> and <c>userId</c> fields in bytes that are not a readable event.
-    /// </summary>
+    /// <summary>Searches an unparsable record for the values of all <c>user_id</c> and <c>userId</c> fields.</summary>
     public static List<string> FindUserIds(string reason, byte[] value)
     {
         var text = Encoding.UTF8.GetString(value);

@@ -10,9 +10,9 @@ using Pipeline.Sinks.Redaction;
 namespace Pipeline.Sinks.DeadLetters;
 
 /// <summary>
-/// Stores the dead letters that come from RabbitMQ, and those of consumers that commit to Kafka, before they commit.
-/// events-postgres stores its own. Records of erased users are skipped. The tombstone version stays locked during the
-/// write, so an erasure that starts meanwhile finds the new rows.
+/// Stores dead letters from RabbitMQ and from the consumers that commit their offsets to Kafka, which call it before
+/// they commit. The events-postgres consumer doesn't use it. Records of erased users are skipped. The tombstone version
+/// stays locked during the write, so a concurrent erasure finds the new rows.
 /// </summary>
 sealed class DeadLetterWriter(NpgsqlDataSource database, DeadLetterCipher? cipher = null) : IDisposable
 {
@@ -62,7 +62,7 @@ sealed class DeadLetterWriter(NpgsqlDataSource database, DeadLetterCipher? ciphe
     }
 
     /// <summary>Stores a dead letter from RabbitMQ and marks it as published.</summary>
-    /// <returns>False if either table already has a dead letter at this position, or if its user was erased.</returns>
+    /// <returns>False if a dead letter already exists at this position, or if its user was erased.</returns>
     public async Task<bool> WriteReceivedAsync(
         ConsumerPartition source,
         DeadLetter deadLetter,

@@ -6,7 +6,7 @@ namespace Pipeline.Sinks.DeadLetters;
 /// <summary>Records the tenants that exceed their dead-letter quota, for all hosts to read.</summary>
 sealed class FloodWriter(NpgsqlDataSource database)
 {
-    /// <summary>When several processes report the same tenant, the report that ends last wins.</summary>
+    /// <summary>If several processes report the same tenant, the report with the latest expiry wins.</summary>
     const string Sql = """
         INSERT INTO control.floods (tenant, dead_letters, records, until) VALUES ($1, $2, $3, now() + $4)
         ON CONFLICT (tenant) DO UPDATE

@@ -11,7 +11,7 @@ static class StorableText
 {
     const int NameLengthMax = 512;
 
-    /// <summary>Every encoding that PostgreSQL supports contains ASCII.</summary>
+    /// <summary>Escapes NUL and non-ASCII characters. The result is valid in every PostgreSQL encoding.</summary>
     public static string Escape(string text) =>
         string.Concat(text.Select(c => c != '\0' && char.IsAscii(c) ? $"{c}" : $"\\u{(int)c:x4}"));
 
@@ -20,8 +20,8 @@ static class StorableText
     public static JobError Escape(JobError error) => new(Escape(error.Code), Escape(error.Message), Escape(error.Path));
 
     /// <summary>
-    /// Escapes every text except the tenant. If that changes nothing, escapes the tenant. It comes last because it
-    /// decides who may see the dead letter.
+    /// Escapes every text field except the tenant. If that changes nothing, escapes the tenant. This is a last resort,
+    /// because the tenant determines who may see the dead letter.
     /// </summary>
     /// <returns>A copy to store instead, or null if all texts are already escaped.</returns>
     public static DeadLetter? Escape(DeadLetter rejected)

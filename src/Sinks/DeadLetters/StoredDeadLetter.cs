@@ -88,7 +88,7 @@ sealed record StoredDeadLetter(
     [JsonIgnore]
     public DeadLetterPosition Position => new(Consumer, TopicId, Partition, Offset);
 
-    /// <summary>The length without a final character that may be incomplete.</summary>
+    /// <summary>Returns the length without a trailing multibyte character, which may be incomplete.</summary>
     static int WholeCharacters(byte[] text)
     {
         var last = text.Length - 1;

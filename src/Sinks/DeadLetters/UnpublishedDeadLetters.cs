@@ -9,9 +9,9 @@ namespace Pipeline.Sinks.DeadLetters;
 sealed record UnpublishedDeadLetter(string Table, ConsumerPartition Source, DeadLetter DeadLetter);
 
 /// <summary>
-/// The outbox: dead letters in the live revision and in <c>control</c> that are not yet published to RabbitMQ. One
-/// process at a time reads them, through the session that holds the lock, which is released however that session ends.
-/// Each row has its own mark, because rows don't become visible in the order of their numbers.
+/// The outbox of dead letters, in the live revision and in <c>control</c>, that haven't been published to RabbitMQ. A
+/// session-level advisory lock limits it to one reader at a time. Rows are marked as published individually, because
+/// they don't become visible in order.
 /// </summary>
 sealed class UnpublishedDeadLetters(
     [FromKeyedServices(UnpublishedDeadLetters.Sessions)] WorkSessions sessions,
@@ -23,7 +23,8 @@ sealed class UnpublishedDeadLetters(
     const int CountMax = 100_000;
 
     /// <summary>
-    /// A frozen holder loses its session after 30 seconds. A working one queries several times a second.
+    /// Makes PostgreSQL close the session of a hung lock holder after 30 seconds. A healthy holder sends several
+    /// queries a second.
     /// </summary>
     const string SetUpSession = "SET idle_session_timeout = '30s'; SET random_page_cost = 1.1; ";
 
@@ -46,7 +47,7 @@ sealed class UnpublishedDeadLetters(
 
     NpgsqlConnection? _session;
 
-    /// <summary>Whether this process holds the lock and may publish. Call it before each chunk.</summary>
+    /// <summary>Tries to acquire the outbox lock, unless it is already held. Call it before each chunk.</summary>
     public async Task<bool> TryLockAsync(CancellationToken cancellationToken)
     {
         if (_session is { State: System.Data.ConnectionState.Open })
@@ -55,7 +56,7 @@ sealed class UnpublishedDeadLetters(
         return (_session = await sessions.TakeTurnAsync("outbox", SetUpSession, cancellationToken)) is not null;
     }
 
-    /// <summary>The next dead letters in offset order, from one table at a time. Empty if all are published.</summary>
+    /// <summary>Reads the next unpublished dead letters in offset order, from one table at a time.</summary>
     public async Task<IReadOnlyList<UnpublishedDeadLetter>> NextAsync(
         int deadLettersMax,
         long bytesMax,
@@ -122,7 +123,7 @@ sealed class UnpublishedDeadLetters(
     static string In(string table, string sql) => sql.Replace("{0}", table, StringComparison.Ordinal);
 
     /// <exception cref="DecryptionException">
-    /// The key is missing. This and all later dead letters wait for it.
+    /// The key is missing. Publishing stops at this dead letter until the key is configured.
     /// </exception>
     static UnpublishedDeadLetter ToUnpublished(string table, StoredDeadLetter stored) =>
         stored.Unreadable is { } error

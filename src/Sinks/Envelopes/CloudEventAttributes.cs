@@ -3,11 +3,11 @@ using Pipeline.Contracts.Events;
 
 namespace Pipeline.Sinks.Envelopes;
 
-/// <summary>The attributes of a CloudEvent that can stand in for fields of the event inside it.</summary>
+/// <summary>The CloudEvents attributes that provide defaults for fields of the wrapped event.</summary>
 sealed record CloudEventAttributes(string? Id, string? Source, string? Type, string? Time)
 {
     /// <param name="attribute">Returns an attribute by name, from the JSON object or from the headers.</param>
-    /// <returns>Null if it is not a CloudEvent.</returns>
+    /// <returns>Null if the record is not a CloudEvent.</returns>
     public static CloudEventAttributes? Read(Func<string, string?> attribute) =>
         attribute("specversion") is null
             ? null

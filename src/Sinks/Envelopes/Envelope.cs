@@ -24,13 +24,16 @@ sealed class Envelope
 
     Envelope(byte[] value) => (Content, Members) = (value, JsonMembers.Read(value));
 
-    /// <summary>What the innermost envelope holds. Without an envelope, it is the record's own array.</summary>
+    /// <summary>The payload of the innermost envelope, or the record's value if there is no envelope.</summary>
     public byte[] Content { get; private set; }
 
     /// <summary>Null unless <see cref="Content"/> is a JSON object.</summary>
     public JsonMembers? Members { get; private set; }
 
-    /// <summary>Whether the content is meant as an event. Its extra fields may be named like an envelope's.</summary>
+    /// <summary>
+    /// Whether the content looks like an event. An event isn't unwrapped further, even if its custom fields have the
+    /// same names as an envelope's.
+    /// </summary>
     public bool IsEvent => Members is not null && (Members.Has("event_type") || Members.Has("user_id"));
 
     /// <summary>Where the content was found, for error messages. Null without an envelope.</summary>
@@ -52,7 +55,7 @@ sealed class Envelope
         return envelope;
     }
 
-    /// <summary>The content, with the fields that it lacks taken from the CloudEvents attributes.</summary>
+    /// <summary>Returns the content, with missing fields filled in from the CloudEvents attributes.</summary>
     public byte[] ToEvent() =>
         _attributes is null || Members is null ? Content : Members.WithDefaults(_attributes.EventFields());
 
@@ -67,7 +70,7 @@ sealed class Envelope
 
     bool TryRemoveLayer()
     {
-        // Avro and Protobuf behind a frame often start with a zero byte too.
+        // Don't remove two frames in a row. Avro and Protobuf payloads often start with a zero byte too.
         if (Location != BehindFrame && SchemaRegistryFrame.LengthOf(Content) is { } length)
         {
             HasSchemaId = true;

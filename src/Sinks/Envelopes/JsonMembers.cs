@@ -79,7 +79,10 @@ sealed class JsonMembers
         }
     }
 
-    /// <summary>The member's JSON, or the text inside it if it is a string. Empty if it is null or absent.</summary>
+    /// <summary>
+    /// Returns the member's JSON, or its decoded text if it is a string. The result is empty if the member is null or
+    /// absent.
+    /// </summary>
     public byte[] Content(string name) =>
         KindOf(name) == JsonTokenType.Null ? []
         : Text(name) is { } text ? Encoding.UTF8.GetBytes(text)
@@ -94,7 +97,7 @@ sealed class JsonMembers
         return status == OperationStatus.Done ? decoded[..length] : text;
     }
 
-    /// <summary>The object, with these strings in place of members that are absent, null or empty.</summary>
+    /// <summary>Returns the object's JSON, with defaults for members that are absent, null or empty.</summary>
     public byte[] WithDefaults(IEnumerable<(string Name, string Value)> defaults)
     {
         var added = defaults

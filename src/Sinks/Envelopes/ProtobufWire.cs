@@ -1,13 +1,15 @@
 namespace Pipeline.Sinks.Envelopes;
 
-/// <summary>Recognizes Protobuf by its structure, because it has no marker. It is used only to word an error.</summary>
+/// <summary>
+/// Detects Protobuf by its structure, because it has no magic bytes. It is used only to report errors.
+/// </summary>
 static class ProtobufWire
 {
     const int VarintBytesMax = 10;
 
     /// <summary>
-    /// Whether the bytes are whole fields in the order of their numbers, as serializers write them. The first number
-    /// must be below 16, which rules out most other binary data.
+    /// Checks whether the bytes are complete fields in field number order, as serializers write them. The first field
+    /// number must be below 16, which rules out most other binary data.
     /// </summary>
     public static bool IsMessage(ReadOnlySpan<byte> bytes)
     {
@@ -34,8 +36,8 @@ static class ProtobufWire
     }
 
     /// <summary>
-    /// Whether a message follows the prefix that names its type. Confluent writes a zigzag-encoded count and that many
-    /// indexes. Apicurio writes a length and another message, which reads like more fields.
+    /// Checks for a message after a prefix that identifies its type. Confluent's prefix is a zigzag-encoded count and
+    /// that many indexes. Apicurio's is a length and another message, which parses as additional fields.
     /// </summary>
     public static bool IsPrefixedMessage(ReadOnlySpan<byte> bytes) =>
         bytes is [var first, .. var rest]

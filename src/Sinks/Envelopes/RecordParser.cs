@@ -6,7 +6,7 @@ namespace Pipeline.Sinks.Envelopes;
 /// The event without its envelopes, which the parsed tokens refer to. For a plain record, it is the same array as the
 /// record's value.
 /// </param>
-/// <param name="Message">The dead letter's message, if there is more to say than the fault's own sentence.</param>
+/// <param name="Message">The dead letter's message, or null to use the fault's default message.</param>
 readonly record struct ParsedRecord(byte[] Event, EventFault Fault = default, string? Message = null);
 
 /// <summary>
@@ -22,8 +22,8 @@ static class RecordParser
     ) => TryParsePlain(value, ref parsed) ? new ParsedRecord(value!) : ParseWrapped(value, headers, ref parsed);
 
     /// <summary>
-    /// The fast path. A valid plain event is taken as it is, whatever its headers say, so it has the same id in every
-    /// release. A frame is ruled out first, because the JSON reader would throw on it, which is slow.
+    /// The fast path. The headers of a valid plain event are ignored, so the event has the same id in every release. A
+    /// Schema Registry frame is ruled out first, because the JSON reader would throw on it, which is slow.
     /// </summary>
     public static bool TryParsePlain(ReadOnlySpan<byte> value, ref ParsedEvent parsed) =>
         !value.IsEmpty && !SchemaRegistryFrame.HasMagicByte(value) && !EventParser.Parse(value, ref parsed).Exists;

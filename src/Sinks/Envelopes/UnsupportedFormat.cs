@@ -72,12 +72,12 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
         if (envelope.Members is { } members)
             return envelope.IsEvent ? null : OfObject(members);
         var text = JsonMembers.TrimStart(envelope.Content);
-        // A serializer that doesn't expect a tombstone writes it as JSON.
+        // Some serializers write a tombstone as the JSON literal null.
         if (text.TrimEnd(" \t\r\n"u8).SequenceEqual("null"u8))
             return Null with { Reason = FaultReason.NotAnObject };
         if (IsArray(text))
             return Array;
-        // The parser's own fault describes broken JSON better.
+        // For malformed JSON, the parser's error is more helpful.
         var isJson = text is [(byte)'{' or (byte)'[', .. var rest] && (IsText(text) || rest.StartsWith("\""u8));
         return isJson ? null : OfBinary(envelope);
     }
@@ -86,7 +86,8 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
     {
         if (members.KindOf("events") == JsonTokenType.StartArray)
             return Batch;
-        // A truncation has no row, and Debezium's CloudEvents converter moves op and source into attributes.
+        // Two fields are enough. A truncate event has no before or after, and Debezium's CloudEvents converter moves op
+        // and source into attributes.
         return ((string[])["op", "source", "before", "after"]).Count(members.Has) >= 2 ? Debezium : null;
     }
 
@@ -104,7 +105,8 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
             return Protobuf;
         if (!envelope.HasSchemaId)
             return null;
-        // A schema registry knows three formats, and Avro data has no structure to check without its schema.
+        // Schema registries support JSON, Protobuf and Avro. Avro is the fallback, because it can't be recognized
+        // without its schema.
         return ProtobufWire.IsPrefixedMessage(content) ? Protobuf : Avro;
     }
 

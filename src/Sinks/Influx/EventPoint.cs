@@ -7,22 +7,19 @@ using Pipeline.Contracts.Ids;
 namespace Pipeline.Sinks.Influx;
 
 /// <summary>
-/// An event as one point of measurement <c>efficiency_events</c>. Everything in it comes from the event alone, but for
-/// the time where the sender's clock was wrong: each copy has that of the first, so that writing it again overwrites
-/// itself.
+/// Converts an event to a point of the measurement <c>efficiency_events</c>. The point depends only on the event and
+/// its clock skew correction. Duplicates use the first copy's corrected time, so they overwrite the same point.
 /// </summary>
 static class EventPoint
 {
-    /// <summary>
-    /// What is not in the event's own bytes: its id, the batch's tool, and by how much its time was corrected.
-    /// </summary>
+    /// <summary>Values from outside the event's JSON: its id, the batch's tool and the clock skew correction.</summary>
     public readonly record struct Context(Guid EventId, ReadOnlyMemory<byte> BatchTool, long? CorrectedUs);
 
     /// <summary>Appends the event's line, without the line feed.</summary>
-    /// <param name="body">What the event's tokens refer to.</param>
+    /// <param name="body">The bytes that the event's tokens refer to.</param>
     /// <param name="contractOnly">
-    /// Leaves out the fields that the contract does not know: another client may have given one of them another type
-    /// first.
+    /// Omits fields whose type the event contract doesn't enforce, because another client may already have written them
+    /// with a different type.
     /// </param>
     public static void Write(
         LineProtocol lines,
@@ -57,8 +54,8 @@ static class EventPoint
     }
 
     /// <summary>
-    /// The time in ms plus a number of nanoseconds below 10⁶ made of the id: two events of one series and millisecond
-    /// overwrite each other with odds of one in a million, one event always itself.
+    /// Derives the sub-millisecond part of the timestamp from the event id. Duplicates always overwrite each other,
+    /// while two different events in the same series and millisecond collide with a probability of one in a million.
     /// </summary>
     public static long NanosecondsWithinMillisecond(Guid id)
     {
@@ -67,21 +64,21 @@ static class EventPoint
         return (long)(BinaryPrimitives.ReadUInt64BigEndian(bytes[8..]) % 1_000_000);
     }
 
-    /// <summary>The point's time in Unix nanoseconds.</summary>
+    /// <summary>Returns the point's time in Unix nanoseconds.</summary>
     public static Int128 Timestamp(long timestampUs, Guid id)
     {
         var ms = Math.DivRem(timestampUs, 1000, out var rest) - (rest < 0 ? 1 : 0);
-        // Years that int64 nanoseconds cannot hold are written out all the same: InfluxDB names the fault, and the line
-        // is dead-lettered.
+        // A time that overflows int64 nanoseconds is written anyway. InfluxDB rejects the line, and the event is
+        // dead-lettered.
         return ((Int128)ms * 1_000_000) + NanosecondsWithinMillisecond(id);
     }
 
-    /// <summary>By the one spelling that is asked for, as in PostgreSQL.</summary>
+    /// <summary>Writes an id in the normalized form that PostgreSQL stores and queries use.</summary>
     static void Id(LineProtocol lines, ReadOnlySpan<byte> name, Token token, ReadOnlySpan<byte> body)
     {
         var text = TextOf(token, body);
         lines.Raw(name);
-        // Most ids are ASCII without spaces at their ends, which have one spelling.
+        // Most ids are ASCII without leading or trailing spaces, so they are already normalized.
         if (Ascii.IsValid(text) && text[0] != ' ' && text[^1] != ' ')
             lines.Tag(text);
         else
@@ -100,9 +97,9 @@ static class EventPoint
         key.Escaped ? Encoding.UTF8.GetBytes(JsonStrings.GetString(key, body)) : key.Raw(body);
 
     /// <summary>
-    /// Numbers as floats and booleans of the object's first level; texts only where their values are few. Nested values
-    /// stay in PostgreSQL. A field has one type in all points of a shard, and the first decides: what one client writes
-    /// as 1 and another as true costs the later one this field.
+    /// Writes the top-level numbers (as floats), booleans and low-cardinality strings of <c>data</c>. Nested values are
+    /// stored only in PostgreSQL. The first write to a shard fixes a field's type, so if one client sends 1 and another
+    /// sends true, the later client's field is dropped.
     /// </summary>
     static void Fields(LineProtocol lines, ReadOnlySpan<byte> data, bool contractOnly)
     {
@@ -159,8 +156,8 @@ static class EventPoint
     }
 
     /// <summary>
-    /// A field of the sender's that would meet one of ours, a tag, or a text field with another type, is renamed
-    /// <c>data_…</c>.
+    /// Writes a field key. It gets the prefix <c>data_</c> if it would conflict with a built-in field, a tag or a known
+    /// field of another type.
     /// </summary>
     static void FieldName(LineProtocol lines, ReadOnlySpan<byte> name, bool ours)
     {
@@ -174,7 +171,10 @@ static class EventPoint
     static bool IsTextField(ReadOnlySpan<byte> name) =>
         name.SequenceEqual("type"u8) || name.SequenceEqual("action"u8) || name.SequenceEqual("annotationType"u8);
 
-    /// <summary>A boolean under a number's name, if it came first, would keep the numbers of everybody out.</summary>
+    /// <summary>
+    /// Checks whether the contract defines the field as a number. If a boolean were written to it first, InfluxDB would
+    /// reject every client's numbers.
+    /// </summary>
     static bool IsNumberOfTheContract(ReadOnlySpan<byte> name) =>
         DataFields.Parse(name)
             is DataField.Duration

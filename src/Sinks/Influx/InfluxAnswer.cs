@@ -4,13 +4,13 @@ using System.Text.Json;
 namespace Pipeline.Sinks.Influx;
 
 /// <summary>
-/// Reads an answer in JSON. Another program may have written it, such as a proxy in front of InfluxDB: what has another
-/// form than wanted is no answer, and the question is asked again later.
+/// Parses InfluxDB's JSON responses. An unexpected response counts as a transient failure, because it may come from a
+/// proxy in front of InfluxDB.
 /// </summary>
 static class InfluxAnswer
 {
     /// <exception cref="InfluxUnavailableException">
-    /// The answer is none that can be read, or <paramref name="read"/> found a failure in it.
+    /// The response can't be parsed, or <paramref name="read"/> found an error in it.
     /// </exception>
     public static T Read<T>(ReadOnlyMemory<byte> answer, Func<JsonElement, T> read)
     {

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Pipeline.Sinks.Influx;
 
-/// <summary>How long a v2 bucket, or the default retention policy of a v1 database, keeps points.</summary>
+/// <summary>The retention settings of a v2 bucket, or the default retention policy of a v1 database.</summary>
 /// <param name="Id">The bucket's id or the policy's name.</param>
 /// <param name="Duration">Zero means forever.</param>
 readonly record struct BucketPolicy(string Id, TimeSpan Duration, TimeSpan Shard)
@@ -50,8 +50,8 @@ sealed class InfluxBuckets(InfluxOptions options, InfluxConnection connection)
     }
 
     /// <summary>
-    /// A query gives non-admins the same error for a missing database as for a forbidden one. A write checks that the
-    /// database exists before it checks permissions.
+    /// Probes the database with an empty write, for which InfluxDB checks existence before permissions. A query would
+    /// give non-admins the same error for a missing database as for a forbidden one.
     /// </summary>
     async Task<bool> IsDatabaseMissingAsync(string database, CancellationToken stop)
     {
@@ -136,7 +136,7 @@ sealed class InfluxBuckets(InfluxOptions options, InfluxConnection connection)
         }
     }
 
-    /// <summary>The default policy in a response to SHOW RETENTION POLICIES.</summary>
+    /// <summary>Parses the default policy from a response to SHOW RETENTION POLICIES.</summary>
     static FoundBucket PolicyOf(JsonElement response)
     {
         if (ErrorOf(response) is { } error)

@@ -8,7 +8,7 @@ namespace Pipeline.Sinks.Influx;
 /// <summary>A connection pool for InfluxDB, with the configured address, credentials, CA and timeout.</summary>
 sealed class InfluxConnection : IDisposable
 {
-    /// <summary>What <see cref="PingAsync"/> returns for InfluxDB 3.</summary>
+    /// <summary>The result of <see cref="PingAsync"/> for InfluxDB 3.</summary>
     public const int Version3 = 3;
 
     const int ShownCharactersMax = 500;
@@ -39,7 +39,7 @@ sealed class InfluxConnection : IDisposable
 
     public InfluxV2Api V2 => _v2.Value;
 
-    /// <returns>A successful response, already read to its end.</returns>
+    /// <returns>A successful response with its body buffered.</returns>
     /// <exception cref="InfluxUnavailableException">
     /// The request failed or timed out. If InfluxDB responded, the message starts with the status code.
     /// </exception>

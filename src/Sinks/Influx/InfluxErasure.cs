@@ -4,49 +4,47 @@ using Pipeline.Contracts;
 namespace Pipeline.Sinks.Influx;
 
 /// <summary>
-/// Deletes points, and counts a user's, in the bucket of a tenant: the delete API and Flux of v2, statements of v1.
+/// Deletes and counts points in a tenant's bucket. It uses the delete API and Flux for v2, and InfluxQL for v1.
 /// </summary>
 sealed class InfluxErasure(InfluxOptions options) : IDisposable
 {
-    /// <summary>All points there are may be looked at.</summary>
+    /// <summary>The timeout is long because a request may scan the whole bucket.</summary>
     static readonly TimeSpan ScanTimeout = TimeSpan.FromMinutes(10);
 
-    /// <summary>
-    /// Measurements: of events, and of what schedules had analysed. Each point of either has a field <c>count</c>.
-    /// </summary>
+    /// <summary>The measurement names. Every point in both measurements has a <c>count</c> field.</summary>
     public const string Events = "efficiency_events",
         Analyses = "scheduled_analyses";
 
-    /// <summary>The calendar of InfluxDB's nanoseconds, nearly.</summary>
+    /// <summary>The approximate range of InfluxDB's 64-bit nanosecond timestamps.</summary>
     public static readonly DateTime First = new(1700, 1, 1, 0, 0, 0, DateTimeKind.Utc),
         Last = new(2200, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
     readonly InfluxConnection _connection = new(options, ScanTimeout, connectionsMax: 2);
 
-    /// <summary>A write that was under way ends within it.</summary>
+    /// <summary>The longest time that an in-flight write can take.</summary>
     public TimeSpan WriteTimeout => options.Timeout;
 
     public string BucketOf(string tenant) => options.BucketOf(tenant);
 
     /// <summary>
-    /// Whether a tenant has a bucket, which others than <c>default</c> get with their first point. One that we may not
-    /// see is there.
+    /// Checks whether the tenant's bucket exists. Tenants other than <c>default</c> get their bucket on the first
+    /// write. A bucket that the token can't read is assumed to exist.
     /// </summary>
-    /// <exception cref="InfluxUnavailableException">It does not answer, or not now.</exception>
+    /// <exception cref="InfluxUnavailableException">InfluxDB is unavailable.</exception>
     public async Task<bool> HasBucketAsync(string tenant, CancellationToken stop) =>
         tenant == Topics.DefaultTenant
         || !(await new InfluxBuckets(options, _connection).ReadAsync(options.BucketOf(tenant), stop)).IsMissing;
 
-    /// <summary>Whether this InfluxDB deletes single points. Generation 3 does not.</summary>
-    /// <exception cref="InfluxUnavailableException">It does not answer.</exception>
+    /// <summary>Checks whether the server can delete individual points. InfluxDB 3 can't.</summary>
+    /// <exception cref="InfluxUnavailableException">InfluxDB is unavailable.</exception>
     public async Task<bool> DeletesPointsAsync(CancellationToken stop) =>
         await _connection.PingAsync(stop) != InfluxConnection.Version3;
 
     /// <summary>
-    /// Points of events whose own time lies in [from, to), both as InfluxDB's calendar allows; and those of scheduled
-    /// analyses, which go whole: they were computed of all there was.
+    /// Deletes the user's event points in [from, to), which must be within InfluxDB's timestamp range. Also deletes all
+    /// of the user's scheduled analysis points, because any of them may be based on those events.
     /// </summary>
-    /// <exception cref="InfluxUnavailableException">It did not delete, or nobody knows.</exception>
+    /// <exception cref="InfluxUnavailableException">The delete failed, or its outcome is unknown.</exception>
     public async Task DeleteAsync(string tenant, string userId, DateTime from, DateTime to, CancellationToken stop)
     {
         var bucket = options.BucketOf(tenant);
@@ -55,8 +53,8 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
         await DeleteAsync(bucket, Analyses, ("user_id", userId), (First, Last), stop);
     }
 
-    /// <summary>Points of all users' events whose own time lies in [from, to).</summary>
-    /// <exception cref="InfluxUnavailableException">It did not delete, or nobody knows.</exception>
+    /// <summary>Deletes the event points of all users in [from, to).</summary>
+    /// <exception cref="InfluxUnavailableException">The delete failed, or its outcome is unknown.</exception>
     public Task DeleteAllAsync(string tenant, DateTime from, DateTime to, CancellationToken stop) =>
         DeleteAsync(options.BucketOf(tenant), Events, null, (from, to), stop);
 
@@ -100,8 +98,7 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
         await _connection.V2.DeleteAsync(bucket, $"_measurement=\"{measurement}\"{andTag}", time.From, time.To, stop);
     }
 
-    /// <inheritdoc cref="DeleteAsync(string, string, DateTime, DateTime, CancellationToken)"/>
-    /// <returns>How many there are.</returns>
+    /// <summary>Counts the user's event points in [from, to), plus all of their scheduled analysis points.</summary>
     public async Task<long> CountAsync(string tenant, string userId, DateTime from, DateTime to, CancellationToken stop)
     {
         var bucket = options.BucketOf(tenant);
@@ -175,7 +172,7 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
             ),
         };
 
-    /// <summary>v1 answers 200 to a statement that failed.</summary>
+    /// <summary>Throws if the response contains an error. The v1 API returns 200 for a failed statement.</summary>
     internal static void Refuse(byte[] answer)
     {
         var failure = InfluxAnswer.Read(answer, json =>

@@ -8,15 +8,17 @@ namespace Pipeline.Sinks.Influx;
 enum InfluxApi
 {
     /// <summary>
-    /// InfluxDB 2: organisation, bucket and token. InfluxDB 3, too: its database of the bucket's name, and token.
+    /// InfluxDB 2 or 3, with token authentication. InfluxDB 3 uses the bucket name as the database name.
     /// </summary>
     V2,
 
-    /// <summary>InfluxDB 1.x: a database of the bucket's name, and user and password where it asks for them.</summary>
+    /// <summary>
+    /// InfluxDB 1.x, with an optional user name and password. The bucket name is used as the database name.
+    /// </summary>
     V1,
 }
 
-/// <summary>Where InfluxDB is. Section <c>Pipeline:Influx</c>.</summary>
+/// <summary>The InfluxDB connection settings. Section <c>Pipeline:Influx</c>.</summary>
 sealed class InfluxOptions : IValidatableObject
 {
     public const string Section = "Pipeline:Influx";
@@ -68,7 +70,9 @@ sealed class InfluxOptions : IValidatableObject
 
     const string CaSetting = $"{Section}:{nameof(CaFile)}";
 
-    /// <summary>Checks the server's certificate; null where the system does.</summary>
+    /// <summary>
+    /// Returns a callback that validates the server's certificate, or null to use the system's trust store.
+    /// </summary>
     public RemoteCertificateValidationCallback? CertificateCheck() =>
         CaFile.Length > 0 ? Authorities.Read(CaFile, CaSetting).Check : null;
 
@@ -88,7 +92,8 @@ sealed class InfluxOptions : IValidatableObject
                 yield return new ValidationResult(wrong, [nameof(TenantBuckets)]);
     }
 
-    /// <summary>Two tenants never share one, whatever tenants there will be.</summary>
+    /// <summary>Ensures that a bucket isn't shared with any existing or future tenant.</summary>
+    /// <returns>The error message, or null if the name is valid.</returns>
     string? WrongBucket(string tenant, string bucket) =>
         tenant == Topics.DefaultTenant
             ? $"Set the bucket of tenant {tenant} with {nameof(Bucket)}, not with {nameof(TenantBuckets)}."
@@ -101,14 +106,13 @@ sealed class InfluxOptions : IValidatableObject
 
     string GivenBucket(string tenant) => $"{Bucket}_{TenantName.Of(tenant)}";
 
-    /// <summary>Where this tenant's points are.</summary>
     public string BucketOf(string tenant) =>
         tenant == Topics.DefaultTenant ? Bucket : TenantBuckets.GetValueOrDefault(tenant) ?? GivenBucket(tenant);
 
     /// <summary>
-    /// The URL parameters that direct an InfluxQL query to a tenant's points. For v2, they name the database and retention
-    /// policy that InfluxDB automatically maps to the bucket. The policy is always named, because the database's default
-    /// could be a custom mapping to another bucket.
+    /// Returns the URL parameters that direct an InfluxQL query to a tenant's points. For v2, they name the database
+    /// and retention policy that InfluxDB automatically maps to the bucket. The policy is always explicit, because the
+    /// database's default could be a custom mapping to another bucket.
     /// </summary>
     public string InfluxQlTarget(string tenant)
     {

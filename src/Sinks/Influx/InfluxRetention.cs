@@ -4,14 +4,14 @@ using Pipeline.Contracts;
 
 namespace Pipeline.Sinks.Influx;
 
-/// <summary>How long InfluxDB keeps points, as it says itself.</summary>
-/// <param name="InForce">Null for ever, or where it does not say.</param>
-/// <param name="Problem">Why it is not what was asked for; null where it is.</param>
+/// <summary>The retention period that InfluxDB reports.</summary>
+/// <param name="InForce">The effective period. Null if it is unlimited or unknown.</param>
+/// <param name="Problem">The reason why the configured period couldn't be applied, or null.</param>
 sealed record PointRetention(TimeSpan? InForce, string? Problem);
 
 /// <summary>
-/// Sets how long points are kept: the bucket's rule in v2, the database's default retention policy in v1. InfluxDB then
-/// drops shards by itself.
+/// Sets the retention period of a v2 bucket, or of a v1 database's default retention policy. InfluxDB then drops
+/// expired shards automatically.
 /// </summary>
 sealed partial class InfluxRetention(InfluxOptions options) : IDisposable
 {
@@ -20,14 +20,15 @@ sealed partial class InfluxRetention(InfluxOptions options) : IDisposable
     InfluxBuckets Buckets => new(options, _connection);
 
     /// <summary>
-    /// Makes it so, and reads it back. What InfluxDB refuses is told and not thrown: everything but this works.
+    /// Sets the retention period and reads it back. If InfluxDB rejects the change, the error is returned instead of
+    /// thrown, because everything else still works.
     /// </summary>
-    /// <exception cref="InfluxUnavailableException">It does not answer, or not now.</exception>
+    /// <exception cref="InfluxUnavailableException">InfluxDB is unavailable.</exception>
     public Task<PointRetention> EnsureAsync(TimeSpan duration, CancellationToken stop) =>
         EnsureAsync(Topics.DefaultTenant, duration, stop);
 
     /// <inheritdoc cref="EnsureAsync(TimeSpan, CancellationToken)"/>
-    /// <param name="tenant">Whose bucket it is; one that is not there yet needs nothing.</param>
+    /// <param name="tenant">The tenant whose bucket is changed. A bucket that isn't created yet is skipped.</param>
     public async Task<PointRetention> EnsureAsync(string tenant, TimeSpan duration, CancellationToken stop)
     {
         var bucket = options.BucketOf(tenant);
@@ -42,7 +43,7 @@ sealed partial class InfluxRetention(InfluxOptions options) : IDisposable
             return new PointRetention(null, found.IsMissing && tenant != Topics.DefaultTenant ? null : found.Problem);
         if (policy.Duration == duration)
             return new PointRetention(duration, null);
-        // A shard may not be longer than points are kept; one that is gets the length that InfluxDB gives by itself.
+        // The shard group duration can't exceed the retention period. If it would, reset it to InfluxDB's default.
         var shard = policy.Shard > duration ? DefaultShard(duration) : (TimeSpan?)null;
         var problem = await Buckets.ChangeAsync(
             bucket,
@@ -61,7 +62,7 @@ sealed partial class InfluxRetention(InfluxOptions options) : IDisposable
     public async Task<bool> DeletesPointsAsync(CancellationToken stop) =>
         await _connection.PingAsync(stop) != InfluxConnection.Version3;
 
-    /// <summary>As InfluxDB's documentation has it.</summary>
+    /// <summary>Returns InfluxDB's documented default shard group duration for a retention period.</summary>
     public static TimeSpan DefaultShard(TimeSpan duration) =>
         duration < TimeSpan.FromDays(2) ? TimeSpan.FromHours(1)
         : duration < TimeSpan.FromDays(180) ? TimeSpan.FromDays(1)
@@ -73,7 +74,7 @@ sealed partial class InfluxRetention(InfluxOptions options) : IDisposable
             $"ALTER RETENTION POLICY {InfluxBuckets.Quoted(policy)} ON {InfluxBuckets.Quoted(database)} DURATION {(long)duration.TotalSeconds}s{(shard is { } length ? $" SHARD DURATION {(long)length.TotalSeconds}s" : "")}"
         );
 
-    /// <summary>As v1 writes it: 168h0m0s.</summary>
+    /// <summary>Parses a duration in the format of the v1 API, such as 168h0m0s.</summary>
     public static TimeSpan Duration(string text)
     {
         if (GoDuration().Match(text) is not { Success: true } parts)

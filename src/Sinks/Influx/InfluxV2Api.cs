@@ -33,7 +33,7 @@ sealed class InfluxV2Api : IDisposable
     }
 
     /// <summary>Calls <c>/ping</c>, which InfluxDB 1 and 3 also have.</summary>
-    /// <returns>Such as 2.7.12, or null if the response doesn't name the version.</returns>
+    /// <returns>The version, such as 2.7.12, or null if the response doesn't include it.</returns>
     public async Task<string?> ReadVersionAsync(CancellationToken cancellationToken)
     {
         try
@@ -194,7 +194,10 @@ sealed class InfluxV2Api : IDisposable
     T Service<T>()
         where T : InfluxDB.Client.Api.Client.IApiAccessor => _client.CreateService<T>(typeof(T));
 
-    /// <summary>The client wraps the connection's errors, and its parsers throw many types of exception.</summary>
+    /// <summary>
+    /// Converts failures to <see cref="InfluxUnavailableException"/>. The client wraps connection errors, and its
+    /// parsers throw many exception types.
+    /// </summary>
     static async Task<T> CallAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
     {
         try

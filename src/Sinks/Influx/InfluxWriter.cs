@@ -8,17 +8,17 @@ using Pipeline.Contracts.Tls;
 
 namespace Pipeline.Sinks.Influx;
 
-/// <summary>InfluxDB answered that lines of this write can never be stored. It may have stored the others.</summary>
+/// <summary>InfluxDB permanently rejected some lines of a write. It may have stored the others.</summary>
 sealed class InfluxRefusedException(string message) : Exception(message);
 
-/// <summary>InfluxDB did not store the write now: down, slow, overloaded, or its set-up is not complete.</summary>
+/// <summary>A request failed because InfluxDB is down, slow, overloaded or not fully set up.</summary>
 sealed class InfluxUnavailableException(string message, Exception? inner = null) : Exception(message, inner)
 {
     /// <summary>The status of InfluxDB's response; null if there was none.</summary>
     public HttpStatusCode? Status { get; init; }
 
     /// <summary>
-    /// Whether a retry would get the same response. An invalid retention policy comes with status 500.
+    /// Whether a retry would get the same response. InfluxDB reports an invalid retention policy with status 500.
     /// </summary>
     public bool IsRejection =>
         (int?)Status is { } status
@@ -53,13 +53,10 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
     public Task<int> WriteAsync(ReadOnlyMemory<byte> lines, CancellationToken stop) =>
         WriteAsync(Topics.DefaultTenant, lines, stop);
 
-    /// <summary>Sends lines of a tenant's points and returns once they are stored.</summary>
-    /// <returns>
-    /// How many of them InfluxDB left out because they are older than its retention; the others are stored.
-    /// </returns>
-    /// <exception cref="InfluxRefusedException">The data is at fault (400, 413, 422): the same lines never work
-    /// there.</exception>
-    /// <exception cref="InfluxUnavailableException">Anything else that keeps the write from being stored.</exception>
+    /// <summary>Writes points to a tenant's bucket and waits until they are stored.</summary>
+    /// <returns>The number of points that InfluxDB dropped because they are older than the retention period.</returns>
+    /// <exception cref="InfluxRefusedException">The data was rejected (400, 413 or 422). Don't retry it.</exception>
+    /// <exception cref="InfluxUnavailableException">The write failed for any other reason.</exception>
     public async Task<int> WriteAsync(string tenant, ReadOnlyMemory<byte> lines, CancellationToken stop)
     {
         try
@@ -70,7 +67,7 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
             if (answer.IsSuccessStatusCode)
                 return 0;
             var text = await answer.Content.ReadAsStringAsync(stop);
-            // Whatever the status is: the first releases of 2 say it with 500.
+            // Ignore the status code, because early releases of InfluxDB 2 report expired points with 500.
             if (LeftOut(text, lines.Span) is { } leftOut)
                 return leftOut;
             var message = $"{(int)answer.StatusCode} {InfluxConnection.Start(text)}";
@@ -101,9 +98,9 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
     }
 
     /// <summary>
-    /// How many lines InfluxDB left out for their age, where its answer is about that and nothing else; null where it
-    /// is about anything else. The v1 API says so of a write of which it could not read other lines too, so that there
-    /// only an answer about all lines counts: the others are sent again, fewer at a time.
+    /// Returns the number of points that InfluxDB dropped as expired, or null if the write may have had other errors.
+    /// In the v1 API, this message can hide parse errors in other lines, so it is trusted only if it covers every line.
+    /// Otherwise the caller retries with smaller batches.
     /// </summary>
     int? LeftOut(string answer, ReadOnlySpan<byte> lines)
     {
@@ -114,8 +111,8 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
         return left == sent || (options.Api == InfluxApi.V2 && left < sent) ? left : null;
     }
 
-    /// <summary>Whether InfluxDB takes points of tenant <c>default</c> now: a comment is none.</summary>
-    /// <exception cref="InfluxUnavailableException">It does not.</exception>
+    /// <summary>Checks that the default tenant's bucket accepts writes, by sending only a comment line.</summary>
+    /// <exception cref="InfluxUnavailableException">InfluxDB doesn't accept writes.</exception>
     public async Task CheckAsync(CancellationToken stop)
     {
         try
@@ -124,7 +121,7 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
         }
         catch (InfluxRefusedException)
         {
-            // A write without points is a fault of the data.
+            // InfluxDB may reject a write without points as invalid data, which still shows that it is available.
         }
     }
 
@@ -154,9 +151,9 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
     }
 
     /// <summary>
-    /// From the message's beginning: what it quotes of a line is the sender's, and could say the same. Up to 1.11
-    /// points are "beyond retention policy"; 1.12 says in three ways how many were dropped for that and how many for
-    /// the policy's write window; 2 says the one or the other.
+    /// Matches the error for expired points. The pattern is anchored at the start, because the message can quote client
+    /// data with the same words. InfluxDB 1.11 and earlier report "beyond retention policy". Version 1.12 has three
+    /// wordings, and also counts points outside the write window. InfluxDB 2 uses either form.
     /// </summary>
     [GeneratedRegex(
         @"\A(?:(?:failure|unexpected error) writing points to database: )?partial write: (?:"
@@ -167,8 +164,9 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
     private static partial Regex BeyondRetention();
 
     /// <summary>
-    /// 1.x takes no further series of a database, or values of a tag, than its configuration allows: a million and a
-    /// hundred thousand. Every new user is one; none of them is at fault. 3 takes no further databases.
+    /// Matches the errors for server limits, which don't mean that the data is invalid. By default, InfluxDB 1.x allows
+    /// 1,000,000 series per database and 100,000 values per tag, and each new user counts toward both. InfluxDB 3
+    /// limits the number of databases.
     /// </summary>
     [GeneratedRegex(
         @"\A(?:(?:failure writing points to database: )?partial write: max-"
@@ -177,8 +175,8 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
     )]
     private static partial Regex BeyondLimit();
 
-    /// <summary>Whether InfluxDB answers at all.</summary>
-    /// <exception cref="InfluxUnavailableException">It does not.</exception>
+    /// <summary>Checks that InfluxDB is reachable.</summary>
+    /// <exception cref="InfluxUnavailableException">InfluxDB is unavailable.</exception>
     public Task PingAsync(CancellationToken stop) => _connection.PingAsync(stop);
 
     /// <inheritdoc cref="InfluxV2Api.ReadVersionAsync"/>

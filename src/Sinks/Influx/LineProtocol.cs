@@ -5,8 +5,8 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Sinks.Influx;
 
 /// <summary>
-/// Writes InfluxDB line protocol (docs.influxdata.com, "Line protocol") into one growing buffer. Special characters are
-/// escaped, so that no text of a sender can end a field, a line or a tag. Texts are UTF-8.
+/// Writes InfluxDB line protocol (docs.influxdata.com, "Line protocol") to a growable UTF-8 buffer. Special characters
+/// are escaped, so that client data can't terminate a tag, a field or a line.
 /// </summary>
 sealed class LineProtocol
 {
@@ -25,26 +25,26 @@ sealed class LineProtocol
     }
 
     /// <summary>
-    /// A tag value. InfluxDB takes a comma, an equals sign or a space as text if a backslash stands right before it,
-    /// whatever stands before that.
+    /// Writes a tag value. InfluxDB treats a comma, an equals sign or a space as escaped after any backslash, so
+    /// backslashes aren't doubled.
     /// </summary>
     public void Tag(ReadOnlySpan<byte> text) => Escaped(text, doublesBackslashes: false);
 
     /// <summary>
-    /// How a tag's text is shown by InfluxDB, and has to be asked for: as it was sent, but for what <see cref="Tag"/>
-    /// cannot write.
+    /// Returns a tag value as InfluxDB stores it, for use in queries. <see cref="Tag"/> appends a space to a value that
+    /// ends in a backslash.
     /// </summary>
     public static string TagAsStored(string text) => text.EndsWith('\\') ? text + " " : text;
 
     /// <summary>
-    /// A field key. Here InfluxDB reads backslashes in pairs, so that those before a comma, an equals sign or a space
-    /// are doubled, and shown doubled.
+    /// Writes a field key. InfluxDB parses backslashes in field keys in pairs, so those before a comma, an equals sign
+    /// or a space are doubled. They stay doubled in query results.
     /// </summary>
     public void FieldKey(ReadOnlySpan<byte> text) => Escaped(text, doublesBackslashes: true);
 
     /// <remarks>
-    /// Neither can end in a backslash, which would hide the separator behind it; a space is put after it. Control
-    /// characters become an underscore.
+    /// A trailing backslash would escape the next separator, so a space is appended. Control characters are replaced
+    /// with underscores.
     /// </remarks>
     void Escaped(ReadOnlySpan<byte> text, bool doublesBackslashes)
     {
@@ -84,7 +84,7 @@ sealed class LineProtocol
         .. Enumerable.Range(0, 0x20).Select(control => (byte)control),
     ]);
 
-    /// <summary>A string field's value with its quotes.</summary>
+    /// <summary>Writes a quoted string field value.</summary>
     public void Text(ReadOnlySpan<byte> text)
     {
         var target = _buffer.GetSpan(text.Length * 2 + 2);

@@ -4,7 +4,7 @@ using Pipeline.Contracts.Ids;
 
 namespace Pipeline.Sinks.Influx;
 
-/// <summary>What identifies the point of a stored event.</summary>
+/// <summary>The values that identify the point of a stored event.</summary>
 record ExpectedPoint(string UserId, Guid EventId, DateTime OccurredAt);
 
 /// <summary>Looks up single points by user and exact time, so that the cost doesn't depend on the bucket's size.</summary>
@@ -16,7 +16,7 @@ sealed class PointLookup(InfluxOptions options, TimeProvider clock) : IDisposabl
     readonly InfluxConnection _connection = new(options, options.QueryTimeout, connectionsMax: 2);
 
     /// <returns>
-    /// The points that the tenant's bucket lacks although they haven't expired. Empty if the token can't read the bucket.
+    /// The unexpired points that are missing from the tenant's bucket. Empty if the token can't read the bucket.
     /// </returns>
     /// <exception cref="InfluxUnavailableException">InfluxDB is unavailable, or rejected the query.</exception>
     public async Task<List<T>> FindMissingAsync<T>(
@@ -39,7 +39,7 @@ sealed class PointLookup(InfluxOptions options, TimeProvider clock) : IDisposabl
         var kept = points.Where(p => p.OccurredAt > keptFrom).ToList();
         if (kept.Count == 0)
             return [];
-        // A row of an early release may have an id that isn't normalized. Its point has either spelling.
+        // Early releases stored ids without normalizing them, so the point may have either form.
         var users = new Dictionary<string, string>();
         foreach (var (i, point) in kept.Index())
         {

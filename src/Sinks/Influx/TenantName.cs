@@ -4,16 +4,17 @@ using System.Text;
 namespace Pipeline.Sinks.Influx;
 
 /// <summary>
-/// A tenant as part of a name on other servers, which take few characters and short names. No two tenants have the same.
+/// Encodes a tenant name for servers that restrict the length and characters of names. The result is unique for each
+/// tenant.
 /// </summary>
 static class TenantName
 {
-    /// <summary>With the default bucket's name before it, within the 64 characters of InfluxDB 3.</summary>
+    /// <summary>Fits InfluxDB 3's limit of 64 characters when prefixed with the default bucket name.</summary>
     const int LengthMax = 40;
 
     /// <summary>
-    /// Letters, digits and hyphens as they are, each other byte as an underscore and two hexadecimal digits:
-    /// <c>acme_2c_20production</c>. What becomes too long is a hash behind another underscore.
+    /// Keeps ASCII letters, digits and hyphens, and encodes any other byte as an underscore and two hexadecimal digits,
+    /// as in <c>acme_2c_20production</c>. If the result is too long, returns an underscore and a hash instead.
     /// </summary>
     public static string Of(string tenant)
     {

@@ -13,7 +13,7 @@ readonly record struct IngestCount(string Tenant, DateTime Bucket, string Kind, 
         ClientDropped = "client_dropped",
         ReadOtherwise = "read_otherwise";
 
-    /// <summary>The reason of every rejected label, whatever its fault, which tells it apart from lost work.</summary>
+    /// <summary>The reason code for all rejected labels, which distinguishes them from lost work events.</summary>
     public const string InvalidLabel = "invalid_label";
 }
 

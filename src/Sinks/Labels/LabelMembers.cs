@@ -3,14 +3,14 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Sinks.Labels;
 
-/// <summary>Who has labels. Table <c>members</c> has only the users with other events.</summary>
+/// <summary>Tracks the users who have labels. The table <c>members</c> covers only other event types.</summary>
 static class LabelMembers
 {
-    /// <summary>A subquery of the users who have labels or other events, with repetitions.</summary>
+    /// <summary>A subquery for the users who have labels or other events. It can return duplicates.</summary>
     public const string AllUsers =
         "(SELECT tenant, user_id FROM pipeline.members UNION ALL SELECT tenant, user_id FROM pipeline.label_members)";
 
-    /// <summary>The statements that count labels again. The caller must have locked the revision's offsets.</summary>
+    /// <summary>Returns the SQL that recounts labels. The caller must have locked the revision's offsets.</summary>
     public static string[] RecountSql(string revision, string filter = "true") =>
         [
             $"DELETE FROM {revision}.label_members WHERE {filter}",

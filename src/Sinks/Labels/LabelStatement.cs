@@ -8,7 +8,7 @@ namespace Pipeline.Sinks.Labels;
 /// <summary>Stores a batch's new labels.</summary>
 static class LabelStatement
 {
-    /// <summary>A label outlives its id in the ledger, so a very late copy can look new.</summary>
+    /// <summary>Ignores conflicts. A label outlives its ledger entry, so a very late duplicate can look new.</summary>
     const string Sql = """
         WITH added AS (
             INSERT INTO labels (occurred_at, received_at, "offset", event_id, role, is_partial, tenant, project_id,

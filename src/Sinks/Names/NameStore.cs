@@ -4,7 +4,7 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Sinks.Names;
 
-/// <summary>What a name belongs to. It's stored in lowercase.</summary>
+/// <summary>The kind of entity that a name belongs to. It's stored in lowercase.</summary>
 enum NamedKind
 {
     User,
@@ -14,9 +14,7 @@ enum NamedKind
 /// <param name="Name">Null removes the name.</param>
 sealed record NamedId(NamedKind Kind, string Id, string? Name);
 
-/// <summary>
-/// Display names of users and projects. Metrics are stored by id, and an id means little to a reader.
-/// </summary>
+/// <summary>Stores the display names of users and projects, which metrics refer to only by id.</summary>
 sealed class NameStore(NpgsqlDataSource database)
 {
     const string DeleteSql = """

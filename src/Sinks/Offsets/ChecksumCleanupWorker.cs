@@ -6,7 +6,8 @@ using Pipeline.Sinks.Postgres.Schema;
 namespace Pipeline.Sinks.Offsets;
 
 /// <summary>
-/// Deletes checksums after 14 days, twice Kafka's default retention. Each partition keeps that of its last record.
+/// Deletes checksums after 14 days, twice Kafka's default retention. The checksum of each partition's last record is
+/// always kept.
 /// </summary>
 sealed class ChecksumCleanupWorker(
     NpgsqlDataSource database,

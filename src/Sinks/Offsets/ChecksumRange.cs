@@ -1,6 +1,6 @@
 namespace Pipeline.Sinks.Offsets;
 
-/// <summary>How a record compares with what was read at its offset before.</summary>
+/// <summary>The result of comparing a record with an earlier read of the same offset.</summary>
 enum RecordMatch
 {
     Unknown,
@@ -8,13 +8,13 @@ enum RecordMatch
     Different,
 
     /// <summary>
-    /// The offset had no record. That is a difference unless a later record is the same, because each replica of a
-    /// partition is compacted on its own.
+    /// The earlier read found no record at this offset. This counts as a difference only if no later record matches,
+    /// because each replica of a partition is compacted independently.
     /// </summary>
     InGap,
 }
 
-/// <summary>The checksums of all records from one offset up to another. Other offsets in it have no record.</summary>
+/// <summary>The checksums of all records in [From, Next). An offset that isn't listed has no record.</summary>
 /// <param name="Offsets">Ascending, one for each checksum.</param>
 sealed record ChecksumRange(long From, long Next, long[] Offsets, int[] Checksums)
 {
@@ -26,7 +26,7 @@ sealed record ChecksumRange(long From, long Next, long[] Offsets, int[] Checksum
         : Checksums[index] == checksum ? RecordMatch.Same
         : RecordMatch.Different;
 
-    /// <summary>The records of a later read that this range covers but doesn't have.</summary>
+    /// <summary>Returns the records of a later read that fall within this range but don't match it.</summary>
     public IEnumerable<(long Offset, RecordMatch Match)> Mismatches(ChecksumRange later)
     {
         for (var (i, end) = (later.IndexOf(From), later.IndexOf(Next)); i < end; i++)
@@ -40,6 +40,6 @@ sealed record ChecksumRange(long From, long Next, long[] Offsets, int[] Checksum
     public ChecksumRange Before(long next) =>
         new(From, Math.Min(Next, next), Offsets[..IndexOf(next)], Checksums[..IndexOf(next)]);
 
-    /// <summary>The index of the first record at or after the offset.</summary>
+    /// <summary>Returns the index of the first record at or after the offset.</summary>
     int IndexOf(long offset) => Array.BinarySearch(Offsets, offset) is var index && index >= 0 ? index : ~index;
 }

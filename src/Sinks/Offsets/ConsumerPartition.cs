@@ -3,36 +3,43 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Sinks.Offsets;
 
 /// <summary>
-/// One partition of one incarnation of a topic, as one consumer reads it. Offsets are valid only within an incarnation:
-/// a recreated topic has another id. The schema calls this a log (<c>log_id</c>).
+/// Identifies a consumer and a partition that it reads. It includes the topic id, because offsets aren't valid after a
+/// topic is recreated. The database schema calls this a log (<c>log_id</c>).
 /// </summary>
 sealed record ConsumerPartition(string Consumer, string Topic, string TopicId, int Partition)
 {
     /// <summary>
-    /// The stored topic id that this one may replace. The caller read it from the database and only then confirmed the
-    /// current id with Kafka. Null without that check. Otherwise, a slow owner that still holds the old id would close
-    /// the new incarnation.
+    /// The stored topic id that <see cref="TopicId"/> may replace, or null. Set it only after reading it from the
+    /// database and then confirming the current id with Kafka. Without that check, a slow owner that still has the old
+    /// id would close the new topic's row.
     /// </summary>
     public string? Replaces { get; init; }
 
     /// <summary>
-    /// For an acquisition: chooses the generation, whose id the fence then has. Null if <see cref="TopicId"/> already
-    /// names one, as in a replay.
+    /// The history that determines which generation is acquired. Null if <see cref="TopicId"/> already identifies a
+    /// generation, as in a replay.
     /// </summary>
     public PartitionHistory? History { get; init; }
 
-    /// <summary>For an acquisition: how many partitions the topic has now. Null if this one is known to have a row.</summary>
+    /// <summary>
+    /// The topic's current partition count, for acquiring the partition. Null if the partition is known to have a row
+    /// in <c>offsets</c>.
+    /// </summary>
     public int? TopicPartitions { get; init; }
 
     /// <summary>
-    /// Where to start a partition that has never been read. A topic may be adopted after its oldest records have expired,
-    /// but a partition that is added later has only records that were meant for this installation.
+    /// Returns the start offset for a partition that has never been read. An existing topic may be adopted after its
+    /// oldest records have expired. A partition that is added later starts at 0, because all of its records were meant
+    /// for this installation.
     /// </summary>
     /// <param name="initialPartitions">How many partitions the topic had when it was first seen.</param>
     public long FirstOffset(PartitionExtent extent, int? initialPartitions) =>
         Partition >= initialPartitions ? 0 : extent.Start;
 
-    /// <summary>The generation to acquire, given the open row's id, if any, and the partition's first offset.</summary>
+    /// <summary>
+    /// Selects the generation to acquire, given the topic id in the open <c>offsets</c> row, if any, and the
+    /// partition's first offset.
+    /// </summary>
     /// <exception cref="FencedException">The row is in a generation that the caller doesn't know yet.</exception>
     public ConsumerPartition InGeneration(string? storedId, long start)
     {
@@ -60,16 +67,14 @@ sealed record Fence(ConsumerPartition Log, int LogId, long Epoch, string Revisio
     public long NextOffset { get; set; }
 
     /// <summary>
-    /// How many consecutive owners had crashed without progress when the partition was acquired. Once records are being
-    /// marked, only owners that marked them count.
+    /// The number of consecutive previous owners that crashed without making progress. Once records are being marked
+    /// (see <see cref="CrashMarks"/>), only the owners that marked them are counted.
     /// </summary>
     public int Tries { get; init; }
 
-    /// <summary>The offset of the record that the last crashed owner was reading alone, if any.</summary>
+    /// <summary>The offset of the record that the last crashed owner was reading in isolation, if any.</summary>
     public long? Trying { get; init; }
 
-    /// <summary>
-    /// The exclusive end of the records that were marked together. At most <see cref="NextOffset"/> if there were none.
-    /// </summary>
+    /// <summary>The exclusive end of the marked range. At most <see cref="NextOffset"/> if none is marked.</summary>
     public long TryingBefore { get; init; }
 }

@@ -4,8 +4,8 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Sinks.Offsets;
 
 /// <summary>
-/// Stores which records a partition's owner is about to read, so that the next owner can find a record that crashes
-/// the process.
+/// Marks in PostgreSQL which records a partition's owner is about to read, so that after a crash the next owner can
+/// narrow down the poison record.
 /// </summary>
 static class CrashMarks
 {
@@ -13,8 +13,8 @@ static class CrashMarks
     public const int TriesBeforeMarks = 1;
 
     /// <summary>
-    /// After this many consecutive crashes of owners that had read all their marked records, marks stay until the
-    /// records are stored.
+    /// After this many consecutive crashes that occurred after the marked records were read, the write is suspected
+    /// too. Records then stay marked until they are stored.
     /// </summary>
     public const int TriesBeforeWriting = 4;
 
@@ -25,8 +25,8 @@ static class CrashMarks
     public const int TriesBeforeAlone = 3;
 
     /// <summary>
-    /// Commits which record is about to be read. For a new record, the count restarts at <see
-    /// cref="TriesBeforeAlone"/>, so each record gets the same number of tries, however many good records precede it.
+    /// Marks the single record that is about to be read. For a new record, the crash count restarts at
+    /// <see cref="TriesBeforeAlone"/>, so every record gets the same number of attempts.
     /// </summary>
     /// <exception cref="FencedException">The partition has another owner.</exception>
     public static Task MarkTryingAsync(
@@ -44,9 +44,9 @@ static class CrashMarks
             cancellationToken
         );
 
-    /// <summary>Commits that all records before this offset are about to be read together.</summary>
+    /// <summary>Marks all records before an offset as about to be read together.</summary>
     /// <param name="tries">
-    /// The crash count that corresponds to this way of reading. One more crash narrows the search.
+    /// The crash threshold of the current read mode, so that one more crash selects the next, narrower mode.
     /// </param>
     /// <exception cref="FencedException">The partition has another owner.</exception>
     public static Task MarkTryingBeforeAsync(

@@ -7,8 +7,8 @@ namespace Pipeline.Sinks.Offsets;
 sealed record SavedOffset(long NextOffset, int Generation, bool IsOlderThanADay)
 {
     /// <summary>
-    /// The offset to resume from if Kafka has none. Null if it was saved within the last day: Kafka can't have expired
-    /// that one, so an operator deleted it to read the partition from the start.
+    /// The offset to resume from if Kafka has no committed offset. Null if it was saved within the last day. Kafka
+    /// can't have expired such a recent offset, so an operator must have deleted it to reread the partition.
     /// </summary>
     public long? AfterExpiry => IsOlderThanADay ? NextOffset : null;
 }
@@ -24,7 +24,10 @@ sealed class GroupOffsetStore(NpgsqlDataSource database)
         FROM control.places WHERE consumer_group = $1 AND topic_id = $2 AND partition = $3
         """;
 
-    /// <summary>An offset after the head isn't saved, because it would hide that PostgreSQL has gone back.</summary>
+    /// <summary>
+    /// Skips an offset beyond <see cref="PartitionHistory.Head"/>, because saving it would hide that PostgreSQL was
+    /// restored to an earlier state.
+    /// </summary>
     const string Upsert = """
         INSERT INTO control.places (consumer_group, topic_id, partition, topic, next_offset, generation, noted_at)
         SELECT $1, $2, $3, $4, $5, $6, now() WHERE NOT EXISTS (

@@ -3,7 +3,7 @@ namespace Pipeline.Sinks.Offsets;
 /// <summary>The current generation and head of a partition, and some of its checksums, from one snapshot.</summary>
 sealed record RecordedRanges(int Generation, long Head, IReadOnlyList<ChecksumRange> Ranges);
 
-/// <summary>What an event's row or a dead letter says about its record, for offsets without a checksum.</summary>
+/// <summary>The Kafka metadata of a stored event or dead letter. It identifies a record that has no checksum.</summary>
 sealed record StoredOrigin(
     string TopicId,
     long Offset,
@@ -13,11 +13,12 @@ sealed record StoredOrigin(
     byte[]? Header
 );
 
+/// <summary>The point at which a partition stops matching its recorded history.</summary>
 /// <param name="Offset">The offset after the last record that is known to have survived.</param>
-/// <param name="LostAfter">That record's time, if there is one.</param>
+/// <param name="LostAfter">The timestamp of that record, if there is one.</param>
 /// <param name="RereadFrom">
-/// The time of the oldest later record that can't be compared. It is read again, and only the ledger can tell whether
-/// it was stored before.
+/// The timestamp of the oldest subsequent record that can't be compared with the history. Such records are read again,
+/// and only the ledger can detect whether they are duplicates.
 /// </param>
 sealed record Divergence(long Offset, DateTime? LostAfter, DateTime? RereadFrom);
 
@@ -38,11 +39,11 @@ interface IHistoryStore
     /// <returns>The last range with a record before the offset, or else the first range before it, or null.</returns>
     Task<ChecksumRange?> FindLastAsync(PartitionHistory history, long before, CancellationToken cancellationToken);
 
-    /// <summary>Records a range at or after the head, and moves the head to its end. It may be empty.</summary>
+    /// <summary>Appends a possibly empty range at or after the head, and advances the head to its end.</summary>
     /// <returns>False if the generation or the head has changed.</returns>
     Task<bool> TryAppendAsync(PartitionHistory history, ChecksumRange range, CancellationToken cancellationToken);
 
-    /// <returns>What every generation has stored at these offsets.</returns>
+    /// <returns>The metadata of the events and dead letters at these offsets, from all generations.</returns>
     Task<List<StoredOrigin>> ReadOriginsAsync(
         PartitionHistory history,
         long from,

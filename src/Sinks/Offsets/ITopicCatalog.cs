@@ -12,13 +12,13 @@ sealed class TopicUnavailableException(string message, Exception? inner = null) 
 /// </summary>
 interface ITopicCatalog
 {
-    /// <summary>The topic's id, from a request sent after this call. A recreated topic has a new id.</summary>
+    /// <summary>Fetches the topic's id with a request sent after this call. A recreated topic has a new id.</summary>
     Task<string> ReadIdAsync(string topic);
 
     /// <returns>At least 1.</returns>
     Task<int> CountPartitionsAsync(string topic);
 
-    /// <summary>The partition's first offset, and the offset that its next record will get.</summary>
+    /// <summary>Returns the partition's first offset, and the offset that its next record will get.</summary>
     Task<PartitionExtent> ReadExtentAsync(string topic, int partition);
 
     /// <returns>The first record with a timestamp of at least <paramref name="from"/>, or null.</returns>

@@ -15,8 +15,9 @@ static class KnownTopics
         """;
 
     /// <summary>
-    /// Ingest may have written to an earlier topic of this name. This reports the partitions that no owner will report:
-    /// those that were never read, and those that the new topic, with $3 partitions, doesn't have.
+    /// Opens incidents for unread events that Ingest wrote to an earlier topic with this name. It covers the partitions
+    /// that no owner will report, because they were never read or don't exist in the new topic. $3 is the new partition
+    /// count.
     /// </summary>
     static readonly string ReportUnread = $"""
         INSERT INTO control.incidents (kind, topic, topic_id, partition, is_event_topic, from_offset, to_offset)
@@ -30,7 +31,7 @@ static class KnownTopics
         ORDER BY topic_id, partition
         """;
 
-    /// <param name="session">In the transaction that acquires the partition.</param>
+    /// <param name="session">A connection with the open transaction that acquires the partition.</param>
     /// <returns>The topic's partition count when it was first seen, or null if no count has been recorded.</returns>
     public static async Task<int?> RecordAsync(
         NpgsqlConnection session,

@@ -10,7 +10,9 @@ namespace Pipeline.Sinks.Offsets;
 /// </summary>
 sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
 {
-    /// <summary>The period to send again starts at the partition's last stored event.</summary>
+    /// <summary>
+    /// <c>lost_after</c> is the time of the partition's last stored event. Later events must be resent.
+    /// </summary>
     const string InsertIncident = """
         INSERT INTO control.incidents (kind, topic, topic_id, partition, is_event_topic, from_offset, to_offset, lost_after)
         VALUES ($1, $2, $3, $4, true, $5, $6, (
@@ -19,7 +21,7 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
         """;
 
     /// <returns>The partition in the generation to read. Null if a new row must be committed and then acquired.</returns>
-    /// <exception cref="LogMismatchException">The partition doesn't continue the stored offsets.</exception>
+    /// <exception cref="LogMismatchException">The partition in Kafka doesn't match the stored offsets.</exception>
     public async Task<ConsumerPartition?> EnsureAsync(
         ConsumerPartition source,
         PartitionExtent extent,
@@ -135,7 +137,10 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
             await OpenIncidentAsync("recreation", source, stored, knownEnd, cancellationToken);
     }
 
-    /// <summary>Keeps responses incomplete until an operator acknowledges the loss. A replay only repeats a known one.</summary>
+    /// <summary>
+    /// Opens an incident, which marks API responses as incomplete until an operator acknowledges the loss. A replay
+    /// opens none, because the loss is already known.
+    /// </summary>
     async Task OpenIncidentAsync(
         string kind,
         ConsumerPartition source,
@@ -196,7 +201,8 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
     }
 
     /// <summary>
-    /// An operator's acceptance applies once, to the live revision. A replay follows what the live revision did.
+    /// Consumes an operator's one-time acceptance of a loss or a recreated topic. A replay consumes none. It always
+    /// accepts a recreated topic and never accepts a loss.
     /// </summary>
     async Task<bool> UseAcceptanceAsync(ConsumerPartition source, string kind, CancellationToken cancellationToken)
     {

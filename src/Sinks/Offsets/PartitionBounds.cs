@@ -3,12 +3,15 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Sinks.Offsets;
 
-/// <summary>Ingest accepted events at <paramref name="From"/>, and just before <paramref name="Until"/>.</summary>
+/// <summary>
+/// The offsets from the first to the last event that Ingest wrote to a partition. <paramref name="Until"/> is
+/// exclusive.
+/// </summary>
 readonly record struct AcceptedRange(int Partition, long From, long Until);
 
 /// <summary>
-/// Records where Ingest wrote to a partition and where events-postgres started to read it. If Ingest's offset is lower,
-/// accepted events are lost. Both update the same row, so the later of the two opens the incident.
+/// Records the offsets at which Ingest started writing a partition and events-postgres started reading it. If Ingest's
+/// offset is lower, accepted events were lost. Both update the same row, and the second update opens the incident.
 /// </summary>
 static class PartitionBounds
 {

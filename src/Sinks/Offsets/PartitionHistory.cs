@@ -2,14 +2,14 @@ using System.Globalization;
 
 namespace Pipeline.Sinks.Offsets;
 
-/// <summary>A partition lost its records from one offset on, after they had been read up to another.</summary>
+/// <summary>A range of records that Kafka lost from the end of a partition after they had been read.</summary>
 /// <param name="StopsPartition">Whether events-postgres must wait for an operator.</param>
 sealed record LostTail(long FromOffset, long ToOffset, bool StopsPartition);
 
 /// <summary>
-/// What the consumers have read of a Kafka partition. A partition that loses its last records reuses their offsets, so
-/// each loss starts a new generation. A generation's id takes the place of the topic id in the tables and in derived
-/// event ids: first Kafka's own id, then <c>ID~1</c>, <c>ID~2</c> and so on.
+/// The read history of a Kafka partition, shared by all consumers. A partition that loses its last records reuses their
+/// offsets, so each loss starts a new generation. The generation id replaces the topic id in tables and in derived
+/// event ids. It starts as Kafka's topic id, and continues with <c>ID~1</c>, <c>ID~2</c> and so on.
 /// </summary>
 /// <param name="TopicId">Kafka's id of the topic.</param>
 /// <param name="Losses">Oldest first.</param>
@@ -19,7 +19,8 @@ sealed record PartitionHistory(string Topic, string TopicId, int Partition, IRea
     public long Head { get; init; }
 
     /// <summary>
-    /// How far events-postgres has stored the partition. It is after <see cref="Head"/> if release 0.2.0 stored it.
+    /// The offset up to which events-postgres has stored the partition. It can exceed <see cref="Head"/> for records
+    /// that release 0.2.0 stored.
     /// </summary>
     public long StoredTo { get; init; }
 
@@ -27,7 +28,7 @@ sealed record PartitionHistory(string Topic, string TopicId, int Partition, IRea
 
     public int Generation => Losses.Count;
 
-    /// <summary>SQL for Kafka's id of the topic, from a column with a generation's id.</summary>
+    /// <summary>Returns SQL that extracts Kafka's topic id from a column that holds a generation id.</summary>
     public static string KafkaIdSql(string column) => $"split_part({column}, '~', 1)";
 
     public static string KafkaIdOf(string id) => id.Split('~')[0];
@@ -35,7 +36,7 @@ sealed record PartitionHistory(string Topic, string TopicId, int Partition, IRea
     public static int GenerationOf(string id) =>
         id.Split('~') is [_, var number] ? int.Parse(number, CultureInfo.InvariantCulture) : 0;
 
-    /// <summary>The id of the generation that the record now at this offset belongs to.</summary>
+    /// <summary>Returns the generation id of the record that is currently at this offset.</summary>
     public string IdAt(long offset)
     {
         for (var generation = Generation; generation > 0; generation--)
@@ -44,23 +45,23 @@ sealed record PartitionHistory(string Topic, string TopicId, int Partition, IRea
         return TopicId;
     }
 
-    /// <summary>The offset from which Kafka has the records of later generations.</summary>
+    /// <summary>Returns the first offset that belongs to a later generation.</summary>
     public long EndOf(int generation) => Losses.Skip(generation).Min(loss => (long?)loss.FromOffset) ?? long.MaxValue;
 
     /// <inheritdoc cref="EndOf(int)"/>
     public long EndOf(string id) => EndOf(GenerationOf(id));
 
-    /// <summary>Where a consumer continues that has read a generation of this topic up to an offset.</summary>
+    /// <summary>Returns the resume position of a consumer that has read a generation up to an offset.</summary>
     public (string Id, long Offset) Resume(string id, long nextOffset) =>
         EndOf(id) is var end && nextOffset >= end ? (IdAt(end), end) : (id, nextOffset);
 
     /// <summary>
-    /// Where a consumer group continues. Its offset in Kafka has no generation and may count lost records, so in their
-    /// range only the offset that was saved in PostgreSQL is trusted.
+    /// Returns the resume offset of a consumer group. The offset committed to Kafka has no generation and may refer to
+    /// lost records, so within a lost range only the offset saved in PostgreSQL is trusted.
     /// </summary>
     /// <param name="finishedId">
-    /// A generation that this consumer has read to its end, which neither offset may show yet. It no longer counts if
-    /// the topic was recreated or PostgreSQL has gone back.
+    /// A generation that this consumer has read to its end, which neither offset may reflect yet. It is ignored if the
+    /// topic was recreated or PostgreSQL was restored to an earlier state.
     /// </param>
     public long ResumeGroup(long committed, SavedOffset? saved, string? finishedId = null)
     {

@@ -3,7 +3,7 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Sinks.Offsets;
 
-/// <summary>How a host handles partitions that don't continue the stored offsets.</summary>
+/// <summary>The settings for acquiring partitions, including those that don't match the stored offsets.</summary>
 sealed record OwnershipRules(string Owner, bool AcceptNewLogs, string TopicTenant)
 {
     /// <summary>The revision that a replay writes to. Null to write to whichever revision is live.</summary>
@@ -11,8 +11,8 @@ sealed record OwnershipRules(string Owner, bool AcceptNewLogs, string TopicTenan
 }
 
 /// <summary>
-/// Makes one session the owner of a partition. It raises the epoch, which fences all earlier owners, and returns the
-/// offset to resume from. The lock order is <c>control.live</c>, then the <c>offsets</c> row, as in a promotion.
+/// Makes one session the owner of a partition. It increments the epoch, which fences all earlier owners, and returns
+/// the offset to resume from. Like a replay's promotion, it locks <c>control.live</c> before the <c>offsets</c> row.
 /// </summary>
 sealed class PartitionOwnership(OwnershipRules rules)
 {
@@ -23,7 +23,7 @@ sealed class PartitionOwnership(OwnershipRules rules)
     /// session.
     /// </summary>
     /// <exception cref="LogMismatchException">
-    /// The partition doesn't continue the stored offsets, and nothing was changed. If another topic id is stored, the
+    /// The partition doesn't match the stored offsets, and nothing was changed. If another topic id is stored, the
     /// caller confirms the current id with Kafka and retries with <see cref="ConsumerPartition.Replaces"/>.
     /// </exception>
     public async Task<Fence> AcquireAsync(
@@ -65,7 +65,8 @@ sealed class PartitionOwnership(OwnershipRules rules)
     }
 
     /// <summary>
-    /// Fails if PostgreSQL has gone back in time. A failover ends the session, so usually the query itself fails.
+    /// Throws if the stored offset has moved backward, as after a restore of PostgreSQL. A failover closes the session,
+    /// so usually the query itself fails.
     /// </summary>
     public static async Task CheckAsync(NpgsqlConnection session, Fence fence, CancellationToken cancellationToken)
     {
@@ -77,9 +78,9 @@ sealed class PartitionOwnership(OwnershipRules rules)
     }
 
     /// <summary>
-    /// A replay commits asynchronously, which leaves the disk to the live consumer. If PostgreSQL crashes, the last
-    /// batches are lost with their offsets and are read again. Anything that depends on a batch, such as a promotion,
-    /// commits later and synchronously, which also flushes all earlier commits.
+    /// A replay commits asynchronously, to save disk I/O for the live consumer. If PostgreSQL crashes, the last batches
+    /// are lost with their offsets and are read again. Anything that depends on a batch, such as a promotion, commits
+    /// later and synchronously, which also flushes all earlier commits.
     /// </summary>
     string Durability => rules.Replay is null ? "" : "; SET synchronous_commit = off";
 
@@ -101,7 +102,7 @@ sealed class PartitionOwnership(OwnershipRules rules)
             await path.ExecuteNonQueryAsync(cancellationToken);
 
         var current = await new OffsetContinuity(session, rules).EnsureAsync(source, extent, cancellationToken);
-        // A new row is committed by itself, so that an operator sees it if its records have expired.
+        // A new row is committed before it is acquired, so that an operator sees it even if its records have expired.
         var fence = current is null
             ? null
             : await RaiseEpochAsync(session, current, extent, revision, cancellationToken);
@@ -142,7 +143,7 @@ sealed class PartitionOwnership(OwnershipRules rules)
     )
     {
         // A crash is not blamed on a record if there was nothing to read, or if the owner never reached the marked
-        // records. With no tries, an owner marks nothing, so any crash counts.
+        // records. While tries is 0, owners don't mark records, so any crash counts.
         await using var command = session.Command(
             """
             UPDATE offsets SET epoch = epoch + 1,
@@ -178,8 +179,8 @@ sealed class PartitionOwnership(OwnershipRules rules)
     }
 
     /// <summary>
-    /// Terminates the session that the row names, if it is still the same session, because a client that is frozen
-    /// inside COPY never times out. The schema is explicit because the failed attempt rolled back its search_path.
+    /// Terminates the previous owner's session if it still exists, because a client that hangs during COPY never times
+    /// out. The schema is explicit because the failed attempt rolled back its search_path.
     /// </summary>
     async Task TerminatePreviousOwnerAsync(
         NpgsqlConnection session,

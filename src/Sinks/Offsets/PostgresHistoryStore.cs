@@ -5,7 +5,9 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Sinks.Offsets;
 
-/// <summary>The histories are in the schema <c>control</c>, because all consumers and revisions share them.</summary>
+/// <summary>
+/// Stores partition histories in the schema <c>control</c>, because all consumers and revisions share them.
+/// </summary>
 sealed class PostgresHistoryStore(
     NpgsqlDataSource database,
     [FromKeyedServices(Dependencies.Postgres)] Breaker postgres
@@ -91,7 +93,7 @@ sealed class PostgresHistoryStore(
         CancellationToken cancellationToken
     )
     {
-        // The commit doesn't wait for the disk. The commit of the batch follows, and flushes this one too.
+        // Commit asynchronously. The batch's commit follows, and flushes this one to disk too.
         const string Append = $"""
             WITH head AS (
                 UPDATE control.partition_heads SET next_offset = $6
@@ -133,7 +135,7 @@ sealed class PostgresHistoryStore(
         CancellationToken cancellationToken
     )
     {
-        // A statement of its own, so that the next one sees every range that was appended meanwhile.
+        // Lock in a separate statement, so that the next one sees the ranges that were appended during the wait.
         const string Lock = $"""
             SELECT next_offset FROM control.partition_heads WHERE {OfPartition} AND generation = $3 FOR UPDATE
             """;
@@ -176,7 +178,7 @@ sealed class PostgresHistoryStore(
         return true;
     }
 
-    /// <param name="values">For $3 and the following parameters.</param>
+    /// <param name="values">The SQL parameters, starting at $3.</param>
     Task<List<T>> QueryAsync<T>(
         string sql,
         PartitionHistory history,

@@ -46,7 +46,7 @@ static class Assignees
     public static byte[]? RemoveFromRecord(byte[] value, Func<string, bool> matches) =>
         Remove(Unwrap(value), matches) ?? Remove(value, matches);
 
-    /// <summary>The dead letter keeps its headers, so they need not be copied into the event.</summary>
+    /// <summary>Ignores the headers. They stay in the dead letter, so they needn't be copied into the event.</summary>
     static byte[] Unwrap(byte[] value) => Envelope.Open(value, []).ToEvent();
 
     public static bool MayBeIn(ReadOnlySpan<byte> value) =>
@@ -76,7 +76,7 @@ static class Assignees
                 if (!reader.Read() || IdOf(ref reader) is not { } assignee || !matches(assignee))
                     continue;
                 var end = offset + (int)reader.BytesConsumed;
-                // The range starts with the comma before the field. The first field takes the one after it instead.
+                // Remove the comma before the field, or the comma after it if this is the first field.
                 var next = value[end..].IndexOfAnyExcept(" \t\r\n"u8);
                 return (start, isFirst && next >= 0 && value[end + next] == ',' ? end + next + 1 : end);
             }

@@ -20,13 +20,13 @@ sealed record ErasureRequest(
     /// <summary>Other spellings of the user's id under which data is stored.</summary>
     public string[] OtherSpellings { get; init; } = [];
 
-    /// <summary>One request per spelling, because the stores have each id as it was sent.</summary>
+    /// <summary>One request per spelling, because ids may be stored as they were sent.</summary>
     public IEnumerable<ErasureRequest> PerSpelling =>
         OtherSpellings.Prepend(UserId).Select(user => this with { UserId = user, OtherSpellings = [] });
 
     /// <summary>
-    /// The id as a JSON string, for searching bytes: plain, and with non-ASCII characters escaped in lower and upper
-    /// case.
+    /// The id as a JSON string, for searching raw bytes. The variants have non-ASCII characters unescaped, escaped in
+    /// lowercase hex, and escaped in uppercase hex.
     /// </summary>
     internal byte[][] QuotedUserIds =>
         [.. new[] { Quoted(null), Quoted("x4"), Quoted("X4") }.Distinct().Select(Encoding.UTF8.GetBytes)];
@@ -44,7 +44,7 @@ sealed record ErasureRequest(
 
     internal DateTime OccurredTo => To ?? TimeLimits.End;
 
-    /// <summary>$1 to $5 of an erasure's statements.</summary>
+    /// <summary>The parameters $1 to $5 of an erasure's SQL statements.</summary>
     internal object[] Parameters => [Tenant, UserId, ReceivedUntil, OccurredFrom, OccurredTo];
 }
 

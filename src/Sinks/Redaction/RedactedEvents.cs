@@ -30,8 +30,8 @@ static class RedactedEvents
         INSERT INTO control.redacted_events SELECT * FROM redacted ON CONFLICT DO NOTHING
         """;
 
-    /// <summary>Records the redacted ones among the new rows of a batch.</summary>
-    /// <returns>Null if there are none.</returns>
+    /// <summary>Creates the command that records which of a batch's new rows were redacted.</summary>
+    /// <returns>Null if no row was redacted.</returns>
     public static NpgsqlBatchCommand? Record(List<EventRow> rows) =>
         rows.FindAll(r => r.IsRedacted) is [_, ..] redacted
             ? SqlCommands.InBatch(

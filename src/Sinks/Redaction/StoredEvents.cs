@@ -8,8 +8,8 @@ using Pipeline.Sinks.Postgres.Events.Subjects;
 
 namespace Pipeline.Sinks.Redaction;
 
-/// <summary>An event as table <c>events</c> holds it.</summary>
-/// <param name="Task">Its data about an annotation task, if any.</param>
+/// <summary>An event that was read from the table <c>events</c>.</summary>
+/// <param name="Task">The event's annotation task fields, if any.</param>
 sealed record StoredEvent(int LogId, EventRow Row, TaskPart? Task)
 {
     /// <summary>The object or task that the event is about, if any.</summary>
@@ -31,8 +31,8 @@ static class StoredEvents
     const string Columns = $"{Attributes}, e.value";
 
     /// <summary>
-    /// All events of the user. Table events has no index by user, because it would slow down every write and erasures
-    /// are rare.
+    /// Selects all events of the user. The table has no index on the user, because it would slow down every write and
+    /// erasures are rare.
     /// </summary>
     public static NpgsqlCommand OfUser(NpgsqlConnection session, ErasureRequest request) =>
         session.Command(
@@ -41,7 +41,7 @@ static class StoredEvents
             request.UserId
         );
 
-    /// <summary>The annotation and task events of all users in these projects.</summary>
+    /// <summary>Selects the annotation and task events of all users in these projects.</summary>
     public static NpgsqlCommand OfProjects(NpgsqlConnection session, string tenant, string[] projects) =>
         session.Command(
             $"SELECT {Columns} FROM unpacked_events e WHERE e.tenant = $1 AND e.project_id = ANY ($2) AND e.event_type IN (1, 2)",
@@ -49,7 +49,9 @@ static class StoredEvents
             projects
         );
 
-    /// <summary>The events from these offsets on that are the user's, or are about work in these projects.</summary>
+    /// <summary>
+    /// Selects the user's events and the projects' annotation and task events, starting at these offsets.
+    /// </summary>
     public static NpgsqlCommand Since(
         NpgsqlConnection session,
         ErasureRequest request,

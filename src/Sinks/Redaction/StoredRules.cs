@@ -5,10 +5,10 @@ using Pipeline.Sinks.Postgres.Events;
 namespace Pipeline.Sinks.Redaction;
 
 /// <summary>
-/// The rules by which stored events were counted, as each partition recorded them. An erasure recounts by the same
-/// rules, so that nothing else changes.
+/// The counting rules that were in effect when each event was stored. An erasure recomputes aggregates with the same
+/// rules, so that the remaining events count as before.
 /// </summary>
-/// <param name="changes">Newest first. There are few: one per partition and change.</param>
+/// <param name="changes">The rule changes of all partitions, newest first. The list is short.</param>
 sealed class StoredRules(List<(int LogId, long Since, int DurationMaxMs)> changes)
 {
     /// <summary>

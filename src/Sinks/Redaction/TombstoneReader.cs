@@ -17,7 +17,7 @@ sealed class TombstoneReader(NpgsqlDataSource database)
         return await tombstones.RefreshAsync(connection, version, cancellationToken);
     }
 
-    /// <returns>The indexes of the copies that an undo has taken back.</returns>
+    /// <returns>The indexes of the copies that have been undone.</returns>
     public async Task<List<int>> FindUndoneAsync(
         IReadOnlyCollection<EventCopy> copies,
         CancellationToken cancellationToken
@@ -28,10 +28,10 @@ sealed class TombstoneReader(NpgsqlDataSource database)
     }
 
     /// <summary>
-    /// Finds the ids whose events were erased. A resend arrives after the tombstone, so only the ledger can distinguish
-    /// it from a new event of a returning user. If retention dropped the row before the erasure, the id's user is
-    /// unknown. Then any id logged before this copy counts as erased, which is safe: if it wasn't erased, its point
-    /// already exists.
+    /// Finds the ids of erased events. A resent event arrives after the tombstone, so only the ledger can distinguish
+    /// it from a new event by the same user. If retention dropped the original row before the erasure, its user is
+    /// unknown, and every later copy is treated as erased. That is safe, because an event that wasn't erased already
+    /// has its InfluxDB point.
     /// </summary>
     public async Task<IReadOnlySet<Guid>> FindErasedAsync(
         string tenant,

@@ -10,7 +10,7 @@ using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Sinks.Redaction;
 
-/// <summary>All times are microseconds since 1970.</summary>
+/// <summary>The time ranges that an erasure covers, in Unix microseconds.</summary>
 readonly record struct Tombstone(long ReceivedUntilUs, long OccurredFromUs, long OccurredToUs)
 {
     public bool IsUnbounded => OccurredFromUs == long.MinValue && OccurredToUs == long.MaxValue;
@@ -26,17 +26,17 @@ readonly record struct Tombstone(long ReceivedUntilUs, long OccurredFromUs, long
 }
 
 /// <summary>
-/// One session's cache of the tombstones. Each batch reads their version in its transaction, after its fence. An
-/// erasure commits its tombstone before it locks the fence's row, so a batch either sees the tombstone, or its events
-/// are among those that the erasure then deletes.
+/// A per-session cache of erasure tombstones. Each batch reads the tombstone version in its transaction, after it locks
+/// its <c>offsets</c> row. An erasure commits its tombstone before it locks that row. So either the batch sees the
+/// tombstone, or the erasure deletes the batch's events.
 /// </summary>
 sealed class Tombstones
 {
     public const string ReadVersion = "SELECT version FROM control.tombstone_state";
 
     /// <summary>
-    /// Versions follow the clock, so that none repeats after PostgreSQL has gone back in time. A cache would take the
-    /// new erasure for one that it has.
+    /// Versions are based on the clock, so they don't repeat after PostgreSQL is restored to an earlier state. A
+    /// repeated version would make caches miss a new erasure.
     /// </summary>
     public const string RaiseVersion = """
         UPDATE control.tombstone_state
@@ -50,7 +50,7 @@ sealed class Tombstones
 
     /// <summary>
     /// Every erasure, including those whose tombstones have expired. Earlier releases left assignees in stored records,
-    /// so a replay or a redrive can meet them at any time.
+    /// so a replay or a redrive can encounter them at any time.
     /// </summary>
     readonly Dictionary<(string Tenant, string Hash), List<Tombstone>> _erasures = [];
     readonly Dictionary<(string Tenant, string UserId), string> _hashes = [];
@@ -58,10 +58,8 @@ sealed class Tombstones
     long _version;
     long _undoneUntilUs = long.MinValue;
 
-    /// <summary>A keyed hash, so that it doesn't reveal the user to anyone without the key.</summary>
-    /// <remarks>
-    /// It hashes the normalized id. Erasures from before ids were normalized have the hash of the id as it was spelled.
-    /// </remarks>
+    /// <summary>Computes an HMAC of the user id, which doesn't reveal the user to anyone without the key.</summary>
+    /// <remarks>The id is normalized first. Erasures that predate id normalization hashed the raw id.</remarks>
     public static byte[] Hash(byte[] key, string tenant, string userId) =>
         HashAsSpelled(key, tenant, IdText.Normal(userId));
 
@@ -135,8 +133,8 @@ sealed class Tombstones
             ?.Exists(t => t.ReceivedUntilUs < Us(time) && t.Covers(row.ReceivedAtUs, row.OccurredAtUs)) == true;
 
     /// <summary>
-    /// A dead letter is covered if it is known to be the user's, or if it contains one of their events, as a batch or a
-    /// change record does. One without a time of its own is covered only by an unbounded tombstone.
+    /// Checks whether a dead letter belongs to an erased user or contains one of their events, as a batch or a Debezium
+    /// change record can. Only an unbounded tombstone covers a dead letter without an event time.
     /// </summary>
     public bool Covers(DeadLetter deadLetter)
     {
@@ -190,7 +188,7 @@ sealed class Tombstones
     /// <summary>Whether events of this user were ever erased.</summary>
     public bool Contains(string tenant, string userId) => Of(tenant, userId) is not null;
 
-    /// <summary>The user's hash if any of their events were erased, otherwise null.</summary>
+    /// <summary>Returns the user's hash if any of their events were erased, otherwise null.</summary>
     public byte[]? HashOf(string tenant, string userId) => Contains(tenant, userId) ? Hash(_key, tenant, userId) : null;
 
     List<Tombstone>? Of(string tenant, string userId) => Of(_all, tenant, userId);

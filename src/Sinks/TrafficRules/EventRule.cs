@@ -3,7 +3,7 @@ using Pipeline.Contracts.Events;
 
 namespace Pipeline.Sinks.TrafficRules;
 
-/// <summary>What a traffic rule does. <c>control.switches</c> stores these names in lowercase.</summary>
+/// <summary>The action of a traffic rule. <c>control.switches</c> stores these names in lowercase.</summary>
 enum TrafficRuleKind
 {
     /// <summary>Pauses a consumer, or one of its partitions.</summary>
@@ -45,7 +45,8 @@ readonly record struct EventAttributes(
 sealed record EventRule(int Id, TrafficRuleKind Kind, EventFilter Filter, double Keep = 0)
 {
     /// <summary>
-    /// Whether an event is in the sample. Only its id decides, so every consumer and replay keeps the same events.
+    /// Checks whether an event is in the sample. The result depends only on the event id, so every consumer and replay
+    /// keeps the same events.
     /// </summary>
     public bool Keeps(Guid eventId)
     {

@@ -6,9 +6,7 @@ namespace Pipeline.Sinks.TrafficRules;
 /// <summary>Removes the events that traffic rules drop or redirect from a batch.</summary>
 static class TrafficRuleFilter
 {
-    /// <param name="ranges">
-    /// The rules that are active in the batch. The oldest rule that matches an event decides.
-    /// </param>
+    /// <param name="ranges">The rules that are active in the batch. The oldest matching rule wins.</param>
     public static void Apply(EventBatch batch, IReadOnlyList<TrafficRuleRange> ranges)
     {
         if (ranges.Count == 0)

@@ -8,7 +8,7 @@ namespace Pipeline.Sinks.TrafficRules;
 /// <param name="Remaining">Measured by PostgreSQL's clock, so the hosts' clocks don't have to agree.</param>
 readonly record struct ActiveRule<T>(T Rule, TimeSpan Remaining);
 
-/// <summary>Reads the traffic rules that are active now, for consumers, or that were applied, for replays.</summary>
+/// <summary>Reads the active traffic rules for consumers, and the previously applied rules for replays.</summary>
 sealed class TrafficRuleReader(NpgsqlDataSource database)
 {
     const string Columns = "s.id, s.kind, s.tenant, s.user_id, s.project_id, s.event_type, s.tool, s.keep";

@@ -13,10 +13,10 @@ sealed record UndoStatus(string State, long EventsRemoved, long EventsKept, stri
     public bool IsRejected => State == "rejected";
 }
 
-/// <summary>Requests undos, which the processors run in the order of their requests.</summary>
+/// <summary>Queues requests to undo imported events. The processors run them in order.</summary>
 sealed class UndoRequests(NpgsqlDataSource database, TimeProvider clock)
 {
-    /// <summary>An SQL condition.</summary>
+    /// <summary>An SQL condition that is true while any undo is pending.</summary>
     public const string AnyPending = "EXISTS (SELECT FROM control.undos WHERE state = 'pending')";
 
     /// <summary>
@@ -46,8 +46,8 @@ sealed class UndoRequests(NpgsqlDataSource database, TimeProvider clock)
             )
             .FirstOrDefaultAsync<Guid?>(cancellationToken);
 
-    /// <summary>Takes back these events, whichever uploads contain them.</summary>
-    /// <param name="ids">The ids of a row's events, and that of its reservation.</param>
+    /// <summary>Undoes these events, regardless of which uploads contain them.</summary>
+    /// <param name="ids">The ids of a spreadsheet row's events and of its time reservation.</param>
     public Task<Guid> UndoEventsAsync(string tenant, string source, Guid[] ids, CancellationToken cancellationToken) =>
         database
             .Command(
@@ -61,7 +61,7 @@ sealed class UndoRequests(NpgsqlDataSource database, TimeProvider clock)
             )
             .SingleAsync<Guid>(cancellationToken);
 
-    /// <summary>Takes back the <see cref="IsUnlisted">unlisted</see> events in [From, To).</summary>
+    /// <summary>Undoes the <see cref="IsUnlisted">unlisted</see> events in [From, To).</summary>
     /// <param name="userIds">The ids under which the person may be stored, or null for everyone.</param>
     public Task<Guid> UndoUnlistedAsync(
         string tenant,

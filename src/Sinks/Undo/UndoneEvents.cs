@@ -9,22 +9,24 @@ namespace Pipeline.Sinks.Undo;
 readonly record struct EventCopy(string Tenant, Guid EventId, DateTime ReceivedAt);
 
 /// <summary>
-/// The tombstones of events that were taken back. Unlike an erasure's, they cover only the copies that were received
-/// before the undo, and leave the id free for a later import.
+/// The tombstones of undone events. They cover only the copies that were received before the undo. Unlike an erasure,
+/// an undo lets a later import reuse the event id.
 /// </summary>
 static class UndoneEvents
 {
-    /// <summary>No tombstone covers a copy that was received after this time. NULL if there is no tombstone.</summary>
+    /// <summary>Selects the latest receive time that any undo covers, or NULL if there is none.</summary>
     public const string ReadLatest = "SELECT max(received_until) FROM control.undos";
 
-    /// <summary>An SQL condition: a tombstone covers the copy that these SQL expressions describe.</summary>
+    /// <summary>
+    /// Returns an SQL condition that is true if the copy was undone. The arguments are SQL expressions.
+    /// </summary>
     public static string Covers(string tenant, string eventId, string receivedAt) =>
         $"""
             EXISTS (SELECT FROM control.undone_events t WHERE t.event_id = {eventId} AND t.tenant = {tenant}
                 AND {receivedAt} BETWEEN t.received_from AND t.received_until)
             """;
 
-    /// <summary>Marks a batch's events that were taken back. Call it in the batch's transaction.</summary>
+    /// <summary>Marks the undone events in a batch. Call it in the batch's transaction.</summary>
     public static async Task MarkAsync(
         NpgsqlConnection session,
         List<EventRow> rows,
@@ -37,7 +39,7 @@ static class UndoneEvents
         var copies = suspects.ConvertAll(r => new EventCopy(r.Tenant, r.EventId, EventStatements.Time(r.ReceivedAtUs)));
         foreach (var (index, undoneAt) in await FindAsync(session, copies, cancellationToken))
         {
-            // Whichever came first decides whether the id is free.
+            // If the event was both erased and undone, the earlier operation determines whether its id can be reused.
             var row = suspects[index];
             row.IsErased = tombstones.WasErasedBefore(row, undoneAt);
             row.IsUndone = !row.IsErased;
@@ -66,8 +68,8 @@ static class UndoneEvents
             .ToListAsync<(int, DateTime)>(cancellationToken);
 
     /// <summary>
-    /// The time of receipt for a new import, in whole milliseconds. It is after every undo so far, even if this host's
-    /// clock is behind the database's.
+    /// Returns the receive time for a new import, in whole milliseconds. It is later than every existing undo, even if
+    /// this host's clock is behind the database's.
     /// </summary>
     public static async Task<DateTimeOffset> NextReceivedAtAsync(
         NpgsqlDataSource database,

@@ -8,7 +8,7 @@ static class UploadContents
 {
     const string LockKey = "hashtextextended('pipeline.uploads.' || $1, 0)";
 
-    /// <summary>Until the transaction ends, no upload of tenant <c>$1</c> can add to its contents.</summary>
+    /// <summary>Blocks all uploads of tenant <c>$1</c> from adding events until the transaction ends.</summary>
     public const string Lock = $"SELECT pg_advisory_xact_lock({LockKey})";
 
     static readonly string Insert = $"""
@@ -22,11 +22,13 @@ static class UploadContents
                     AND {UndoneEvents.Covers("i.tenant", "e.id", "i.received_at")})
         """;
 
-    /// <summary>Call this before looking the ids up in the ledger. It waits for an undo's transaction.</summary>
+    /// <summary>
+    /// Adds event ids to an upload, waiting for any running undo. Call it before looking up the ids in the ledger.
+    /// </summary>
     /// <param name="times">The times of the events.</param>
     /// <returns>
-    /// False if the upload or one of the events was undone since the upload started, or if a pending undo may take
-    /// the events back although this upload contains them.
+    /// False if the upload or one of the events was undone since the upload started, or if a pending undo may remove
+    /// the events even though this upload contains them.
     /// </returns>
     public static async Task<bool> TryAddAsync(
         NpgsqlDataSource database,

@@ -12,7 +12,7 @@ namespace Pipeline.Analysis.Jobs.Requests;
 /// <summary>Shows a job's request, and submits it again under a new id.</summary>
 static class JobRequestEndpoints
 {
-    /// <summary>A request of the maximum size still fits into a Kafka record with a longer id.</summary>
+    /// <summary>The extra space allowed for the new id. The largest request still fits in a Kafka record.</summary>
     const int IdBytesMax = 2048;
 
     public static void MapJobRequests(this IEndpointRouteBuilder api)
@@ -59,7 +59,7 @@ static class JobRequestEndpoints
         if (json is null)
             return problem!;
         var copy = WithId(json, newId ?? Guid.CreateVersion7().ToString());
-        // The stored request already has its pseudonyms. Applying them again would name another user.
+        // The stored request is already pseudonymized. Doing that twice would yield a different user id.
         return copy.Length > JobLimits.RequestBytesMax + IdBytesMax
             ? JobEndpoints.TooLarge()
             : await JobEndpoints.SubmitAsync(http, submitter, copy, pseudonyms: null, options.Value);

@@ -21,7 +21,7 @@ sealed class JobRequestReader(NpgsqlDataSource database, IJobRecordReader record
 
     readonly JobErasureFilter _erasures = new();
 
-    /// <returns>A valid request without its envelope, or why there is none.</returns>
+    /// <returns>A valid request without its envelope, or an error.</returns>
     public async Task<(byte[]? Json, Problem? Problem)> ReadAsync(JobKey key, CancellationToken cancellationToken)
     {
         var row = await database
