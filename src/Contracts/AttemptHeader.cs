@@ -6,13 +6,13 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Contracts;
 
 /// <summary>
-/// The second header of an event: when the request was sent that brought it, by the sender's own clock, in unix ms. It
-/// is there only where this time decides otherwise about the clock than <see cref="IngestHeader.SentAtMs"/> does,
-/// because each header costs the Kafka client up to a microsecond an event.
+/// An optional Kafka header with the time at which the event's HTTP request was sent, in Unix milliseconds by the
+/// sender's clock. Each header costs the Kafka client up to 1 µs per event, so this one is written only if it gives a
+/// different clock skew than <see cref="IngestHeader.SentAtMs"/>.
 /// </summary>
 public static class AttemptHeader
 {
-    /// <returns>Null where the header would decide nothing.</returns>
+    /// <summary>Returns the header's value, or null if the header wouldn't change the clock skew.</summary>
     public static byte[]? Of(long? batchSentAtMs, long attemptSentAtMs, long receivedAtMs) =>
         OccurredAt.SkewUs(batchSentAtMs * 1000, attemptSentAtMs * 1000, receivedAtMs * 1000)
         != OccurredAt.SkewUs(batchSentAtMs * 1000, null, receivedAtMs * 1000)
@@ -23,7 +23,7 @@ public static class AttemptHeader
         Encoding.ASCII.GetBytes(sentAtMs.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>
-    /// False for anything that <see cref="Encode"/> does not write: the record is then dead-lettered, not guessed at.
+    /// Parses a value written by <see cref="Encode"/>. A record with an invalid value is dead-lettered.
     /// </summary>
     public static bool TryParse(ReadOnlySpan<byte> value, out long sentAtMs) =>
         Utf8Parser.TryParse(value, out sentAtMs, out var used)

@@ -3,8 +3,8 @@ using System.Net.Sockets;
 namespace Pipeline.Contracts;
 
 /// <summary>
-/// A connection that the other side resets just after it accepted it: <see cref="SocketsHttpHandler"/> throws what the
-/// socket threw, and not the <see cref="HttpRequestException"/> that its callers expect of every failure to connect.
+/// Wraps a <see cref="SocketException"/> in the <see cref="HttpRequestException"/> that callers expect.
+/// <see cref="SocketsHttpHandler"/> doesn't do so if the server resets a connection right after accepting it.
 /// </summary>
 public sealed class ConnectErrors(HttpMessageHandler inner) : DelegatingHandler(inner)
 {

@@ -6,9 +6,10 @@ using System.Text;
 namespace Pipeline.Contracts;
 
 /// <summary>
-/// How an event came in: <c>1;received_at;tenant;batch_id;position;sent_at;tool;version</c> in ASCII, each text
-/// percent-encoded, times in unix ms, an absent field empty. One header and not seven, because each costs the Kafka
-/// client 0.5–1 µs an event.
+/// The Kafka header that describes how an event was received. Its ASCII format is
+/// <c>1;received_at;tenant;batch_id;position;sent_at;tool;version</c>. Strings are percent-encoded, times are Unix
+/// milliseconds, and absent fields are empty. The fields share one header because each header costs the Kafka client
+/// 0.5–1 µs per event.
 /// </summary>
 public sealed record IngestHeader(
     long ReceivedAtMs,
@@ -22,10 +23,12 @@ public sealed record IngestHeader(
 {
     const int Fields = 8;
 
-    /// <summary>128 code points of two UTF-16 units.</summary>
+    /// <summary>128 code points of up to two UTF-16 code units each.</summary>
     const int TextLengthMax = Events.EventLimits.KeyCharactersMax * 2;
 
-    /// <summary>The part before the position and the part after it, so that a batch encodes its texts once.</summary>
+    /// <summary>
+    /// Writes the headers of one batch. The fields before and after the position are encoded only once.
+    /// </summary>
     public sealed class Template(
         long receivedAtMs,
         string tenant,
@@ -55,8 +58,8 @@ public sealed record IngestHeader(
     }
 
     /// <summary>
-    /// Reads headers one after the other. Those of one batch differ in their position only, so that the rest is read
-    /// once.
+    /// Parses consecutive headers. Headers from the same batch differ only in the position, so the other fields are
+    /// parsed once and cached.
     /// </summary>
     public sealed class Parser
     {
@@ -112,13 +115,11 @@ public sealed record IngestHeader(
         return bytes;
     }
 
-    /// <summary>
-    /// False for anything this version did not write: the record is then dead-lettered, not guessed at.
-    /// </summary>
+    /// <summary>Parses a header in this version's format. A record with an invalid header is dead-lettered.</summary>
     public static bool TryParse(ReadOnlySpan<byte> value, out IngestHeader? header) =>
         TryParse(value, null, out header);
 
-    /// <param name="previous">Its strings are reused where they are equal.</param>
+    /// <param name="previous">The previous header, whose strings are reused if they match.</param>
     static bool TryParse(ReadOnlySpan<byte> value, IngestHeader? previous, out IngestHeader? header)
     {
         header = null;
@@ -151,17 +152,18 @@ public sealed record IngestHeader(
         return true;
     }
 
-    /// <summary>The year 9000: an event dated a day after its receipt is still inside the calendar.</summary>
+    /// <summary>The year 9000, so that a timestamp one day after the arrival is still a valid date.</summary>
     const long ReceivedAtMsMax = 221_845_392_000_000;
 
     /// <summary>
-    /// More than RFC 3339 can say with any offset, so that what Ingest took is never refused here; its microseconds do
-    /// not overflow.
+    /// A limit above every RFC 3339 time, so a time that Ingest accepted is never rejected here. It doesn't overflow
+    /// when converted to microseconds.
     /// </summary>
     internal const long SentAtMsMax = 1_000_000_000_000_000;
 
     /// <summary>
-    /// Null for an empty field. No white space and no plus sign: nothing that <see cref="Template"/> does not write.
+    /// Parses an integer, or an empty field as null. Rejects white space and a plus sign, which <see cref="Template"/>
+    /// never writes.
     /// </summary>
     static bool TryNumber(ReadOnlySpan<char> text, long absoluteMax, out long? value)
     {
@@ -180,8 +182,8 @@ public sealed record IngestHeader(
     }
 
     /// <summary>
-    /// Bounded, without control characters, and every percent sign begins an escape of UTF-8: one that does not stays
-    /// in the decoded text.
+    /// Checks that a field is within the length limit and has no control characters or invalid escapes. An invalid
+    /// escape leaves an extra percent sign in the decoded text.
     /// </summary>
     static bool IsText(ReadOnlySpan<char> text)
     {

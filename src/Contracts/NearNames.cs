@@ -1,26 +1,26 @@
 namespace Pipeline.Contracts;
 
-/// <summary>What somebody may have meant who wrote a name that there is not.</summary>
+/// <summary>Finds "did you mean" suggestions for a misspelled name.</summary>
 public static class NearNames
 {
     const int NamesMax = 3,
         LongestDifference = 20,
         ShownCharactersMax = 64;
 
-    /// <summary>
-    /// A name from outside as an answer or a log repeats it: its beginning, and never half of a surrogate pair.
-    /// </summary>
+    /// <summary>Truncates user input for a response or log message, without splitting a surrogate pair.</summary>
     public static string Shown(string name) =>
         name.Length <= ShownCharactersMax
             ? name
             : name[..(char.IsHighSurrogate(name[ShownCharactersMax - 1]) ? ShownCharactersMax - 1 : ShownCharactersMax)]
                 + "…";
 
-    /// <returns>The nearest first (Levenshtein 1966), however far.</returns>
+    /// <summary>Returns the three closest names by edit distance, closest first, even if none is similar.</summary>
     public static IEnumerable<string> Of(string name, IEnumerable<string> names) =>
         names.OrderBy(n => Distance(n, name)).Take(NamesMax);
 
-    /// <returns>The names that differ in at most two characters, or a third of the name's length.</returns>
+    /// <summary>
+    /// Returns up to three names whose edit distance is at most 2, or at most a third of the name's length.
+    /// </summary>
     public static List<string> Like(string name, IEnumerable<string> names) =>
         [
             .. names
@@ -33,9 +33,7 @@ public static class NearNames
                 .Take(NamesMax),
         ];
 
-    /// <summary>
-    /// The number of characters that must be inserted, removed or replaced to turn one text into the other.
-    /// </summary>
+    /// <summary>Returns the Levenshtein edit distance between two strings.</summary>
     public static int Distance(string a, string b)
     {
         var row = Enumerable.Range(0, b.Length + 1).ToArray();

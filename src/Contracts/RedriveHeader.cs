@@ -6,22 +6,22 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Contracts;
 
 /// <summary>
-/// Of an event that was a dead letter and is in the topic again: <c>1;topic_id;partition;offset;derived_id</c>, encoded
-/// like <see cref="IngestHeader"/>. The place is that of the record which became the dead letter, so that whoever takes
-/// this one can close it.
+/// The Kafka header of a redriven dead letter. Its format is <c>1;topic_id;partition;offset;derived_id</c>, encoded
+/// like <see cref="IngestHeader"/>. It identifies the original record, so that the consumer can close the dead letter.
 /// </summary>
 /// <param name="DerivedId">
-/// The event's id where it names none. The bytes may have been patched and the place is another one, so that it could
-/// not be derived a second time; and only the same id tells a second redrive from another event.
+/// The id to use if the event has none. It can't be derived again, because the offset is new and the bytes may have
+/// been patched. A stable id lets the consumer recognize a second redrive as a duplicate.
 /// </param>
 public sealed record RedriveHeader(string TopicId, int Partition, long Offset, Guid DerivedId)
 {
     const int Fields = 5,
         BytesMax = 1024;
 
-    /// <param name="value">The record's bytes as they were. They are not parsed: a record may end who reads
-    /// it.</param>
-    /// <param name="ingest">The record's header; null where it had none, or none that counts.</param>
+    /// <param name="value">
+    /// The original record's bytes. They aren't parsed, because a poison record could crash the process.
+    /// </param>
+    /// <param name="ingest">The original record's ingest header, or null if it had no usable one.</param>
     public static RedriveHeader Of(
         string topicId,
         int partition,
@@ -47,8 +47,8 @@ public sealed record RedriveHeader(string TopicId, int Partition, long Offset, G
         );
 
     /// <summary>
-    /// False for anything that <see cref="Encode"/> does not write. The record is then dead-lettered: with an id that
-    /// was guessed, its event could be stored twice.
+    /// Parses only the exact format that <see cref="Encode"/> writes. A record with an invalid header is dead-lettered,
+    /// because guessing its id could store the event twice.
     /// </summary>
     public static bool TryParse(ReadOnlySpan<byte> value, [NotNullWhen(true)] out RedriveHeader? header)
     {
@@ -71,7 +71,6 @@ public sealed record RedriveHeader(string TopicId, int Partition, long Offset, G
         return true;
     }
 
-    /// <summary>The event's own object, without what a whole record may have around it.</summary>
     static ReadOnlySpan<byte> WithoutMargins(ReadOnlySpan<byte> value) =>
         (value.StartsWith("\uFEFF"u8) ? value["\uFEFF"u8.Length..] : value).Trim(" \t\r\n"u8);
 }

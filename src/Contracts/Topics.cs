@@ -1,36 +1,37 @@
 namespace Pipeline.Contracts;
 
-/// <summary>Names that producers and consumers agree on.</summary>
+/// <summary>The Kafka topic and header names that producers and consumers share.</summary>
 public static class Topics
 {
     public const string EfficiencyEvents = "efficiency.events";
 
-    /// <summary>What is to be analysed, keyed by request id.</summary>
+    /// <summary>The topic of analysis requests, keyed by request id.</summary>
     public const string AnalysisRequests = "analysis.requests";
 
-    /// <summary>How ids of scheduled requests begin; those of clients do not.</summary>
+    /// <summary>The prefix of scheduled requests' ids. Clients can't use it for their own jobs.</summary>
     public const string ScheduledRequests = "schedule/";
 
-    /// <summary>What came of it, keyed likewise. May repeat a result: the task's row is the answer.</summary>
+    /// <summary>
+    /// The topic of analysis results, keyed by request id. It may contain duplicates, so the job's row in PostgreSQL is
+    /// the source of truth.
+    /// </summary>
     public const string AnalysisResults = "analysis.results";
 
-    /// <summary>Of a result: whose request it was; absent where it is the default one.</summary>
+    /// <summary>The header with an analysis result's tenant. It is omitted for the default tenant.</summary>
     public const string TenantHeaderName = "tenant";
 
-    /// <summary>Tenant of everything that names none.</summary>
+    /// <summary>The tenant that is used if none is specified.</summary>
     public const string DefaultTenant = "default";
 
-    /// <summary>The header of an event that came in over HTTP; see <see cref="IngestHeader"/>.</summary>
+    /// <summary>The header of an event that was received over HTTP. See <see cref="IngestHeader"/>.</summary>
     public const string IngestHeaderName = "ingest";
 
-    /// <summary>
-    /// When the request was sent that brought the event, by the sender's clock; see <see cref="AttemptHeader"/>.
-    /// </summary>
+    /// <summary>The header with the send time of the event's HTTP request. See <see cref="AttemptHeader"/>.</summary>
     public const string AttemptHeaderName = "attempt-sent-at";
 
-    /// <summary>Which dead letter an event was; see <see cref="RedriveHeader"/>.</summary>
+    /// <summary>The header that links a redriven event to its dead letter. See <see cref="RedriveHeader"/>.</summary>
     public const string RedriveHeaderName = "redrive";
 
-    /// <summary>The trace of a record that is sampled: W3C Trace Context. Other records have none.</summary>
+    /// <summary>The W3C Trace Context header. Only sampled records have it.</summary>
     public const string TraceHeaderName = "traceparent";
 }

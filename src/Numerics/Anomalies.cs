@@ -3,12 +3,15 @@ using System.Numerics;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// What counts as usual: values from <see cref="Low"/> to <see cref="High"/>, both included. The score of a value is
-/// its distance in spreads from the center, or from the nearer of two quartiles; below it the score is negative.
+/// Outlier bounds. Values from <see cref="Low"/> to <see cref="High"/>, inclusive, are normal. <see cref="From"/> and
+/// <see cref="To"/> are the first and third quartiles, or both equal the mean or median.
 /// </summary>
 public readonly record struct Fences(double Low, double High, double From, double To, double Spread)
 {
-    /// <summary>0 between the two even where there is no spread; infinite beyond them then.</summary>
+    /// <summary>
+    /// Returns the signed distance from the interval [From, To] in units of <see cref="Spread"/>. If the spread is 0,
+    /// the score is 0 inside the interval and infinite outside it.
+    /// </summary>
     public double Score(double value) =>
         value > To ? (value - To) / Spread
         : value < From ? (value - From) / Spread
@@ -16,19 +19,19 @@ public readonly record struct Fences(double Low, double High, double From, doubl
 }
 
 /// <summary>
-/// Values far from the rest, by three rules that all come to a pair of fences. Nothing is beyond fences of NaN: neither
-/// where a NaN propagates nor for an infinite mean.
+/// Detects outliers by z-score, median absolute deviation or interquartile range. A propagated NaN or an infinite mean
+/// makes the bounds NaN, and then no value is an outlier.
 /// </summary>
 public static unsafe class Anomalies
 {
     /// <summary>
-    /// √(π/2): times it the mean absolute deviation estimates the standard deviation of a normal distribution.
+    /// √(π/2), which converts a normal distribution's mean absolute deviation to its standard deviation.
     /// </summary>
     const double MeanScale = 1.2533141373155001;
 
     /// <summary>
-    /// Mean ± threshold · standard deviation. Usual threshold: 3. A single value among n never scores above (n − 1)/√n,
-    /// so below 11 values 3 finds nothing.
+    /// Returns the z-score bounds, mean ± threshold · standard deviation. No score among n values can exceed (n −
+    /// 1)/√n, so the usual threshold of 3 finds no outliers in fewer than 11 values.
     /// </summary>
     public static Outcome<Fences> ByScore(ReadOnlySpan<double> x, double threshold, int ddof, NanPolicy nan)
     {
@@ -45,9 +48,9 @@ public static unsafe class Anomalies
     }
 
     /// <summary>
-    /// Median ± threshold · 1.4826 · median absolute deviation (Iglewicz and Hoaglin 1993: their modified score is the
-    /// distance over that spread, their threshold 3.5). Where more than half of the values are equal that is 0, and
-    /// 1.2533 · mean absolute deviation takes its place, as they say.
+    /// Returns the modified z-score bounds, median ± threshold · 1.4826 · median absolute deviation (Iglewicz and
+    /// Hoaglin 1993, who recommend a threshold of 3.5). If more than half of the values are equal, that deviation is 0,
+    /// so the spread falls back to 1.2533 · mean absolute deviation.
     /// </summary>
     public static Outcome<Fences> ByMedian(ReadOnlySpan<double> x, double threshold, NanPolicy nan)
     {
@@ -64,8 +67,8 @@ public static unsafe class Anomalies
     }
 
     /// <summary>
-    /// From the first quartile − k · IQR to the third + k · IQR (Tukey 1977; usually k = 1.5). The score counts IQRs
-    /// beyond the quartiles.
+    /// Returns Tukey's fences (1977), Q1 − k · IQR and Q3 + k · IQR. Usually k is 1.5. A value's score is its distance
+    /// beyond the nearer quartile, in IQRs.
     /// </summary>
     public static Outcome<Fences> ByQuartiles(ReadOnlySpan<double> x, double k, QuantileMethod method, NanPolicy nan)
     {
@@ -82,9 +85,9 @@ public static unsafe class Anomalies
     }
 
     /// <summary>
-    /// The indexes of the values beyond the fences, ascending, as far as there is room; NaN are not among them.
+    /// Writes the outliers' indexes in ascending order until the span is full. NaN is never an outlier.
     /// </summary>
-    /// <returns>How many there are, room or not.</returns>
+    /// <returns>The total number of outliers, including those that didn't fit.</returns>
     public static int Beyond(ReadOnlySpan<double> x, in Fences fences, Span<int> indexes) =>
         Simd.Width switch
         {

@@ -4,11 +4,13 @@ using System.Runtime.CompilerServices;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// r_k = Σ dᵢ dᵢ₊ₖ / Σ dᵢ², d the deviations from the mean of the whole series (Box and Jenkins; NIST's definition).
-/// NaN where nothing varies. Computed as written, eight lags at a time over stretches in the first cache; a Fourier
-/// transform would pay only for many hundreds of lags, and be less exact. Time grows with values × lags. Rents the
-/// values' size.
+/// Computes r_k = Σ dᵢ dᵢ₊ₖ / Σ dᵢ², where d is the deviation from the mean of the whole series (Box and Jenkins;
+/// NIST). The result is NaN for a constant series.
 /// </summary>
+/// <remarks>
+/// The sums are computed directly, eight lags at a time, over blocks that fit in the L1 cache. This takes O(values ×
+/// lags) time and a pooled copy of the input. An FFT would be less accurate, and faster only for many hundreds of lags.
+/// </remarks>
 public static unsafe class Autocorrelation
 {
     public static Outcome<double> Of(ReadOnlySpan<double> x, int lag, NanPolicy nan)
@@ -18,8 +20,8 @@ public static unsafe class Autocorrelation
         return error.Fault == KernelFault.None ? one[0] : error;
     }
 
-    /// <param name="firstLag">From 0; the last lag must be below the number of values.</param>
-    /// <param name="results">One for each lag from the first on.</param>
+    /// <param name="firstLag">The first lag, 0 or more. The last lag must be less than the number of values.</param>
+    /// <param name="results">Receives one result per lag, starting at <paramref name="firstLag"/>.</param>
     public static KernelError Of(
         ReadOnlySpan<double> x,
         int firstLag,
@@ -36,13 +38,13 @@ public static unsafe class Autocorrelation
             return kept.Error;
         if (kept.Values.Length < needed)
             return KernelError.TooFew(needed, kept.Values.Length);
-        // Zeros behind the last deviation stand for the partners that it has not.
+        // Pad with zeros, so that lagged reads past the last value add nothing.
         var padded = kept.Values.Length + (int)needed + (2 * Lanes.Count);
         var rented = ArrayPool<double>.Shared.Rent(padded);
         rented.AsSpan(kept.Values.Length, padded - kept.Values.Length).Clear();
         var squares = Centered.Write(kept.Values, rented.AsSpan(0, kept.Values.Length));
         Products(rented, kept.Values.Length, firstLag, results, cancel);
-        // What rounds otherwise than the squares is not quite 1 at lag 0.
+        // Make lag 0 exactly 1. The products are rounded differently from the sum of squares.
         if (firstLag == 0 && !results.IsEmpty)
             results[0] = squares;
         foreach (ref var r in results)
@@ -128,7 +130,7 @@ public static unsafe class Autocorrelation
         }
 
         /// <summary>
-        /// Eight neighbouring lags, so that a value is loaded once for all of them. Behind the last value stand zeros.
+        /// Sums the products for eight consecutive lags, loading each value once. The input must be zero-padded.
         /// </summary>
         [MethodImpl(MethodImplOptions.AggressiveOptimization)]
         static void Eight(double* from, int length, int lag, double* sums)
@@ -164,7 +166,7 @@ public static unsafe class Autocorrelation
             Add(s7, sums + 112);
         }
 
-        /// <param name="to">Eight lanes of sums, and behind them what rounding took from those.</param>
+        /// <param name="to">Eight sums, followed by their eight rounding errors.</param>
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
         static void Add(T stretch, double* to)
         {

@@ -3,19 +3,21 @@ using System.Numerics.Tensors;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Deviations from the mean, times a power of two that keeps their squares inside the range of doubles. The mean is
-/// subtracted in two pieces, so that a deviation is as good as the value itself however far away the mean lies.
+/// Subtracts the mean from a series. Very large or small values are first scaled by a power of two, so that their
+/// squares fit in a double. The mean has double-double precision, so a large mean costs no accuracy.
 /// </summary>
 public static class Centered
 {
     /// <summary>
-    /// Beside the mean's square, squares of deviations below this are rounding: one value that differs by its last bit
-    /// makes more.
+    /// A sum of squares below this fraction of the squared mean is rounding noise. Even one value that differs in its
+    /// last bit gives a larger sum.
     /// </summary>
     const double Nothing = 1.0 / (1L << 60) / (1L << 60);
 
-    /// <param name="deviations">As many as values; may be the values' own memory.</param>
-    /// <returns>The sum of the deviations' squares: 0 where nothing varies, NaN where a value is not finite.</returns>
+    /// <param name="deviations">Receives one deviation per value. It may be the same span as the input.</param>
+    /// <returns>
+    /// The sum of squared deviations. It is 0 for a constant series, and NaN if a value isn't finite.
+    /// </returns>
     public static double Write(ReadOnlySpan<double> x, Span<double> deviations)
     {
         if (x.IsEmpty)

@@ -4,10 +4,10 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Pipeline.Numerics;
 
-/// <summary>Moves the lanes named by a mask to the front, where the processor has no instruction for it.</summary>
+/// <summary>Emulates the AVX-512 compress instruction, which moves the lanes selected by a mask to the front.</summary>
 public static unsafe class Compression
 {
-    /// <summary>By mask, which pairs of 32 bits stand first.</summary>
+    /// <summary>The permutation for each 4-bit mask. Each double takes two 32-bit indexes.</summary>
     static readonly int[] Order = MakeOrder();
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

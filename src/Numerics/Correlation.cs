@@ -3,12 +3,12 @@ using System.Buffers;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Pearson's r of two columns, and of many. NaN where a column does not vary or holds an infinity. Rents as much as the
-/// columns take.
+/// Computes Pearson's correlation coefficient on a pooled copy of the columns. The result is NaN if a column is
+/// constant or contains an infinity.
 /// </summary>
 public static class Correlation
 {
-    /// <summary>Needs two rows. A row with a NaN in either column counts as one that holds it.</summary>
+    /// <summary>Correlates two columns of at least two rows. The NaN policy applies to whole rows.</summary>
     public static Outcome<double> Of(ReadOnlySpan<double> x, ReadOnlySpan<double> y, NanPolicy nan)
     {
         if (x.Length != y.Length)
@@ -35,11 +35,10 @@ public static class Correlation
     }
 
     /// <param name="columns">
-    /// Of one length, at least two rows. Under <see cref="NanPolicy.Omit"/> a row with a NaN in any of them is left out
-    /// of all.
+    /// Columns of equal length, with at least two rows. <see cref="NanPolicy.Omit"/> drops every row that has a NaN.
     /// </param>
     /// <param name="matrix">
-    /// Row by row, columns × columns; ones on the diagonal, but NaN where a column has no correlation.
+    /// Receives the square matrix in row-major order. The diagonal is 1, or NaN if a column's correlation is undefined.
     /// </param>
     public static KernelError Matrix(
         ReadOnlySpan<ReadOnlyMemory<double>> columns,

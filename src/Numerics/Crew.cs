@@ -1,9 +1,9 @@
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// The caller and threads of the pool that happen to be free take one piece after the other. The caller never waits for
-/// a thread to begin, only for pieces already begun, which take some tens of µs: whatever the pool is busy with, the
-/// caller alone would finish. A thread that comes late finds nothing left and touches nothing.
+/// A parallel loop in which the calling thread and idle thread pool threads claim segments one at a time. The caller
+/// waits only for segments in progress, which take tens of microseconds, so a busy thread pool can't block it. A thread
+/// that starts after all segments are claimed returns without accessing the data.
 /// </summary>
 public sealed class Crew<TWork>(TWork work, int count) : IThreadPoolWorkItem
     where TWork : struct, ISegmentWork

@@ -3,9 +3,9 @@ using System.Runtime.CompilerServices;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Σ a·b by fused additions in 32 lanes over stretches of 128, what rounding takes from the sums of stretches carried
-/// along, the blocks added up in twofold precision: |error| below 6 · 2⁻⁵³ · Σ|a·b|. Not by TensorPrimitives.Dot, whose
-/// lanes and so whose bits depend on the processor.
+/// Computes a dot product with an error below 6 · 2⁻⁵³ · Σ|a·b|. Chunks of 128 values are summed with fused
+/// multiply-adds in 32 lanes, and then combined with compensated summation. TensorPrimitives.Dot isn't used because its
+/// result depends on the CPU's vector width.
 /// </summary>
 public static unsafe class Dot
 {
@@ -45,7 +45,7 @@ public readonly unsafe struct DotFold<T>(double* first, double* other) : IFold<T
 
     public static Twofold Merge(in Twofold left, in Twofold right) => left + right;
 
-    /// <summary>By short stretches, so that small products beside a large one are not each rounded away.</summary>
+    /// <summary>Sums in short chunks, so that small products aren't lost to rounding next to a large product.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     static Twofold Block(double* a, double* b, int count)
     {

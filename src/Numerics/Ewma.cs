@@ -1,11 +1,14 @@
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Exponentially weighted moving average, as pandas' <c>ewm(alpha, adjust, ignore_na=True).mean()</c>, in its order of
-/// operations. Adjusted, the weights of the values so far are 1, 1−α, (1−α)² … backwards; not adjusted, yₜ = (1−α) yₜ₋₁
-/// + α xₜ from y₀ = x₀. A NaN that propagates makes all that follows NaN; one that is left out repeats the average
-/// before it (NaN before the first value) and does not let the weights decay.
+/// Computes an exponentially weighted moving average with the same order of operations as pandas' <c>ewm(alpha, adjust,
+/// ignore_na=True).mean()</c>.
 /// </summary>
+/// <remarks>
+/// With <c>adjust</c>, the weights from newest to oldest are 1, 1−α, (1−α)² and so on. Otherwise, y₀ = x₀ and yₜ =
+/// (1−α) yₜ₋₁ + α xₜ. A propagated NaN makes all later results NaN. An omitted NaN repeats the previous average (NaN at
+/// the start) and doesn't decay the weights.
+/// </remarks>
 public static class Ewma
 {
     public static double AlphaOfSpan(double span) => 2 / (span + 1);
@@ -14,8 +17,8 @@ public static class Ewma
 
     public static double AlphaOfHalfLife(double halfLife) => -double.ExpM1(-Math.Log(2) / halfLife);
 
-    /// <param name="alpha">Above 0, at most 1.</param>
-    /// <param name="averages">One for each value; may be the values' own memory.</param>
+    /// <param name="alpha">The smoothing factor, greater than 0 and at most 1.</param>
+    /// <param name="averages">Receives one average per value. It may be the same span as the input.</param>
     public static KernelError Of(
         ReadOnlySpan<double> x,
         double alpha,

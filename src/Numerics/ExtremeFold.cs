@@ -3,9 +3,9 @@ using System.Runtime.CompilerServices;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// The outermost value of a stretch. A comparison alone passes over a NaN and does not tell zeros apart; what is added
-/// up beside it does: zero times a value is NaN where the value is not finite, else a zero with the product's sign, and
-/// a sum of zeros is −0 only where each of them is.
+/// Finds the minimum or maximum of a segment. Comparisons skip NaN and treat −0 and +0 as equal, so the loop also
+/// multiplies each value by zero and sums the products. That sum is NaN if any value isn't finite, and −0 only if every
+/// product is −0.
 /// </summary>
 public readonly unsafe struct ExtremeFold<T, TSide> : IFold<Extreme>
     where T : struct, ILanes<T>
@@ -32,7 +32,7 @@ public readonly unsafe struct ExtremeFold<T, TSide> : IFold<Extreme>
         return new(lanes[0], Lanes.Total(signs));
     }
 
-    /// <summary>Nothing is called here, so that what was found stays in registers.</summary>
+    /// <summary>Scans pairs of full vectors. All calls are inlined, so the accumulators stay in registers.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization | MethodImplOptions.NoInlining)]
     static void Whole(double* values, int count, ref T found, ref T signs)
     {

@@ -2,7 +2,7 @@ using System.Numerics.Tensors;
 
 namespace Pipeline.Numerics;
 
-/// <summary>Least and greatest value, −0 below +0. A NaN is let through, or dealt with as the policy says.</summary>
+/// <summary>Computes the minimum and maximum, treating −0 as less than +0.</summary>
 public static class Extremes
 {
     public static Outcome<double> Min(ReadOnlySpan<double> x, NanPolicy nan) => Of<Least>(x, nan);
@@ -25,24 +25,26 @@ public static class Extremes
             using var kept = Kept.Of(x, nan);
             return kept.Error.Fault != KernelFault.None ? kept.Error : TSide.WithNan(kept.Values);
         }
-        // Which zero a comparison leaves is chance.
+        // The comparisons may return either zero, so take the sign from Signs.
         return found.Value != 0 ? found.Value
             : double.IsNegative(found.Signs) ? -TSide.OuterZero
             : TSide.OuterZero;
     }
 }
 
-/// <summary>One end of the values.</summary>
+/// <summary>Specializes a kernel for the minimum or the maximum.</summary>
 public interface IExtreme
 {
+    /// <summary>−0 for the minimum, and +0 for the maximum.</summary>
     static abstract double OuterZero { get; }
 
+    /// <summary>Returns the lane-wise minimum or maximum.</summary>
     static abstract T Outer<T>(T value, T found)
         where T : struct, ILanes<T>;
 
     static abstract double Outer(double value, double found);
 
-    /// <summary>NaN where there is one.</summary>
+    /// <summary>Returns the minimum or maximum, or NaN if any value is NaN.</summary>
     static abstract double WithNan(ReadOnlySpan<double> x);
 }
 
@@ -70,9 +72,8 @@ public readonly struct Greatest : IExtreme
     public static double WithNan(ReadOnlySpan<double> x) => TensorPrimitives.Max(x);
 }
 
-/// <param name="Value">Meaningless where a value is not finite.</param>
+/// <param name="Value">The minimum or maximum. It is valid only if all values are finite.</param>
 /// <param name="Signs">
-/// NaN where a value is not finite; −0 where none has the sign of <see cref="IExtreme.OuterZero"/>, and +0 where one
-/// has it.
+/// NaN if a value isn't finite. Otherwise +0 if any value has the sign of <see cref="IExtreme.OuterZero"/>, or else −0.
 /// </param>
 public readonly record struct Extreme(double Value, double Signs);

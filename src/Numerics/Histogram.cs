@@ -1,16 +1,15 @@
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Counts in bins of equal width, by numpy's rules: a value belongs to the bin whose lower edge it reaches, the last
-/// bin holds its upper edge too; a range of no width is widened by ½ on both sides. Values outside a given range are
-/// not counted. No bin can hold a NaN, so one that is not left out is <see cref="KernelFault.NotFinite"/>, and so is an
-/// infinity when the range is to be found in the values.
+/// Counts values in equal-width bins, following NumPy. Each bin includes its lower edge, and the last bin also includes
+/// its upper edge. A zero-width range is widened by 0.5 on each side, and values outside the range are ignored. A NaN
+/// that isn't omitted causes <see cref="KernelFault.NotFinite"/>, as does an infinity if no range is specified.
 /// </summary>
 public static class Histogram
 {
-    /// <param name="range">Lower and upper edge of all bins; null: the extremes of the values.</param>
-    /// <param name="counts">One for each bin; overwritten.</param>
-    /// <param name="edges">One more than bins; overwritten.</param>
+    /// <param name="range">The range that the bins cover, or null to use the minimum and maximum.</param>
+    /// <param name="counts">Receives the count of each bin.</param>
+    /// <param name="edges">Receives the bin edges. Its length must be the number of bins plus one.</param>
     public static KernelError Of(
         ReadOnlySpan<double> x,
         (double Low, double High)? range,
@@ -53,7 +52,9 @@ public static class Histogram
         edges[^1] = high;
     }
 
-    /// <summary>A bin is reckoned and then put right by its edges, of which it can be off by one.</summary>
+    /// <summary>
+    /// Counts the values. Rounding can put a bin index off by one, so it is checked against the edges.
+    /// </summary>
     static void Count(ReadOnlySpan<double> x, ReadOnlySpan<double> edges, Span<long> counts)
     {
         counts.Clear();
@@ -61,7 +62,7 @@ public static class Histogram
             high = edges[^1],
             width = high - low,
             perWidth = counts.Length / width;
-        // A range so small that its reciprocal is none.
+        // The factor overflows if the range is extremely narrow.
         var tiny = double.IsInfinity(perWidth);
         foreach (var value in x)
         {

@@ -3,17 +3,20 @@ using System.Numerics.Tensors;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// A = Q R by reflections (Golub and Van Loan, 5.2), packed as LAPACK's dgeqrf does: R in and above the diagonal, below
-/// it the reflections' vectors without their leading ones.
+/// A Householder QR decomposition (Golub and Van Loan, 5.2), stored as in LAPACK's dgeqrf. R is on and above the
+/// diagonal. The reflection vectors are below it, without their leading 1.
 /// </summary>
-/// <param name="Packed">Column by column; A before <see cref="Factor"/>.</param>
-/// <param name="Factors">One for each column.</param>
+/// <param name="Packed">The matrix A in column-major order. <see cref="Factor"/> overwrites it.</param>
+/// <param name="Factors">The scalar factor (tau) of each column's reflection.</param>
 public readonly record struct Householder(Memory<double> Packed, Memory<double> Factors, int Rows, int Columns)
 {
-    /// <summary>What remains of a column, beside it, when those before it explain it but for rounding.</summary>
+    /// <summary>
+    /// A column is linearly dependent if at most this fraction of its norm remains after projecting out earlier
+    /// columns.
+    /// </summary>
     const double Dependent = 1.0 / (1L << 46);
 
-    /// <returns>The first column that depends on those before it, or −1.</returns>
+    /// <returns>The index of the first linearly dependent column, or −1 if there is none.</returns>
     public int Factor(CancellationToken cancel)
     {
         for (var j = 0; j < Columns; j++)
@@ -35,14 +38,14 @@ public readonly record struct Householder(Memory<double> Packed, Memory<double> 
         return -1;
     }
 
-    /// <summary>Qᵀ f, or Q f.</summary>
+    /// <summary>Replaces f with Q f, or with Qᵀ f if <paramref name="transposed"/> is true.</summary>
     public void Reflect(Span<double> f, bool transposed)
     {
         for (var j = 0; j < Columns; j++)
             Reflect(transposed ? j : Columns - 1 - j, f);
     }
 
-    /// <summary>R⁻¹ g.</summary>
+    /// <summary>Replaces g with R⁻¹ g by back substitution.</summary>
     public void SolveUpper(Span<double> g)
     {
         for (var i = Columns - 1; i >= 0; i--)
@@ -53,7 +56,7 @@ public readonly record struct Householder(Memory<double> Packed, Memory<double> 
         }
     }
 
-    /// <summary>R⁻ᵀ g.</summary>
+    /// <summary>Replaces g with R⁻ᵀ g by forward substitution.</summary>
     public void SolveTransposed(Span<double> g)
     {
         for (var i = 0; i < Columns; i++)
@@ -64,7 +67,7 @@ public readonly record struct Householder(Memory<double> Packed, Memory<double> 
         }
     }
 
-    /// <summary>The lengths of the rows of R⁻¹.</summary>
+    /// <summary>Computes the Euclidean norm of each row of R⁻¹.</summary>
     public void InverseRowNorms(Span<double> scratch, Span<double> norms)
     {
         norms.Clear();

@@ -4,13 +4,14 @@ using System.Runtime.Intrinsics.X86;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Eight doubles side by side, however wide the processor computes. A kernel is written once against this, and the
-/// compiler makes one version of it for each implementation. Products that are added are always fused, so that every
-/// implementation rounds at the same places.
+/// A vector of eight doubles, independent of the CPU's SIMD width. Each kernel is written once against this interface,
+/// and the JIT specializes it for each implementation. Multiply-adds are always fused, so all implementations round
+/// identically.
 /// </summary>
 public unsafe interface ILanes<T>
     where T : struct, ILanes<T>
 {
+    /// <summary>Broadcasts a value to all lanes.</summary>
     static abstract T All(double value);
 
     static abstract T Load(double* from);
@@ -23,36 +24,40 @@ public unsafe interface ILanes<T>
 
     static abstract T operator *(T a, T b);
 
-    /// <summary>a · b + c, rounded once.</summary>
+    /// <summary>Computes a · b + c with a single rounding (fused multiply-add).</summary>
     static abstract T Fma(T a, T b, T c);
 
     /// <summary>
-    /// a + b, the same to the bit, by the units that multiply. Zen has two units that only add beside two that fuse; a
-    /// loop that does nothing but add keeps half of them idle without it.
+    /// Computes a + b on the FMA units, with the same result as an addition. AMD Zen has two add units and two FMA
+    /// units, so a loop of plain additions would leave half of them idle.
     /// </summary>
     static abstract T SumFused(T a, T b);
 
-    /// <summary>a − b, as <see cref="SumFused"/>.</summary>
+    /// <summary>Computes a − b on the FMA units, like <see cref="SumFused"/>.</summary>
     static abstract T DifferenceFused(T a, T b);
 
-    /// <summary>The lesser of each pair, and <paramref name="b"/> where they are equal or one is NaN.</summary>
+    /// <summary>
+    /// Returns the lane-wise minimum. Takes <paramref name="b"/> if the two are equal or either is NaN.
+    /// </summary>
     static abstract T Min(T a, T b);
 
-    /// <summary>The greater of each pair, and <paramref name="b"/> where they are equal or one is NaN.</summary>
+    /// <summary>
+    /// Returns the lane-wise maximum. Takes <paramref name="b"/> if the two are equal or either is NaN.
+    /// </summary>
     static abstract T Max(T a, T b);
 
     static abstract T Abs(T a);
 
-    /// <summary>Bit i says whether lane i is below <paramref name="b"/>'s.</summary>
+    /// <summary>Returns a bit mask of the lanes in which a is less than b.</summary>
     static abstract uint Less(T a, T b);
 
-    /// <summary>Bit i says whether lane i is NaN.</summary>
+    /// <summary>Returns a bit mask of the lanes that are NaN.</summary>
     static abstract uint Nan(T a);
 
     /// <summary>
-    /// Writes the lanes strictly between the bounds to <paramref name="to"/>, in order, and garbage behind them up to
-    /// eight in all; adds how many are above <paramref name="low"/> and how many below <paramref name="high"/>; returns
-    /// how many it kept.
+    /// Writes the lanes that are strictly between the bounds to <paramref name="to"/>, in order, and returns their
+    /// count. It may overwrite all eight elements. It also adds the number of lanes above <paramref name="low"/> and
+    /// below <paramref name="high"/> to the two counters.
     /// </summary>
     static abstract int Keep(T value, T low, T high, double* to, ref long aboveLow, ref long belowHigh);
 }
@@ -62,15 +67,12 @@ public static unsafe class Lanes
     public const int Count = 8;
 
     /// <summary>
-    /// How far ahead memory is asked for what is read next. The loops here do ten and more operations on a value, so
-    /// that what the processor has in hand at a time are a few lines alone.
+    /// The prefetch distance, in doubles. The kernels do ten or more operations per value, so without prefetching the
+    /// CPU would have only a few cache lines in flight.
     /// </summary>
     const int Ahead = 256;
 
-    /// <summary>
-    /// Asks memory for the sixteen values that come <see cref="Ahead"/> of these. Beyond the end it asks for nothing
-    /// that could fail.
-    /// </summary>
+    /// <summary>Prefetches 16 values at the prefetch distance. Prefetching past the end of a buffer is safe.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Fetch(double* from)
     {
@@ -80,9 +82,7 @@ public static unsafe class Lanes
         Sse.Prefetch0(from + Ahead + Count);
     }
 
-    /// <summary>
-    /// The first <paramref name="count"/> (below eight) values, and <paramref name="fill"/> in the other lanes.
-    /// </summary>
+    /// <summary>Loads fewer than eight values, and sets the remaining lanes to <paramref name="fill"/>.</summary>
     public static T Partial<T>(double* from, int count, double fill)
         where T : struct, ILanes<T>
     {
@@ -92,7 +92,7 @@ public static unsafe class Lanes
         return T.Load(padded);
     }
 
-    /// <summary>The first <paramref name="count"/> lanes, and zeros in the others.</summary>
+    /// <summary>Keeps the first <paramref name="count"/> lanes and sets the others to zero.</summary>
     public static T Kept<T>(T lanes, int count)
         where T : struct, ILanes<T>
     {
@@ -101,7 +101,7 @@ public static unsafe class Lanes
         return Partial<T>(v, count, 0);
     }
 
-    /// <summary>The lanes added up as a tree, the same at every width.</summary>
+    /// <summary>Sums the lanes pairwise, in the same order at every SIMD width.</summary>
     public static double Total<T>(T lanes)
         where T : struct, ILanes<T>
     {
@@ -110,10 +110,7 @@ public static unsafe class Lanes
         return ((v[0] + v[4]) + (v[2] + v[6])) + ((v[1] + v[5]) + (v[3] + v[7]));
     }
 
-    /// <summary>
-    /// What rounding took from <paramref name="sum"/> of a and b: a + b − sum, without any error (Knuth, TAOCP 2,
-    /// 4.2.2).
-    /// </summary>
+    /// <summary>Returns the exact rounding error of an addition, a + b − sum (TwoSum; Knuth, TAOCP 2, 4.2.2).</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static T Lost<T>(T a, T b, T sum)
         where T : struct, ILanes<T>
@@ -122,7 +119,9 @@ public static unsafe class Lanes
         return T.SumFused(a - (sum - fromB), T.DifferenceFused(b, fromB));
     }
 
-    /// <summary>As <see cref="Total{T}(T)"/>, each lane with what rounding took from it.</summary>
+    /// <summary>
+    /// Sums the lanes and their rounding errors (<paramref name="lost"/>) in double-double precision.
+    /// </summary>
     public static Twofold Total<T>(T lanes, T lost)
         where T : struct, ILanes<T>
     {

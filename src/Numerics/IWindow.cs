@@ -1,6 +1,6 @@
 namespace Pipeline.Numerics;
 
-/// <summary>What a stretch of neighbouring values comes to, in a form in which two stretches become one.</summary>
+/// <summary>A partial aggregate of consecutive values. The aggregates of adjacent ranges can be merged.</summary>
 public interface IWindow<TPart>
     where TPart : unmanaged
 {

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// The values of a series that a policy lets through: the series itself, or a copy without its NaN in an array of the
-/// shared pool, which goes back when this is disposed.
+/// A series after a <see cref="NanPolicy"/> has been applied. It is either the original span, or a pooled copy without
+/// NaN values. Disposing it returns the copy to the pool.
 /// </summary>
 public ref struct Kept : IDisposable
 {
@@ -14,10 +14,12 @@ public ref struct Kept : IDisposable
 
     public KernelError Error { get; private init; }
 
-    /// <summary>Whether a NaN is among <see cref="Values"/>: only where NaN propagate.</summary>
+    /// <summary>
+    /// Whether <see cref="Values"/> contains a NaN, which requires <see cref="NanPolicy.Propagate"/>.
+    /// </summary>
     public bool HasNan { get; private init; }
 
-    /// <param name="needed">Fewer values than this are too few.</param>
+    /// <param name="needed">The minimum number of values that must remain.</param>
     public static Kept Of(ReadOnlySpan<double> x, NanPolicy policy, int needed = 1)
     {
         if (policy == NanPolicy.Raise && !NotFinite.AllFinite(x))
@@ -29,7 +31,7 @@ public ref struct Kept : IDisposable
         return kept.Values.Length >= needed ? kept : kept.Fewer(needed);
     }
 
-    /// <summary>The values times a power of two, in the pool's array.</summary>
+    /// <summary>Returns the values multiplied by 2^exponent, stored in the pooled array.</summary>
     public ReadOnlySpan<double> Scaled(int exponent)
     {
         _rented ??= ArrayPool<double>.Shared.Rent(Values.Length);

@@ -1,6 +1,6 @@
 namespace Pipeline.Numerics;
 
-/// <summary>Why a kernel has no result: a closed set.</summary>
+/// <summary>The reason that a kernel couldn't compute a result.</summary>
 public enum KernelFault
 {
     None,
@@ -15,10 +15,10 @@ public enum KernelFault
 }
 
 /// <summary>
-/// The fault, and the two numbers that its message needs (which number is which depends on the fault). A message is
-/// only made when somebody reads it, so that refusing costs no allocation.
+/// An error code with two numbers for its message, whose meaning depends on the code. The message is formatted on
+/// demand, so returning an error doesn't allocate.
 /// </summary>
-/// <param name="Parameter">The name of a bad parameter, else null.</param>
+/// <param name="Parameter">The name of the invalid parameter, or null.</param>
 public readonly record struct KernelError(KernelFault Fault, long Needed = 0, long Got = 0, string? Parameter = null)
 {
     public static KernelError None => default;
@@ -51,8 +51,7 @@ public readonly record struct KernelError(KernelFault Fault, long Needed = 0, lo
 }
 
 /// <summary>
-/// A result, or why there is none. With <see cref="KernelFault.Overflow"/> the value is the infinity that IEEE 754
-/// would give.
+/// A result or an error. For <see cref="KernelFault.Overflow"/>, the value is the infinity that IEEE 754 would give.
 /// </summary>
 public readonly record struct Outcome<T>(T Value, KernelError Error)
 {

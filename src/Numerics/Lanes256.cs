@@ -5,13 +5,13 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Pipeline.Numerics;
 
-/// <summary>Two registers of AVX2; four of 128 bits where there is no more.</summary>
+/// <summary>Eight doubles in two AVX2 registers, or in four 128-bit registers on CPUs without wider ones.</summary>
 public readonly unsafe struct Lanes256(Vector256<double> low, Vector256<double> high) : ILanes<Lanes256>
 {
     readonly Vector256<double> _low = low,
         _high = high;
 
-    /// <summary>Not so on processors of before 2013, where a fused product is a call.</summary>
+    /// <summary>False on x86 CPUs from before 2013, which emulate a fused multiply-add with a function call.</summary>
     static bool Fuses => !X86Base.IsSupported || System.Runtime.Intrinsics.X86.Fma.IsSupported;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -5,7 +5,7 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Pipeline.Numerics;
 
-/// <summary>One register of AVX-512.</summary>
+/// <summary>Eight doubles in one AVX-512 register.</summary>
 public readonly unsafe struct Lanes512(Vector512<double> v) : ILanes<Lanes512>
 {
     readonly Vector512<double> _v = v;
@@ -64,7 +64,7 @@ public readonly unsafe struct Lanes512(Vector512<double> v) : ILanes<Lanes512>
     public static uint Nan(Lanes512 a) => (uint)~Vector512.Equals(a._v, a._v).ExtractMostSignificantBits() & 0xFF;
 
     /// <summary>
-    /// Compresses into a register and stores all of it: storing under a mask takes a hundred cycles on Zen 4.
+    /// Compresses into a register and stores all its lanes, because a masked store takes about 100 cycles on AMD Zen 4.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int Keep(

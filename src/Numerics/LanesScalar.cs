@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace Pipeline.Numerics;
 
-/// <summary>Eight plain doubles: for processors without vectors, and to hold the others to.</summary>
+/// <summary>Eight scalar doubles. This is the fallback for CPUs without SIMD, and the reference for tests.</summary>
 public readonly unsafe struct LanesScalar : ILanes<LanesScalar>
 {
     readonly Eight _v;
@@ -58,7 +58,7 @@ public readonly unsafe struct LanesScalar : ILanes<LanesScalar>
         return new(v);
     }
 
-    /// <summary>Plain doubles are for processors without vectors, and those fuse nothing.</summary>
+    /// <summary>Uses a plain addition, because CPUs without SIMD have no FMA units.</summary>
     public static LanesScalar SumFused(LanesScalar a, LanesScalar b) => a + b;
 
     public static LanesScalar DifferenceFused(LanesScalar a, LanesScalar b) => a - b;

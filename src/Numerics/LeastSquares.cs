@@ -3,20 +3,22 @@ using System.Buffers;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// min ‖b − A x‖ for columns of about one, A column by column. Own code: MathNet's QR neither refines nor gives its
-/// residuals in more than one double.
+/// Minimizes ‖b − A x‖. A must be in column-major order, with each column scaled to a magnitude of about 1. MathNet's
+/// QR solver isn't used because it has no iterative refinement or extended-precision residuals.
 /// </summary>
 public static class LeastSquares
 {
-    /// <summary>Each step brings as many digits as the columns leave; three are usual.</summary>
+    /// <summary>Three steps are typical. The accuracy gained per step depends on the condition number of A.</summary>
     const int RefinementsMax = 8;
 
-    /// <summary>The last bit of a double beside its value.</summary>
     const double Nothing = 1.0 / (1L << 52);
 
-    /// <param name="residuals">b − A x.</param>
-    /// <param name="roots">The roots of the diagonal of (AᵀA)⁻¹: standard errors for a deviation of one.</param>
-    /// <returns>The first column that depends on those before it, or −1.</returns>
+    /// <param name="residuals">Receives b − A x.</param>
+    /// <param name="roots">
+    /// Receives the square roots of the diagonal of (AᵀA)⁻¹, which are the standard errors for a residual variance of
+    /// 1.
+    /// </param>
+    /// <returns>The index of the first linearly dependent column, or −1 if there is none.</returns>
     public static int Solve(
         ReadOnlySpan<double> a,
         ReadOnlySpan<double> b,
@@ -51,8 +53,8 @@ public static class LeastSquares
     }
 
     /// <summary>
-    /// Solves r + A x = b, Aᵀ r = 0 for what is still missing of r and x, from x = 0 on: the first step is the plain
-    /// solution.
+    /// Solves the augmented system r + A x = b, Aᵀ r = 0 by iterative refinement. It starts at x = 0, so the first step
+    /// gives the ordinary QR solution.
     /// </summary>
     static void Refine(
         ReadOnlySpan<double> a,
@@ -76,7 +78,7 @@ public static class LeastSquares
                 g[j] = -TwofoldDot(a.Slice(j * f.Length, f.Length), r);
             qr.Reflect(f, transposed: true);
             qr.SolveTransposed(g);
-            // f now holds c₁ and c₂; x wants R⁻¹(c₁ − h), r wants Q (h, c₂).
+            // Here f = (c₁, c₂) and g = h. The correction for x is R⁻¹(c₁ − h), and the correction for r is Q (h, c₂).
             for (var j = 0; j < g.Length; j++)
                 (f[j], g[j]) = (g[j], f[j] - g[j]);
             qr.SolveUpper(g);
@@ -95,7 +97,7 @@ public static class LeastSquares
         }
     }
 
-    /// <summary>f = b − r − A x, each row as if in twice the precision.</summary>
+    /// <summary>Computes f = b − r − A x in double-double precision.</summary>
     static void Missing(
         ReadOnlySpan<double> a,
         ReadOnlySpan<double> b,
@@ -121,7 +123,7 @@ public static class LeastSquares
             f[i] += low[i];
     }
 
-    /// <summary>Dot2 of Ogita, Rump and Oishi (2005).</summary>
+    /// <summary>Computes a dot product with the Dot2 algorithm (Ogita, Rump and Oishi 2005).</summary>
     static double TwofoldDot(ReadOnlySpan<double> a, ReadOnlySpan<double> b)
     {
         double total = 0,

@@ -3,21 +3,21 @@ using System.Buffers;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// How well a plane fits. R² is 1 − Σr² / Σ(y − ȳ)², without an intercept 1 − Σr² / Σy²; NaN where y does not vary. The
-/// deviation of the residuals is √(Σr² / (rows − parameters)), NaN where there are as many parameters as rows.
+/// Goodness-of-fit statistics. R² is 1 − Σr² / Σ(y − ȳ)², or 1 − Σr² / Σy² without an intercept. The residual standard
+/// deviation is √(Σr² / (rows − parameters)). Each is NaN if its denominator is zero.
 /// </summary>
 public readonly record struct RegressionFigures(int Rows, int Parameters, double RSquared, double ResidualDeviation);
 
 /// <summary>
-/// Ordinary least squares by Householder's QR of the columns, each brought to about one by a power of two, refined with
-/// residuals in twofold precision (Björck 1967) until nothing changes. So the coefficients are those of the given
-/// doubles to nearly all digits while the columns are not dependent to some 10⁻¹³. Rents (columns + 4) × rows.
+/// Computes ordinary least squares by Householder QR, with iterative refinement in double-double precision (Björck
+/// 1967). Each column is first scaled by a power of two. The coefficients are accurate to nearly all digits unless the
+/// columns are collinear to within about 10⁻¹³. It rents about (2 · parameters + 4) × rows doubles.
 /// </summary>
 public static class LinearRegression
 {
-    /// <param name="columns">The predictors, each as long as y. None is allowed with an intercept: the mean.</param>
-    /// <param name="coefficients">The intercept first, if there is one.</param>
-    /// <param name="errors">Their standard errors, in the same order.</param>
+    /// <param name="columns">The predictors, each as long as y. With only an intercept, the fit is the mean.</param>
+    /// <param name="coefficients">Receives the coefficients, starting with the intercept if there is one.</param>
+    /// <param name="errors">Receives the standard errors, in the same order.</param>
     public static Outcome<RegressionFigures> Of(
         ReadOnlySpan<ReadOnlyMemory<double>> columns,
         ReadOnlySpan<double> y,
@@ -43,8 +43,7 @@ public static class LinearRegression
     }
 
     /// <summary>
-    /// Side by side in one array: the intercept's ones, the predictors, y; then without the rows that the policy leaves
-    /// out.
+    /// Copies the intercept column, the predictors and y into one buffer, applies the NaN policy and fits the model.
     /// </summary>
     static Outcome<RegressionFigures> Arranged(
         ReadOnlySpan<ReadOnlyMemory<double>> columns,
@@ -127,7 +126,9 @@ public static class LinearRegression
         return outcome;
     }
 
-    /// <summary>Brings a column's largest value to between one and two; returns by which power of two.</summary>
+    /// <summary>
+    /// Scales a column by a power of two so that its largest magnitude is in [1, 2). Returns the exponent.
+    /// </summary>
     static int Scale(Span<double> column)
     {
         var largest = 0.0;

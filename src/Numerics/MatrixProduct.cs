@@ -3,19 +3,17 @@ using System.Runtime.CompilerServices;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// C = A·B, row by row, each cell a chain of fused additions over k in order, so the same bits at every width. Four
-/// rows by sixteen columns stay in registers, a panel of B in the first cache (Goto and van de Geijn 2008). Numbers
-/// beyond the largest double become infinities, as IEEE 754 has it.
+/// Computes C = A·B for row-major matrices. Each element is accumulated with fused multiply-adds in a fixed order, so
+/// the result is identical at every SIMD width. A 4 × 16 tile of C stays in registers, and a panel of B stays in the L1
+/// cache (Goto and van de Geijn 2008). Elements that overflow become infinite, as in IEEE 754.
 /// </summary>
 public static unsafe class MatrixProduct
 {
-    /// <param name="a">rows × inner.</param>
-    /// <param name="b">inner × columns.</param>
-    /// <param name="innerOfB">Rows of B: has to be <paramref name="inner"/>.</param>
-    /// <param name="nan">
-    /// There is nothing that could be left out of a matrix: <see cref="NanPolicy.Omit"/> is a bad parameter.
-    /// </param>
-    /// <param name="c">rows × columns; overwritten, and apart from the others' memory.</param>
+    /// <param name="a">The left matrix, of size rows × inner.</param>
+    /// <param name="b">The right matrix, of size inner × columns.</param>
+    /// <param name="innerOfB">The number of rows in B, which must equal <paramref name="inner"/>.</param>
+    /// <param name="nan"><see cref="NanPolicy.Omit"/> is invalid, because matrix elements can't be omitted.</param>
+    /// <param name="c">Receives the product, of size rows × columns. It must not overlap the inputs.</param>
     public static KernelError Of(
         ReadOnlySpan<double> a,
         ReadOnlySpan<double> b,
@@ -87,7 +85,7 @@ public static unsafe class MatrixProduct
         public int Columns => columns;
     }
 
-    /// <summary>A strip of rows, on its own.</summary>
+    /// <summary>Computes one strip of rows of C, independently of the other strips.</summary>
     readonly struct StripWork<T>(Shape m, CancellationToken cancel) : ISegmentWork
         where T : struct, ILanes<T>
     {
@@ -109,7 +107,7 @@ public static unsafe class MatrixProduct
             }
         }
 
-        /// <summary>Sixteen columns of B one row behind the other, zeros where it has none.</summary>
+        /// <summary>Copies up to 16 columns of B into a contiguous row-major panel, padded with zeros.</summary>
         void Pack(double* b, int depth, int width, double* panel)
         {
             for (var k = 0; k < depth; k++)
@@ -130,7 +128,7 @@ public static unsafe class MatrixProduct
                 Multiply(a, m.Inner, depth, panel, c, m.Columns);
                 return;
             }
-            // At the edges: into a tile of full size and back. Rows that are not there repeat the last one.
+            // At the edges, compute in a full-size temporary tile and copy back. Missing rows repeat the last row.
             var cells = stackalloc double[4 * Width];
             var values = stackalloc double[4 * Depth];
             for (var i = 0; i < 4; i++)

@@ -3,9 +3,7 @@ using System.Numerics.Tensors;
 
 namespace Pipeline.Numerics;
 
-/// <summary>
-/// The middle value, or halfway between the two middle ones; and the median of the distances from it.
-/// </summary>
+/// <summary>Computes the median and the median absolute deviation.</summary>
 public static class Median
 {
     public static Outcome<double> Of(ReadOnlySpan<double> x, NanPolicy nan)
@@ -17,9 +15,9 @@ public static class Median
     }
 
     /// <summary>
-    /// Median absolute deviation. Times <see cref="NormalScale"/> it estimates the standard deviation of a normal
-    /// distribution. A distance beyond the largest double does no harm; a result beyond it, to which of finite values
-    /// only the scale can lead, is <see cref="KernelFault.Overflow"/>. Rents an array of the values' size.
+    /// Returns the median absolute deviation times <paramref name="scale"/>. With <see cref="NormalScale"/>, it
+    /// estimates the standard deviation of a normal distribution. Intermediate overflow is handled, so for finite
+    /// values only the scale can cause <see cref="KernelFault.Overflow"/>. It rents a buffer as large as the input.
     /// </summary>
     public static Outcome<double> AbsoluteDeviation(ReadOnlySpan<double> x, double scale, NanPolicy nan)
     {
@@ -37,7 +35,7 @@ public static class Median
     /// <summary>1 / Φ⁻¹(¾).</summary>
     public const double NormalScale = 1.482602218505602;
 
-    /// <summary>Of values without NaN, at least one.</summary>
+    /// <summary>Returns the median. The input must not be empty or contain NaN.</summary>
     internal static double Middle(ReadOnlySpan<double> x)
     {
         Span<double> middle = stackalloc double[2];
@@ -57,9 +55,9 @@ public static class Median
         var distances = rented.AsSpan(0, x.Length);
         TensorPrimitives.Subtract(x, center, distances);
         var middle = MiddleSize(distances);
-        // Half of the distances between finite values are at most half their range. With infinities beside them the
-        // farther of two middle ones can overflow where halfway between them is a double still: once more with half of
-        // everything, which loses nothing beside a center of that size.
+        // If the input has infinities, the larger of the two middle distances can overflow even though their mean fits
+        // in a double. Retry with all values halved, which loses no accuracy for a center this large. Finite input
+        // can't cause this, because half of its distances are at most half of its range.
         if (double.IsInfinity(middle) && double.IsFinite(center))
         {
             TensorPrimitives.Multiply(x, 0.5, distances);
@@ -70,7 +68,7 @@ public static class Median
         return middle;
     }
 
-    /// <summary>Of values without NaN, at least one.</summary>
+    /// <summary>Returns the mean distance from the center. The input must not be empty or contain NaN.</summary>
     internal static double MeanDistance(ReadOnlySpan<double> x, double center)
     {
         var rented = ArrayPool<double>.Shared.Rent(x.Length);
@@ -85,7 +83,7 @@ public static class Median
     static double MiddleSize(Span<double> differences)
     {
         TensorPrimitives.Abs(differences, differences);
-        // An infinity is as far from itself as IEEE 754 can say: not a number.
+        // A difference can be NaN because ∞ − ∞ is NaN.
         return NotFinite.AnyNan(differences) ? double.NaN : Middle(differences);
     }
 }

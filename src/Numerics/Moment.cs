@@ -4,14 +4,13 @@ using System.Runtime.CompilerServices;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Moments of a series. Values so large or small that their powers leave the range of doubles are brought to about one
-/// first, by a power of two.
+/// Computes the moments of a series. If powers of the values would overflow or underflow, the values are scaled to
+/// about 1 by a power of two.
 /// </summary>
 public static class Moment
 {
     /// <summary>
-    /// Variances between these keep fourth powers of deviations well inside the range of doubles; squares have twice
-    /// the room.
+    /// The variance ranges in which the fourth powers and the squares of deviations safely fit in a double.
     /// </summary>
     const double FourthLeast = 1e-130,
         FourthMost = 1e130,

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Pipeline.Numerics;
 
-/// <summary>Up to which power a <see cref="MomentFold{T, TOrder}"/> adds up deviations.</summary>
+/// <summary>Selects the highest moment that <see cref="MomentFold{T, TOrder}"/> computes.</summary>
 public interface IOrder
 {
     static abstract bool Fourth { get; }
@@ -13,58 +13,58 @@ public readonly struct ToSecond : IOrder
     public static bool Fourth => false;
 }
 
-/// <summary>And the extremes, which then cost nothing.</summary>
+/// <summary>Selects moments up to the fourth, and also the minimum and maximum, which take no extra time.</summary>
 public readonly struct ToFourth : IOrder
 {
     public static bool Fourth => true;
 }
 
-/// <summary>What deviations of a block are taken from.</summary>
+/// <summary>Selects the reference value (origin) from which a block's deviations are measured.</summary>
 public interface IOrigin
 {
     /// <summary>
-    /// Whether it may be off the mean: then the deviations are added up, too, and their powers are brought to the mean
-    /// afterwards.
+    /// Whether the origin is only an estimate of the mean. If so, the deviations are also summed, to correct the higher
+    /// moments afterwards.
     /// </summary>
     static abstract bool Guessed { get; }
 }
 
-/// <summary>The block's own mean, in twofold precision.</summary>
+/// <summary>The block's own mean, in double-double precision.</summary>
 public readonly struct OwnMean : IOrigin
 {
     public static bool Guessed => false;
 }
 
-/// <summary>The mean of the block before, one double.</summary>
+/// <summary>The previous block's mean, as a single double.</summary>
 public readonly struct MeanBefore : IOrigin
 {
     public static bool Guessed => true;
 }
 
 /// <summary>
-/// Moments block by block. Deviations are taken from the mean of the block before, so that a block is read once, and
-/// memory never waits; what that mean is off, the sums are corrected for (Pébay 2008). Where it is off by more than an
-/// eighth of the block's own deviation, as in values that drift, the correction would cost digits, and at the first
-/// block there is none: these are read twice, for their own mean in twofold precision and for the deviations from that.
-/// The mean is good to one ulp times its condition, Σ|x| / |Σx|, and not to the last bit, as that of <see cref="Sum"/>
-/// is: deviations are rounded before they are added up.
+/// Computes moments block by block. Deviations are measured from the previous block's mean and corrected afterwards
+/// (Pébay 2008), so a block needs only one pass.
 /// </summary>
+/// <remarks>
+/// The correction would lose accuracy if the mean shifts by more than an eighth of the block's standard deviation. Such
+/// blocks, and the first block, use the two-pass algorithm. Deviations are rounded before they are summed, so the mean
+/// is accurate to 1 ulp times the condition number Σ|x| / |Σx|. <see cref="Sum"/> is accurate to the last bit.
+/// </remarks>
 public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
     where T : struct, ILanes<T>
     where TOrder : struct, IOrder
 {
     /// <summary>
-    /// 64 KB, which a second cache holds; in blocks of the first one's size the last steps of a block took as long as
-    /// its values.
+    /// 64 KB, which fits in the L2 cache. With L1-sized blocks, the per-block overhead would double the time.
     /// </summary>
     const int BlockLength = 8192;
 
-    /// <summary>Enough for a mean within a thirtieth of the deviation, where values come in no order.</summary>
+    /// <summary>Enough to estimate the mean of unordered values to about 1/30 of their standard deviation.</summary>
     const int FirstLength = 1024;
 
     /// <summary>
-    /// By so many deviations, squared, a guessed origin may be off: the correction takes a 64th from the sum of squares
-    /// then.
+    /// The limit on the squared distance from the origin to the mean, relative to the variance. The correction then
+    /// changes the sum of squares by at most 1/64.
     /// </summary>
     const double OffSquaredMost = 1.0 / 64;
 
@@ -77,7 +77,7 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
         {
             var length = Math.Min(BlockLength, count - at);
             var origin = (block.Sum / block.Count).High;
-            // Where one block is far from the one before, as in sorted values, so are the next ones of the piece.
+            // Once the mean drifts, as in sorted input, assume that it drifts for the rest of the segment.
             drifts = drifts || !TryOnce(values + at, length, origin, out block);
             if (drifts)
                 block = Block(values + at, length);
@@ -89,12 +89,11 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
     public static Moments Merge(in Moments left, in Moments right) => Moments.Merge(left, right);
 
     /// <summary>
-    /// So many values are added up plainly, four in a lane, before they are added to a block's with the error of the
-    /// addition carried along: small ones beside a large one are each rounded away, and by hundreds that counts.
+    /// The number of values that are summed without compensation (four per lane) before a compensated addition to the
+    /// block's totals. In longer runs, too many small terms would be lost to rounding next to a large term.
     /// </summary>
     const int StretchLength = 64;
 
-    /// <summary>In two readings.</summary>
     static Moments Block(double* values, int count)
     {
         var sum = default(SumFold<T>).Of(values, count);
@@ -110,15 +109,14 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
         );
     }
 
-    /// <summary>In one reading.</summary>
-    /// <returns>False where the origin was too far off, or the values are none that can be added up.</returns>
+    /// <returns>False if the origin is too far from the block's mean, or if the sums are NaN.</returns>
     static bool TryOnce(double* values, int count, double origin, out Moments block)
     {
         var totals = Added<MeanBefore>(values, count, T.All(origin), T.All(0));
         Twofold s1 = Lanes.Total(totals.S1, totals.E1),
             s2 = Lanes.Total(totals.S2, totals.E2);
         var off = (s1 / count).Value;
-        // Σ(d − off)² = Σd² − off · Σd, and so on for the other powers.
+        // Σ(d − shift)² = Σd² − shift · Σd, and similarly for the higher powers.
         var squares = s2 - (s1 * off);
         var square = off * off;
         if (!TOrder.Fourth)
@@ -168,8 +166,8 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
     }
 
     /// <summary>
-    /// Stretches of full length. Everything is in locals and nothing is called, so that all of it stays in registers:
-    /// beside calls, and in structures, it does not.
+    /// Accumulates full chunks. Struct fields or calls that aren't inlined would force the sums out of registers, so
+    /// the loop uses only local variables.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization | MethodImplOptions.NoInlining)]
     static void Whole<TOrigin>(double* values, int count, T high, T low, ref Totals totals)
@@ -236,7 +234,6 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
         (totals.EvenMin, totals.OddMin, totals.EvenMax, totals.OddMax) = (evenMin, oddMin, evenMax, oddMax);
     }
 
-    /// <summary>The last stretch, a shorter one.</summary>
     static void Rest<TOrigin>(double* values, int count, T high, T low, ref Totals totals)
         where TOrigin : struct, IOrigin
     {
@@ -270,7 +267,8 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
     }
 
     /// <summary>
-    /// Of a block: sums of powers of the deviations from an origin, what rounding took from them, and the extremes.
+    /// A block's sums of powers of deviations (S1 to S4), their rounding errors (E1 to E4), and its minimum and
+    /// maximum.
     /// </summary>
     struct Totals(T zero, T any)
     {
@@ -308,7 +306,7 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
     }
 
     /// <summary>
-    /// Adds a stretch's sum to a block's, and what rounding takes from that to <paramref name="error"/>.
+    /// Adds a chunk's sum to the total, and accumulates the rounding error in <paramref name="error"/>.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     static void Carry(ref T sum, ref T error, T stretch)

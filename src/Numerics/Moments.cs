@@ -1,11 +1,13 @@
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Count, sum, and the sums of squares, cubes and fourth powers of the deviations from the mean, all of values times
-/// 2^<see cref="Exponent"/>. Two of neighbouring stretches merge (Chan, Golub and LeVeque 1983; Pébay 2008). The sum is
-/// twofold, so that what separates two stretches is exact enough even where it is far below the last bit of the mean;
-/// the others are so that thousands of merges lose nothing.
+/// The count and sum of a series, and the sums of the second to fourth powers of its deviations from the mean. The sums
+/// are of values scaled by 2^<see cref="Exponent"/>.
 /// </summary>
+/// <remarks>
+/// The moments of adjacent ranges can be merged (Chan, Golub and LeVeque 1983; Pébay 2008). Double-double precision
+/// preserves differences between means far below 1 ulp, and keeps thousands of merges from losing accuracy.
+/// </remarks>
 public readonly record struct Moments(
     long Count,
     Twofold Sum,
@@ -18,14 +20,14 @@ public readonly record struct Moments(
 )
 {
     /// <summary>
-    /// Means that differ by less, beside themselves, differ by rounding alone: two doubles differ by 2⁻⁵³, the means of
-    /// 2³⁰ of them by 2⁻⁸³.
+    /// A relative difference between means below 2⁻⁹⁰ is rounding noise. Adjacent doubles differ by 2⁻⁵³, which changes
+    /// the mean of 2³⁰ values by 2⁻⁸³.
     /// </summary>
     const double Nothing = 1.0 / (1L << 60) / (1L << 30);
 
     /// <summary>
-    /// The same for squares of deviations, beside the mean's square: one value of a block that differs by its last bit
-    /// makes 2⁻¹⁰⁷.
+    /// A sum of squared deviations below 2⁻¹²⁰ times the squared mean is rounding noise. Even one value that differs in
+    /// its last bit contributes 2⁻¹⁰⁷.
     /// </summary>
     public const double NothingSquared = 1.0 / (1L << 60) / (1L << 60);
 
@@ -72,7 +74,8 @@ public readonly record struct Moments(
     public double Deviation(int ddof) => Math.ScaleB(Math.Sqrt(Squares / (Count - ddof)), -Exponent);
 
     /// <summary>
-    /// m₃ / m₂^1.5; NaN where nothing varies. Without bias it is Fisher and Pearson's G₁, NaN below three values.
+    /// Returns m₃ / m₂^1.5, or NaN for a constant series. If <paramref name="bias"/> is false, returns the adjusted
+    /// Fisher–Pearson coefficient G₁, which is NaN for fewer than three values.
     /// </summary>
     public double Skewness(bool bias)
     {
@@ -85,8 +88,8 @@ public readonly record struct Moments(
     }
 
     /// <summary>
-    /// m₄ / m₂² − 3, zero for a normal distribution; NaN where nothing varies. Without bias it is G₂, NaN below four
-    /// values.
+    /// Returns the excess kurtosis m₄ / m₂² − 3, or NaN for a constant series. If <paramref name="bias"/> is false,
+    /// returns the bias-corrected G₂, which is NaN for fewer than four values.
     /// </summary>
     public double Kurtosis(bool bias)
     {

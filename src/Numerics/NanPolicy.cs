@@ -1,16 +1,18 @@
 namespace Pipeline.Numerics;
 
-/// <summary>What a kernel does with NaN. Infinities are values: only <see cref="Raise"/> refuses them.</summary>
+/// <summary>Specifies how a kernel handles NaN. Only <see cref="Raise"/> also rejects infinities.</summary>
 public enum NanPolicy
 {
     /// <summary>A NaN among the values makes the result NaN, as in numpy.</summary>
     Propagate,
 
     /// <summary>
-    /// NaN are left out; of rows, those that hold one. What remains is computed as if it had come alone, to the bit.
+    /// NaN values, or rows that contain a NaN, are skipped. The result is exactly the same as for input without them.
     /// </summary>
     Omit,
 
-    /// <summary>A NaN or an infinity is <see cref="KernelFault.NotFinite"/>, with its index.</summary>
+    /// <summary>
+    /// A NaN or an infinity causes a <see cref="KernelFault.NotFinite"/> error that reports its index.
+    /// </summary>
     Raise,
 }

@@ -2,12 +2,12 @@ using System.Numerics.Tensors;
 
 namespace Pipeline.Numerics;
 
-/// <summary>What a series holds besides finite numbers.</summary>
+/// <summary>The counts of NaN values, positive infinities and negative infinities in a series.</summary>
 public readonly record struct NotFinite(int Nan, int Positive, int Negative)
 {
     public bool None => Nan + Positive + Negative == 0;
 
-    /// <summary>What such values add up to, by IEEE 754.</summary>
+    /// <summary>The IEEE 754 sum of the non-finite values, assuming that there is at least one.</summary>
     public double Total =>
         Nan > 0 || (Positive > 0 && Negative > 0) ? double.NaN
         : Positive > 0 ? double.PositiveInfinity
@@ -27,9 +27,10 @@ public readonly record struct NotFinite(int Nan, int Positive, int Negative)
         return new(nan, positive, negative);
     }
 
-    /// <summary>Whether there is a NaN at all.</summary>
     public static bool AnyNan(ReadOnlySpan<double> x) => TensorPrimitives.IsNaNAny(x);
 
-    /// <summary>True of no values, which the library denies.</summary>
+    /// <summary>
+    /// Returns whether all values are finite. Unlike TensorPrimitives, it returns true for empty input.
+    /// </summary>
     public static bool AllFinite(ReadOnlySpan<double> x) => x.IsEmpty || TensorPrimitives.IsFiniteAll(x);
 }

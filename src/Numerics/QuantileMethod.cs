@@ -1,7 +1,7 @@
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// The nine definitions of a sample quantile (Hyndman and Fan 1996), by R's numbers; numpy's names beside them.
+/// The nine sample quantile definitions (Hyndman and Fan 1996), numbered as in R. The summaries give NumPy's names.
 /// </summary>
 public enum QuantileMethod
 {
@@ -11,7 +11,7 @@ public enum QuantileMethod
     /// <summary>averaged_inverted_cdf</summary>
     R2,
 
-    /// <summary>closest_observation: halfway, the one of even rank</summary>
+    /// <summary>closest_observation. A tie selects the even rank.</summary>
     R3,
 
     /// <summary>interpolated_inverted_cdf</summary>
@@ -23,7 +23,7 @@ public enum QuantileMethod
     /// <summary>weibull</summary>
     R6,
 
-    /// <summary>linear: the default of numpy, R and spreadsheets</summary>
+    /// <summary>linear. This is the default in NumPy, R and spreadsheets.</summary>
     R7,
 
     /// <summary>median_unbiased</summary>
@@ -33,11 +33,11 @@ public enum QuantileMethod
     R9,
 }
 
-/// <summary>Between which order statistics a quantile lies: ranks from 0, and the weight of the upper one.</summary>
+/// <summary>A quantile's position, as two zero-based ranks and the interpolation weight of the upper rank.</summary>
 public readonly record struct QuantilePlace(int Lower, int Upper, double Weight)
 {
     /// <summary>
-    /// Positions are computed in numpy's order of operations, so that both come to the same side of a whole number.
+    /// Computes the position with NumPy's order of operations, so that rounding selects the same ranks.
     /// </summary>
     public static QuantilePlace Of(double p, int count, QuantileMethod method)
     {
@@ -59,7 +59,7 @@ public readonly record struct QuantilePlace(int Lower, int Upper, double Weight)
         {
             QuantileMethod.R1 => fraction == 0 ? 0 : 1,
             QuantileMethod.R2 => fraction == 0 ? 0.5 : 1,
-            // Ranks from 0 are odd where those from 1 are even.
+            // An even one-based rank is an odd zero-based rank.
             QuantileMethod.R3 => fraction == 0 && ((long)floor & 1) != 0 ? 0 : 1,
             _ => fraction,
         };
@@ -70,7 +70,7 @@ public readonly record struct QuantilePlace(int Lower, int Upper, double Weight)
             : new(lower, upper, weight);
     }
 
-    /// <summary>Rounds as numpy does, from the nearer end.</summary>
+    /// <summary>Interpolates between two values. It starts from the nearer value to match NumPy's rounding.</summary>
     public double Between(double lower, double upper)
     {
         if (Weight == 0 || lower == upper)

@@ -3,14 +3,14 @@ using System.Buffers;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Quantiles by any of the nine definitions, and what is made of them. The order statistics are selected, not sorted
-/// for, all of them in one reading (<see cref="Selection"/>). With a NaN that propagates all of them are NaN. Rents up
-/// to about the values' own size.
+/// Computes quantiles with any <see cref="QuantileMethod"/>. <see cref="Selection"/> finds all order statistics
+/// together, without a full sort. A propagated NaN makes every result NaN. The pooled scratch memory is at most about
+/// the size of the input.
 /// </summary>
 public static class Quantiles
 {
-    /// <param name="p">Each from 0 to 1, in any order.</param>
-    /// <param name="results">One for each <paramref name="p"/>.</param>
+    /// <param name="p">The probabilities, each from 0 to 1, in any order.</param>
+    /// <param name="results">Receives one quantile per probability.</param>
     public static KernelError Of(
         ReadOnlySpan<double> x,
         ReadOnlySpan<double> p,
@@ -42,7 +42,7 @@ public static class Quantiles
         return error.Fault == KernelFault.None ? result[0] : error;
     }
 
-    /// <summary>The distance between the quartiles.</summary>
+    /// <summary>Returns the interquartile range.</summary>
     public static Outcome<double> Iqr(ReadOnlySpan<double> x, QuantileMethod method, NanPolicy nan)
     {
         Span<double> quartiles = stackalloc double[2];

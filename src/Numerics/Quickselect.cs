@@ -1,16 +1,14 @@
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Order statistics in place (Hoare 1961), several at once; sorts what is left when it has halved too often without
-/// getting smaller.
+/// Selects several order statistics in place (Hoare 1961). Like introselect, it has a depth limit, after which it sorts
+/// the remaining values.
 /// </summary>
 public static class Quickselect
 {
     const int SortedBelow = 24;
 
-    /// <param name="offset">
-    /// The rank of the first of <paramref name="a"/> among those that <paramref name="ranks"/> count.
-    /// </param>
+    /// <param name="offset">The rank in the whole series of the smallest value in <paramref name="a"/>.</param>
     public static void Of(Span<double> a, int offset, ReadOnlySpan<int> ranks, Span<double> values) =>
         Of(a, offset, ranks, values, 2 * (32 - int.LeadingZeroCount(a.Length)));
 
@@ -38,8 +36,8 @@ public static class Quickselect
     }
 
     /// <summary>
-    /// Where the right part begins: nothing in the left one is greater than anything in it. Both stop at equal values,
-    /// so that many of those are halved too.
+    /// Partitions the span around a pivot and returns the start of the right part. Both scans stop at values equal to
+    /// the pivot, so duplicates are split evenly.
     /// </summary>
     static int Partition(Span<double> a)
     {

@@ -3,16 +3,13 @@ using System.Numerics.Tensors;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// A statistic of every window of so many neighbours: one result for each full window, the first for values 0 … window
-/// − 1. Nothing is ever subtracted from a running sum (<see cref="SlidingFold"/>), so that a result depends on the
-/// values in its window alone: a NaN, an infinity or a large value is forgotten as soon as it leaves. Linear time
-/// whatever the window, but for the median, which moves up to a window's values a step.
+/// Computes rolling statistics, with one result per full window. <see cref="SlidingFold"/> never subtracts from a
+/// running sum, so a NaN, an infinity or a large value has no effect after it leaves the window. The time is O(n) for
+/// any window size, except for the median, which takes O(n × window).
 /// </summary>
 public static class Rolling
 {
-    /// <returns>
-    /// How many results there are: values − window + 1, the values being those that the policy keeps.
-    /// </returns>
+    /// <returns>The number of results, n − window + 1, where n is the count after applying the NaN policy.</returns>
     public static Outcome<int> Mean(ReadOnlySpan<double> x, int window, NanPolicy nan, Span<double> results) =>
         Scaled<WindowSum>(x, window, 0, nan, results, 1);
 
@@ -58,9 +55,9 @@ public static class Rolling
     }
 
     /// <summary>
-    /// Where the <paramref name="power"/> of the largest value leaves the range of doubles, or that of the smallest
-    /// figures falls below it, all values are brought to about one; windows below 10⁻³⁰⁰ of the largest value then
-    /// count as zero.
+    /// Computes the statistic, first scaling the values to about 1 if the largest could overflow or underflow when
+    /// raised to <paramref name="power"/>. After scaling, terms below about 10⁻³⁰⁰ of the largest term underflow to
+    /// zero.
     /// </summary>
     static Outcome<int> Scaled<TPart>(
         ReadOnlySpan<double> x,

@@ -1,9 +1,9 @@
 namespace Pipeline.Numerics;
 
-/// <summary>Columns of one length, one behind the other in an array, of which a policy keeps some rows.</summary>
+/// <summary>Validates the columns of a table and applies a <see cref="NanPolicy"/> to its rows.</summary>
 public static class Rows
 {
-    /// <summary>No columns, or columns that differ in length.</summary>
+    /// <summary>Returns an error if there are no columns or their lengths differ.</summary>
     public static KernelError Uneven(ReadOnlySpan<ReadOnlyMemory<double>> columns)
     {
         if (columns.IsEmpty)
@@ -15,9 +15,11 @@ public static class Rows
     }
 
     /// <summary>
-    /// Moves the rows that are kept to the front of each column; a column still begins where it began.
+    /// Applies the NaN policy to a column-major matrix. The remaining rows move to the front of each column, and the
+    /// columns' start offsets don't change.
     /// </summary>
-    /// <param name="length">Of a column.</param>
+    /// <param name="length">The length of each column.</param>
+    /// <param name="count">The number of columns.</param>
     public static KernelError Keep(Span<double> columns, int length, int count, NanPolicy nan, out int rows)
     {
         rows = length;

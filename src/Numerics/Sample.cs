@@ -1,17 +1,19 @@
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Brackets for ranks from a sorted sample, which takes one value out of each of some thousand equal stretches, at a
-/// place no pattern in the values can meet.
+/// Estimates a <see cref="Bracket"/> for each rank from a sorted sample. The sample takes one value from each of up to
+/// 4,096 equal ranges. The positions are pseudorandom, so periodic patterns in the input don't bias it.
 /// </summary>
 public static class Sample
 {
     const int SizeMax = 4096;
 
-    /// <summary>Half a bracket in standard deviations of the sample's rank: one in some 15,000 misses.</summary>
+    /// <summary>
+    /// A bracket's half-width, in standard deviations of the sample rank. About 1 in 15,000 brackets misses its rank.
+    /// </summary>
     const double Deviations = 4;
 
-    /// <returns>How many brackets the ranks need, merged where they touch; 0 when there is no room for them.</returns>
+    /// <returns>The number of brackets after merging overlaps, or 0 if they don't fit in the span.</returns>
     public static int Brackets(ReadOnlySpan<double> x, ReadOnlySpan<int> ranks, Span<Bracket> brackets)
     {
         Span<double> sample = stackalloc double[SizeMax];
@@ -55,7 +57,7 @@ public static class Sample
     static double High(ReadOnlySpan<double> sample, int at) =>
         at >= sample.Length ? double.PositiveInfinity : sample[at];
 
-    /// <summary>Twice what is expected; never more than there are.</summary>
+    /// <summary>Returns twice the expected number of values in a bracket, capped at the input's length.</summary>
     static int Room(int values, int sample, int stretch) => (int)Math.Min(values, 2L * values * stretch / sample);
 
     static void Take(ReadOnlySpan<double> x, Span<double> sample)
@@ -64,7 +66,7 @@ public static class Sample
         {
             var start = (long)i * x.Length / sample.Length;
             var length = ((long)(i + 1) * x.Length / sample.Length) - start;
-            // The finalizer of SplitMix64 (Steele, Lea and Flood 2014) of the stretch's number.
+            // Hash the range's index with the SplitMix64 finalizer (Steele, Lea and Flood 2014).
             var mixed = ((ulong)i + 1) * 0x9E3779B97F4A7C15;
             mixed = (mixed ^ mixed >> 30) * 0xBF58476D1CE4E5B9;
             mixed = (mixed ^ mixed >> 27) * 0x94D049BB133111EB;

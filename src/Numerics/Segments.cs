@@ -2,13 +2,13 @@ using System.Buffers;
 
 namespace Pipeline.Numerics;
 
-/// <summary>Something done to numbered pieces, each without the others.</summary>
+/// <summary>Work that is divided into numbered segments, which can run independently.</summary>
 public interface ISegmentWork
 {
     void Do(int segment);
 }
 
-/// <summary>Reduces a stretch of values to a part, and two neighbouring parts to one.</summary>
+/// <summary>A reduction that computes a partial result for each segment and merges adjacent results.</summary>
 public unsafe interface IFold<TPart>
     where TPart : unmanaged
 {
@@ -18,17 +18,19 @@ public unsafe interface IFold<TPart>
 }
 
 /// <summary>
-/// Long inputs are cut at fixed places and the pieces done on every core, which ever is free; their parts are merged
-/// from left to right. So the result does not depend on how many cores there were. Below <see cref="ParallelFrom"/>
-/// values, where waking a thread takes as long as the work, one core does it alone. Allocates nothing below that;
-/// above, one small object a call.
+/// Splits long inputs into fixed-size segments and processes them in parallel. Partial results are merged from left to
+/// right, so the result doesn't depend on the number of cores. A parallel call allocates one small object.
 /// </summary>
 public static unsafe class Segments
 {
     public const int Length = 1 << 15;
 
+    /// <summary>
+    /// The minimum size for parallel work. Below it, waking a thread takes as long as the work itself.
+    /// </summary>
     public const int ParallelFrom = 1 << 17;
 
+    /// <summary>Returns the number of segments for <paramref name="count"/> values.</summary>
     public static int Of(int count) => (count + Length - 1) / Length;
 
     public static TPart Fold<TFold, TPart>(ReadOnlySpan<double> x, TFold fold)
@@ -51,7 +53,7 @@ public static unsafe class Segments
         }
     }
 
-    /// <param name="size">How many values' worth of work it is in all.</param>
+    /// <param name="size">The total amount of work, expressed as a number of input values.</param>
     public static void Run<TWork>(TWork work, int segments, long size)
         where TWork : struct, ISegmentWork
     {

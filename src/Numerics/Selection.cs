@@ -3,22 +3,24 @@ using System.Buffers;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Order statistics after Floyd and Rivest (1975): a sorted sample brackets each wanted rank so tightly that one
-/// reading of the values, which keeps what lies inside a bracket and counts what lies below, leaves some hundredths of
-/// them to look at more closely. Linear time for all ranks together; where a sample misleads or values tie without end,
-/// quickselect with a sort behind it, so never worse than n log n.
+/// Selects order statistics with the Floyd–Rivest algorithm (1975). A sorted sample gives a narrow value range
+/// (bracket) for each rank. One pass collects the values inside the brackets and counts those outside, which leaves a
+/// few percent of the input to search. This takes linear time. If a bracket misses its rank or there are many ties, the
+/// fallback is <see cref="Quickselect"/>, so the worst case is O(n log n).
 /// </summary>
 public static class Selection
 {
-    /// <summary>Below this many values the sample would be a large part of them: quickselect on a copy.</summary>
+    /// <summary>Shorter inputs use quickselect, because the sample would be a large part of the input.</summary>
     const int BracketedFrom = 8192;
 
-    /// <summary>Each bracket costs a look at every value; beyond so many, ranks are selected by halving.</summary>
+    /// <summary>
+    /// Each bracket is compared with every value, so quickselect is used if more brackets are needed.
+    /// </summary>
     const int BracketsMax = 16;
 
-    /// <param name="x">At least one value, no NaN.</param>
-    /// <param name="ranks">Ascending, from 0, each once.</param>
-    /// <param name="values">The value of each rank; −0 comes as 0.</param>
+    /// <param name="x">The input, which must not be empty or contain NaN.</param>
+    /// <param name="ranks">Distinct zero-based ranks in ascending order.</param>
+    /// <param name="values">Receives the value at each rank. −0 is returned as +0.</param>
     public static void Of(ReadOnlySpan<double> x, ReadOnlySpan<int> ranks, Span<double> values)
     {
         if (x.Length < BracketedFrom || !Bracketed(x, ranks, values))
@@ -55,7 +57,7 @@ public static class Selection
         return found;
     }
 
-    /// <summary>The ranks of one bracket, or false where one of them is not in it after all.</summary>
+    /// <summary>Selects the ranks of one bracket. Returns false if any of them is outside the bracket.</summary>
     static bool Within(
         ReadOnlySpan<double> x,
         in Bracket bracket,
@@ -86,7 +88,7 @@ public static class Selection
             rest[i - first] = ranks[i] - notAboveLow;
         var kept = inside[..bracket.Inside];
         var restRanks = rest.AsSpan(0, end - first);
-        // Where values tie, a bracket can hold nearly all of them, and another one again.
+        // With many ties, a bracket can contain nearly all values, and recursing wouldn't shrink it.
         if (
             kept.Length < BracketedFrom
             || kept.Length > x.Length / 4
@@ -98,21 +100,23 @@ public static class Selection
     }
 }
 
-/// <summary>Two values between which certain ranks are expected, and what was found of them.</summary>
+/// <summary>A value range that is expected to contain certain ranks, with the counts from scanning the input.</summary>
 public struct Bracket
 {
     public double Low,
         High;
 
-    /// <summary>Which of the wanted ranks.</summary>
+    /// <summary>The bracket's index range in the list of requested ranks. The end is exclusive.</summary>
     public int FirstRank,
         EndRank;
 
-    /// <summary>Where in the common scratch what lies inside is kept, and for how many there is room.</summary>
+    /// <summary>The offset and capacity of the bracket's part of the shared scratch buffer.</summary>
     public int Start,
         Room;
 
-    /// <summary>How many lie strictly inside: more than there is room for, and those beyond are lost.</summary>
+    /// <summary>
+    /// The number of values strictly inside the bracket. If it exceeds the capacity, some weren't stored.
+    /// </summary>
     public int Inside;
 
     public long AboveLow,

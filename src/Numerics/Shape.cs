@@ -1,9 +1,9 @@
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Skewness and excess kurtosis as scipy defines them (<c>scipy.stats.skew</c>, <c>kurtosis</c>): with their bias, or
-/// corrected for it, which needs three and four values. Neither depends on location or scale. Where nothing varies, and
-/// with an infinity among the values, they are NaN.
+/// Computes skewness and excess kurtosis like <c>scipy.stats.skew</c> and <c>scipy.stats.kurtosis</c>. Bias correction
+/// needs at least three values for skewness and four for kurtosis. The result is NaN if the series is constant or
+/// contains an infinity.
 /// </summary>
 public static class Shape
 {

@@ -3,12 +3,12 @@ using System.Runtime.CompilerServices;
 
 namespace Pipeline.Numerics;
 
-/// <summary>Reads values once for all brackets: counts what lies outside each, keeps what lies inside.</summary>
+/// <summary>
+/// Scans the input once to collect the values inside each <see cref="Bracket"/> and count them against its bounds.
+/// </summary>
 public static unsafe class Sieve
 {
-    /// <summary>
-    /// So many values are looked at for one bracket after the other while they lie in the first cache.
-    /// </summary>
+    /// <summary>Small enough that a block stays in the L1 cache while it is scanned for each bracket.</summary>
     const int BlockLength = 2048;
 
     public static void Run(ReadOnlySpan<double> x, Span<Bracket> brackets, Span<double> kept)
@@ -47,7 +47,7 @@ public static unsafe class Sieve
         }
     }
 
-    /// <summary>How many values are below a limit, or above it.</summary>
+    /// <summary>Counts the values below the limit, or above it if <paramref name="above"/> is true.</summary>
     public static int Below(ReadOnlySpan<double> x, double limit, bool above = false) =>
         Simd.Width switch
         {

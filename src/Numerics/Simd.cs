@@ -3,10 +3,9 @@ using System.Runtime.Intrinsics;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// How wide the kernels compute: 512 or 256 bits, or 0 for plain doubles. Chosen once.
-/// <c>PIPELINE_SIMD=scalar|256|512</c> overrides what the processor offers; a width that it does not have is emulated.
-/// Every width gives the same bits: all of them add up the same eight (or sixteen) lanes in the same order (<see
-/// cref="ILanes{T}"/>), so the choice is one of speed alone.
+/// Selects the kernels' SIMD width once per process: 512 or 256 bits, or 0 for scalar code.
+/// <c>PIPELINE_SIMD=scalar|256|512</c> overrides the detection, and a width that the CPU lacks is emulated. The width
+/// affects only speed, because every <see cref="ILanes{T}"/> implementation sums the same lanes in the same order.
 /// </summary>
 public static class Simd
 {

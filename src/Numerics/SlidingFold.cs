@@ -3,15 +3,15 @@ using System.Buffers;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Windows without taking anything back (van Herk 1992; Gil and Werman 1993, for any operation that merges): the values
-/// are cut into stretches of a window's length, so that each window is the end of one stretch and the beginning of the
-/// next. Ends are merged beforehand from right to left, beginnings on the way. Three merges a value; rents a window's
-/// parts.
+/// Computes sliding-window aggregates without subtraction (van Herk 1992; Gil and Werman 1993). The input is split into
+/// window-sized blocks, so each window is a suffix of one block plus a prefix of the next. Suffixes are precomputed,
+/// and prefixes are accumulated as the window moves. This takes three merges per value and a window-sized pooled
+/// buffer.
 /// </summary>
 public static class SlidingFold
 {
-    /// <param name="results">At least values − window + 1; apart from the values' memory.</param>
-    /// <returns>How many results there are.</returns>
+    /// <param name="results">Receives x.Length − window + 1 results. It must not overlap the input.</param>
+    /// <returns>The number of results.</returns>
     public static int Run<TPart>(ReadOnlySpan<double> x, int window, int ddof, Span<double> results)
         where TPart : unmanaged, IWindow<TPart>
     {

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// The window's values kept in order: one is taken out, one put in, each by halving and moving what lies between. Rents
-/// a window.
+/// Computes a rolling median by keeping the window sorted in a pooled buffer. Each step removes one value and inserts
+/// another, using a binary search and shifting the later values.
 /// </summary>
 public static class SlidingMedian
 {
@@ -42,7 +42,7 @@ public static class SlidingMedian
         sorted[at] = value;
     }
 
-    /// <summary>The first place whose value is not less.</summary>
+    /// <summary>Returns the index of the first element that is not less than <paramref name="value"/>.</summary>
     static int First(ReadOnlySpan<double> sorted, double value)
     {
         int low = 0,

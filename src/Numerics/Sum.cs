@@ -3,10 +3,9 @@ using System.Runtime.CompilerServices;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Sum and mean, each addition with its error carried along (Ogita, Rump and Oishi 2005): as if added up in twice the
-/// precision and rounded once, so within one ulp while Σ|x| / |Σx| is below 10¹⁴ or so, in whatever order the values
-/// come. An intermediate sum beyond the largest double does no harm; a result beyond it is <see
-/// cref="KernelFault.Overflow"/>.
+/// Computes a compensated sum (Ogita, Rump and Oishi 2005), which is as accurate as summing in twice the precision and
+/// rounding once. For any order of the values, the error is within 1 ulp if Σ|x| / |Σx| is below about 10¹⁴.
+/// Intermediate overflow is handled. A result that doesn't fit in a double causes <see cref="KernelFault.Overflow"/>.
 /// </summary>
 public static class Sum
 {
@@ -21,7 +20,7 @@ public static class Sum
     }
 
     /// <summary>
-    /// Without a look at what came out: not finite where a value is not, or where the sum overflows on its way.
+    /// Returns the double-double sum. It isn't finite if any value isn't finite or an intermediate sum overflows.
     /// </summary>
     internal static Twofold Twofold(ReadOnlySpan<double> x) =>
         Simd.Width switch
@@ -41,8 +40,8 @@ public static class Sum
             return Of(kept.Values, nan, divisor == 1 ? 1 : kept.Values.Length);
         if (NotFinite.Count(x) is { None: false } strange)
             return strange.Total;
-        // Every value is finite: 2⁻⁶⁴ of each leaves room for any number of them, and what it rounds away is below the
-        // result's last bit.
+        // All values are finite, so the sum overflowed. Scaling by 2⁻⁶⁴ prevents that for any input length, and the
+        // bits that it drops are below the result's precision.
         var scaled = kept.Scaled(-64);
         var value = Math.ScaleB((Twofold(scaled) / divisor).Value, 64);
         return double.IsFinite(value) ? value : new Outcome<double>(value, KernelError.Overflow);
@@ -76,7 +75,7 @@ public readonly unsafe struct SumFold<T> : IFold<Twofold>
         return Lanes.Total(sum0, error0) + Lanes.Total(sum1, error1);
     }
 
-    /// <summary>Nothing is called here, so that the sums stay in registers.</summary>
+    /// <summary>Sums pairs of full vectors. All calls are inlined, so the sums stay in registers.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization | MethodImplOptions.NoInlining)]
     static void Whole(double* values, int count, ref T even, ref T evenError, ref T odd, ref T oddError)
     {

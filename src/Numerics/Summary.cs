@@ -1,8 +1,8 @@
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// What <see cref="Summary"/> says of a series. The deviation is NaN below ddof + 1 values, the last two where nothing
-/// varies.
+/// Summary statistics of a series. The standard deviation is NaN for fewer than ddof + 1 values. Skewness and kurtosis
+/// are NaN for a constant series.
 /// </summary>
 public readonly record struct SummaryFigures(
     long Count,
@@ -15,8 +15,8 @@ public readonly record struct SummaryFigures(
 );
 
 /// <summary>
-/// Seven figures in one reading of the memory. An extreme that is zero is either zero: <see cref="Extremes"/> tells
-/// them apart, for which this would read everything again.
+/// Computes summary statistics in one pass. If the minimum or maximum is zero, its sign is unspecified, because finding
+/// it would take a second pass. Use <see cref="Extremes"/> if the sign matters.
 /// </summary>
 public static class Summary
 {

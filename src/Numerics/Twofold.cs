@@ -3,14 +3,14 @@ using System.Runtime.CompilerServices;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// A number as the sum of two doubles, about 106 bits (Dekker 1971; error-free sum by Knuth, TAOCP 2, 4.2.2). Where
-/// <see cref="High"/> is not finite, it alone counts.
+/// A double-double number, which is the unevaluated sum of two doubles and has about 106 bits of precision (Dekker
+/// 1971). If <see cref="High"/> isn't finite, <see cref="Low"/> is ignored.
 /// </summary>
 public readonly record struct Twofold(double High, double Low)
 {
     public double Value => double.IsFinite(High) ? High + Low : High;
 
-    /// <summary>a + b without any error.</summary>
+    /// <summary>Returns the exact sum a + b (TwoSum; Knuth, TAOCP 2, 4.2.2).</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static Twofold Sum(double a, double b)
     {
@@ -19,7 +19,7 @@ public readonly record struct Twofold(double High, double Low)
         return new(sum, (a - (sum - fromB)) + (b - fromB));
     }
 
-    /// <summary>a · b without any error, unless it leaves the range of doubles.</summary>
+    /// <summary>Returns the exact product a · b, unless it overflows or underflows.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static Twofold Product(double a, double b)
     {

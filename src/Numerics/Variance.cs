@@ -1,9 +1,9 @@
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Σ(x − mean)² / (n − ddof), and its root. <c>ddof</c> is 0 for a population and 1 for a sample. Both need more than
-/// ddof values, and both can overflow, the root only where the range of the values does. With an infinity among the
-/// values they are NaN.
+/// Computes the variance, Σ(x − mean)² / (n − ddof), and the standard deviation. <c>ddof</c> is 0 for a population and
+/// 1 for a sample, and n must exceed it. Both can overflow, but the standard deviation does so only if max − min does.
+/// Both are NaN if the input contains an infinity.
 /// </summary>
 public static class Variance
 {

@@ -3,18 +3,17 @@ using System.IO.MemoryMappedFiles;
 using System.Text;
 using Python.Runtime;
 
-// A process that holds a Python interpreter and answers one host's calls, see docs/python-workers.md.
-// EmbeddedProcess starts it; what it does with a call is python/pipeline_runtime/embedded.py.
+// This process embeds a Python interpreter and serves the calls of one host (see docs/python-workers.md).
+// EmbeddedProcess starts it, and python/pipeline_runtime/embedded.py handles the calls.
 var given = args.Chunk(2).ToDictionary(pair => pair[0], pair => pair[1]);
 var input = Console.OpenStandardInput();
 var token = new byte[64];
 input.ReadExactly(token);
 
-// The host holds the other end of the standard input. When the host ends, this process ends, even while Python is in an
-// endless loop.
+// Standard input closes when the host exits. This thread then kills the process, even if Python is in an infinite loop.
 new Thread(EndWithHost) { IsBackground = true }.Start();
 
-// A stream of our own: the host lets everybody read, write and delete the file, which it deletes at the end.
+// Open the stream explicitly to match the host's sharing mode. The host also writes the file, and finally deletes it.
 using var file = new FileStream(
     given["--memory"],
     FileMode.Open,
@@ -31,7 +30,7 @@ using var mapped = MemoryMappedFile.CreateFromFile(
 );
 using var view = mapped.CreateViewAccessor();
 
-// The library, and the interpreter whose packages and virtual environment are used.
+// The interpreter's path determines which virtual environment and packages Python uses.
 Runtime.PythonDLL = given["--library"];
 PythonEngine.ProgramName = given["--interpreter"];
 PythonEngine.Initialize(setSysArgv: false, initSigs: false);
@@ -39,7 +38,7 @@ using (Py.GIL())
 {
     using var path = Py.Import("sys").GetAttr("path");
     path.InvokeMethod("insert", 0.ToPython(), given["--runtime"].ToPython()).Dispose();
-    // It does not return: the process ends in it.
+    // This call never returns. The process exits inside it.
     Py.Import("pipeline_runtime.embedded")
         .InvokeMethod(
             "serve",

@@ -4,15 +4,15 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Contracts.Analysis;
 
 /// <summary>
-/// Finds the requests of a batch, <c>{"requests": [ … ]}</c>, without reading them: each is read on its own and has its
-/// own fault.
+/// Splits a batch, <c>{"requests": [ … ]}</c>, into requests without validating them, so that each request can be
+/// accepted or rejected separately.
 /// </summary>
 public static class AnalysisBatchReader
 {
     public const int RequestsMax = 1000;
 
-    /// <param name="requests">Where each request's bytes are.</param>
-    /// <returns>Null, or why the batch as a whole cannot be used.</returns>
+    /// <param name="requests">The byte range of each request.</param>
+    /// <returns>Null on success, or the error that invalidates the whole batch.</returns>
     public static AnalysisFault? Read(ReadOnlySpan<byte> json, out List<Range> requests)
     {
         requests = [];

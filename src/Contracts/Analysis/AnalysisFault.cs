@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts.Analysis;
 
 /// <summary>
-/// Why an analysis has no result. A closed list: the codes are in answers, dead letters and label values.
+/// The reason that an analysis failed. The codes appear in responses, dead letters and metric labels.
 /// </summary>
 public enum AnalysisFaultCode : byte
 {
@@ -23,12 +23,12 @@ public enum AnalysisFaultCode : byte
     Overloaded,
 }
 
-/// <summary>One fault of a request or an execution.</summary>
-/// <param name="Path">JSON Pointer (RFC 6901) to what it is about; empty for the whole.</param>
-/// <param name="Message">A sentence for people.</param>
+/// <summary>An error in an analysis request or during its execution.</summary>
+/// <param name="Path">A JSON Pointer (RFC 6901) to the invalid value, or empty for the whole request.</param>
+/// <param name="Message">A human-readable description.</param>
 public sealed record AnalysisFault(AnalysisFaultCode Reason, string Message, string Path = "")
 {
-    /// <summary>Whether the same request may succeed later. Everything else is the request's own fault.</summary>
+    /// <summary>Whether the same request may succeed if it is retried.</summary>
     public bool IsTransient =>
         Reason
             is AnalysisFaultCode.WorkerCrashed
@@ -58,7 +58,7 @@ public sealed record AnalysisFault(AnalysisFaultCode Reason, string Message, str
         };
 }
 
-/// <summary>A fault on its way up; caught where a request ends.</summary>
+/// <summary>Carries an <see cref="AnalysisFault"/> to the code that handles the request.</summary>
 public sealed class AnalysisException(AnalysisFault fault) : Exception(fault.Message)
 {
     public AnalysisFault Fault { get; } = fault;

@@ -6,8 +6,8 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Contracts.Analysis;
 
 /// <summary>
-/// Reads <c>input</c>: exactly one of <c>values</c>, <c>columns</c>, <c>texts</c>, <c>f64le</c>, <c>events</c>,
-/// <c>labels</c>. A null among numbers is NaN: a value that is missing.
+/// Reads <c>input</c>, which has exactly one of <c>values</c>, <c>columns</c>, <c>texts</c>, <c>f64le</c>,
+/// <c>events</c> and <c>labels</c>. A null in a list of numbers is a missing value and is read as NaN.
 /// </summary>
 static class AnalysisInputReader
 {
@@ -124,7 +124,7 @@ static class AnalysisInputReader
         return texts;
     }
 
-    /// <summary>Base64 (RFC 4648) of little-endian IEEE 754 binary64.</summary>
+    /// <summary>Decodes a Base64 (RFC 4648) string of little-endian IEEE 754 doubles.</summary>
     static double[] Float64(ref Utf8JsonReader reader, string path)
     {
         if (reader.TokenType != JsonTokenType.String || !reader.TryGetBytesFromBase64(out var bytes))

@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace Pipeline.Contracts.Analysis;
 
 /// <summary>
-/// Which of the three queues a long job waits in; the share of the workers is 8 : 3 : 1. The numbers are stored and
-/// never change.
+/// The priority queue of a long job. High, normal and low priority share the workers in the ratio 8:3:1. The numeric
+/// values are stored and must not change.
 /// </summary>
 public enum AnalysisPriority : byte
 {
@@ -36,14 +36,12 @@ public static class AnalysisPriorities
 }
 
 /// <summary>
-/// One computation over numbers, texts or stored events. Read by <see cref="AnalysisRequestReader"/>.
+/// A request to run an algorithm on numbers, texts or stored events. <see cref="AnalysisRequestReader"/> parses it.
 /// </summary>
-/// <param name="RequestId">1 to 128 characters; null where the sender gave none.</param>
-/// <param name="Algorithm">As <c>GET algorithms</c> names it; whether it exists is the engine's to say.</param>
-/// <param name="Parameters">
-/// An object; checked against the algorithm's schema by the engine. Null where there are none.
-/// </param>
-/// <param name="Input">Null where the parameters hold everything, as those of <c>matrix_multiply</c> do.</param>
+/// <param name="RequestId">An id of 1 to 128 characters, or null if the sender specified none.</param>
+/// <param name="Algorithm">A name from <c>GET algorithms</c>. The engine checks that it exists.</param>
+/// <param name="Parameters">A JSON object, or null. The engine validates it against the algorithm's schema.</param>
+/// <param name="Input">Null if the parameters contain all the data, as for <c>matrix_multiply</c>.</param>
 public sealed record AnalysisRequest(
     string? RequestId,
     string Algorithm,
@@ -53,16 +51,16 @@ public sealed record AnalysisRequest(
     AnalysisOptions Options
 )
 {
-    /// <summary>Whose stored events it may read: never from the request's own bytes, but from who sent it.</summary>
+    /// <summary>
+    /// The tenant whose events the request may read. It comes from the sender's identity, never from the request body.
+    /// </summary>
     public string Tenant { get; init; } = Topics.DefaultTenant;
 }
 
-/// <param name="PreferNative">
-/// Where an algorithm exists natively and in Python, the native one runs. Default true.
-/// </param>
-/// <param name="AllowPython">Whether a Python worker may run it. Default true.</param>
-/// <param name="TimeoutMs">From the start of the attempt; 1 ms to 24 h. Default 30 s.</param>
-/// <param name="IncludeMetadata">Whether the result says how it was made. Default false.</param>
+/// <param name="PreferNative">Whether to prefer the native implementation if there is also one in Python.</param>
+/// <param name="AllowPython">Whether a Python worker may run the request.</param>
+/// <param name="TimeoutMs">The timeout of each attempt, from 1 ms to 24 h. The default is 30 s.</param>
+/// <param name="IncludeMetadata">Whether the result includes details of how it was computed.</param>
 public sealed record AnalysisOptions(
     bool PreferNative = true,
     bool AllowPython = true,
@@ -73,14 +71,14 @@ public sealed record AnalysisOptions(
     public static AnalysisOptions Default { get; } = new();
 }
 
-/// <summary>What an algorithm works on: exactly one kind.</summary>
+/// <summary>The input data of an algorithm. A request has at most one kind of input.</summary>
 public abstract record AnalysisInput;
 
-/// <summary>One series, shape (n).</summary>
+/// <summary>A one-dimensional series of numbers.</summary>
 public sealed record ValuesInput(ReadOnlyMemory<double> Values) : AnalysisInput;
 
 /// <summary>
-/// Named columns in the sender's order, each of its own length: whether they must be equal is the algorithm's to say.
+/// Named columns in the order they were sent. Each algorithm decides whether their lengths may differ.
 /// </summary>
 public sealed record ColumnsInput(IReadOnlyList<string> Names, IReadOnlyList<ReadOnlyMemory<double>> Columns)
     : AnalysisInput;
@@ -88,10 +86,9 @@ public sealed record ColumnsInput(IReadOnlyList<string> Names, IReadOnlyList<Rea
 public sealed record TextsInput(IReadOnlyList<string> Texts) : AnalysisInput;
 
 /// <summary>
-/// A metric of stored events as a series or as columns, so that forecasts, clusters and anomalies of real work need no
-/// export.
+/// Selects a metric of stored events as a series or as columns, so that it can be analyzed without an export.
 /// </summary>
-/// <param name="From">Null: open.</param>
+/// <param name="From">The start of the time window, or null if it isn't specified.</param>
 public sealed record EventsInput(
     string Metric,
     string? ProjectId,
@@ -101,19 +98,21 @@ public sealed record EventsInput(
     string? Bucket
 ) : AnalysisInput
 {
-    /// <summary>The IANA time zone in which buckets begin; null: UTC.</summary>
+    /// <summary>The IANA time zone that buckets are aligned to, or null for UTC.</summary>
     public string? Zone { get; init; }
 
-    /// <summary>Instead of <see cref="From"/>: the first day of the window in <see cref="Zone"/>.</summary>
+    /// <summary>The first day of the window in <see cref="Zone"/>. An alternative to <see cref="From"/>.</summary>
     public DateOnly? FromDate { get; init; }
 
-    /// <summary>Instead of <see cref="To"/>: the last day of the window, which is included.</summary>
+    /// <summary>The last day of the window, inclusive. An alternative to <see cref="To"/>.</summary>
     public DateOnly? ToDate { get; init; }
 
-    /// <summary>Instead of <see cref="To"/>: the window ends now, so a series includes the unfinished bucket.</summary>
+    /// <summary>
+    /// Whether the window ends now and includes the unfinished bucket. An alternative to <see cref="To"/>.
+    /// </summary>
     public bool EndsNow { get; init; }
 
-    /// <summary>Instead of a start and an end: the length of the window in days.</summary>
+    /// <summary>The length of the window in days. An alternative to a start and an end.</summary>
     public int? Days { get; init; }
 
     /// <summary>Whether buckets and users without a value are left out of the input.</summary>
@@ -125,14 +124,14 @@ public static class AnalysisLimits
     public const int TimeoutMsDefault = 30_000,
         TimeoutMsMax = 24 * 3600 * 1000;
 
-    /// <summary>Numbers of one request over JSON; whatever is larger comes as raw float64.</summary>
+    /// <summary>The maximum number of values in a JSON request. Larger inputs must be sent as raw float64.</summary>
     public const int ValuesMax = 8 * 1024 * 1024;
 
     public const int ColumnsMax = 4096;
 
     public const int TextsMax = 100_000;
 
-    /// <summary>Nesting levels of a request.</summary>
+    /// <summary>The maximum JSON nesting depth of a request.</summary>
     public const int DepthMax = 64;
 
     public const int RequestIdCharactersMax = 128,

@@ -5,20 +5,20 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Contracts.Analysis;
 
 /// <summary>
-/// Reads and checks one request. The same code decides at Ingest, in the engine and in the processors, so that what was
-/// accepted is never malformed later. What depends on the algorithm (its name, its parameters' schema, how many values
-/// it needs) is the engine's to check.
+/// Parses and validates an analysis request. Ingest, the engine and the processors share this code, so an accepted
+/// request is never rejected as malformed later. The engine checks the algorithm's name, its parameters and the number
+/// of values that it needs.
 /// </summary>
 public static class AnalysisRequestReader
 {
     static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = AnalysisLimits.DepthMax };
 
-    /// <summary>Reads a whole body or record value as one request. Never throws for what the bytes hold.</summary>
-    /// <returns>Null, or the first fault with its path.</returns>
+    /// <summary>Parses an HTTP body or a Kafka record value as one request. Invalid input doesn't throw.</summary>
+    /// <returns>Null on success, or the first error.</returns>
     public static AnalysisFault? Read(ReadOnlySpan<byte> json, out AnalysisRequest? request) =>
         Read(json, Request, out request);
 
-    /// <summary>Reads the value of <c>input.labels</c> alone.</summary>
+    /// <summary>Parses JSON that contains only the value of <c>input.labels</c>.</summary>
     public static AnalysisFault? ReadLabels(ReadOnlySpan<byte> json, out AnalysisInput? input) =>
         Read(json, LabelsInputReader.Read, out input);
 

@@ -3,11 +3,11 @@ using Pipeline.Contracts.Events;
 
 namespace Pipeline.Contracts.Analysis;
 
-/// <summary>A record of <c>analysis.results</c>.</summary>
-/// <param name="State">Completed or abandoned; who cancels a task needs no result for it.</param>
-/// <param name="Result">A JSON object, as text; null with a fault.</param>
-/// <param name="ErrorCode">Of <see cref="AnalysisFaultCode"/>, or a later version's.</param>
-/// <param name="Metadata">A JSON object, as text: how it was made.</param>
+/// <summary>A record in the <c>analysis.results</c> topic.</summary>
+/// <param name="State">Completed or abandoned. A cancelled job needs no result record.</param>
+/// <param name="Result">A serialized JSON object, or null if the job failed.</param>
+/// <param name="ErrorCode">The code of an <see cref="AnalysisFaultCode"/>, or a code from a newer version.</param>
+/// <param name="Metadata">A serialized JSON object that describes how the result was computed.</param>
 public sealed record AnalysisResult(
     string RequestId,
     TaskState State,
@@ -20,8 +20,8 @@ public sealed record AnalysisResult(
 
 public static class AnalysisResultReader
 {
-    /// <summary>Reads a whole record value. Never throws for what the bytes hold.</summary>
-    /// <returns>Null, or why it is no result.</returns>
+    /// <summary>Parses a Kafka record value. Invalid input doesn't throw.</summary>
+    /// <returns>Null on success, or an error message.</returns>
     public static string? Read(ReadOnlyMemory<byte> json, out AnalysisResult? result)
     {
         result = null;
@@ -72,8 +72,8 @@ public static class AnalysisResultReader
     }
 
     /// <summary>
-    /// Statistics and erasures read it as it stands: one that they could not read is left out, and not what the request
-    /// came to.
+    /// Returns the metadata, or null if the queries for statistics and erasures couldn't read it. Invalid metadata is
+    /// dropped so that the result can still be stored.
     /// </summary>
     static string? Metadata(JsonElement root) =>
         Object(root, "metadata") is { } text
@@ -86,7 +86,9 @@ public static class AnalysisResultReader
             ? text
             : null;
 
-    /// <summary>PostgreSQL's jsonb refuses a number of more than 131,072 digits, which 1e999999 has.</summary>
+    /// <summary>
+    /// Checks every number, because PostgreSQL's jsonb rejects numbers with more than 131,072 digits, such as 1e999999.
+    /// </summary>
     static bool HasFiniteNumbers(JsonElement json) =>
         json.ValueKind switch
         {

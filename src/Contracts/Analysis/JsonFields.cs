@@ -5,8 +5,7 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Contracts.Analysis;
 
 /// <summary>
-/// Reads the fields of one JSON object by name, each once, and names the place of whatever is wrong by its JSON
-/// Pointer.
+/// Reads the fields of one JSON object and rejects duplicates. Errors include the field's JSON Pointer.
 /// </summary>
 sealed class JsonFields(string path)
 {
@@ -35,7 +34,7 @@ sealed class JsonFields(string path)
             );
     }
 
-    /// <returns>False where the value is null, which is as if it were absent.</returns>
+    /// <returns>False if the value is null, which is treated as absent.</returns>
     public bool BeginOrNull(ref Utf8JsonReader reader)
     {
         if (reader.TokenType == JsonTokenType.Null)
@@ -44,7 +43,7 @@ sealed class JsonFields(string path)
         return true;
     }
 
-    /// <summary>Moves to the next field's value; false at the object's end.</summary>
+    /// <summary>Moves to the next field's value. Returns false at the end of the object.</summary>
     public bool Next(ref Utf8JsonReader reader, out string name)
     {
         name = "";
@@ -58,7 +57,7 @@ sealed class JsonFields(string path)
         return true;
     }
 
-    /// <summary>1 to so many code points without control characters; null for null.</summary>
+    /// <summary>Reads null or a non-empty string without control characters. The limit is in code points.</summary>
     public string? Text(ref Utf8JsonReader reader, int charactersMax)
     {
         if (reader.TokenType == JsonTokenType.Null)
@@ -84,7 +83,7 @@ sealed class JsonFields(string path)
             ? number
             : throw Wrong("a number");
 
-    /// <summary>An object as it stands; null for null.</summary>
+    /// <summary>Reads null or an object, without validating its fields.</summary>
     public JsonElement? Object(ref Utf8JsonReader reader)
     {
         if (reader.TokenType == JsonTokenType.Null)
@@ -94,7 +93,7 @@ sealed class JsonFields(string path)
             : throw Wrong("an object");
     }
 
-    /// <summary>An offset can carry the first and the last times of the calendar out of it.</summary>
+    /// <summary>The range of <see cref="DateTimeOffset"/>. A UTC offset can push a valid time outside it.</summary>
     static readonly long YearOneUs =
             (DateTimeOffset.MinValue - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
         YearTenThousandUs = (DateTimeOffset.MaxValue - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;

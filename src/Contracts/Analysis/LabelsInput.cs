@@ -7,7 +7,7 @@ public readonly record struct LabelRow(int Task, int Worker, int Answer);
 
 /// <summary>The labels that a request lists.</summary>
 /// <param name="Kind"><see cref="AnswerKind.Other"/> if all labels are empty lists, which fit every kind.</param>
-/// <param name="Rows">In the sender's order, without those that have no label.</param>
+/// <param name="Rows">The rows in the order they were sent. Rows without a label are omitted.</param>
 /// <param name="Digest">The SHA-256 hash of the list's JSON.</param>
 public sealed record LabelsInput(
     AnswerKind Kind,
@@ -22,6 +22,6 @@ public sealed record LabelsInput(
     public const string Path = "/input/labels";
 }
 
-/// <summary>The stored labels of a project, and of those that are linked to it.</summary>
-/// <param name="Question">Null for the only question that fits the algorithm.</param>
+/// <summary>The stored labels of a project and its linked projects.</summary>
+/// <param name="Question">The question to analyze, or null to use the only one that fits the algorithm.</param>
 public sealed record ProjectLabelsInput(string ProjectId, string? Question) : AnalysisInput;

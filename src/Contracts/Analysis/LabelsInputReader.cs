@@ -16,7 +16,7 @@ sealed class LabelsInputReader
     const int RowsMax = 2_000_000,
         DistinctLabelsMax = 100_000;
 
-    /// <summary>All spans and boxes, or the choices of all distinct labels.</summary>
+    /// <summary>The limit on the total number of spans and boxes, or of choices in distinct labels.</summary>
     const int ItemsMax = 2_000_000;
 
     const int LabelBytesMax = 1024 * 1024,
@@ -30,7 +30,9 @@ sealed class LabelsInputReader
         _classes = new(),
         _choiceJson = new();
 
-    /// <summary>The answer of each text in <see cref="_choiceJson"/>. Choices repeat, so each is parsed once.</summary>
+    /// <summary>
+    /// The answer index for each entry of <see cref="_choiceJson"/>, so that repeated labels are parsed only once.
+    /// </summary>
     readonly List<int> _choiceAnswers = [];
     readonly List<LabelAnswer> _answers = [];
     readonly List<LabelRow> _rows = [];
@@ -46,7 +48,7 @@ sealed class LabelsInputReader
         Label,
     }
 
-    /// <param name="json">All that <paramref name="reader"/> reads.</param>
+    /// <param name="json">The buffer that <paramref name="reader"/> reads from.</param>
     public static AnalysisInput Read(ref Utf8JsonReader reader, ReadOnlySpan<byte> json) =>
         reader.TokenType switch
         {
@@ -163,7 +165,7 @@ sealed class LabelsInputReader
         return _answers.Count - 1;
     }
 
-    /// <returns>The text's number in <paramref name="table"/>.</returns>
+    /// <returns>The text's index in <paramref name="table"/>.</returns>
     int ReadText(ref Utf8JsonReader reader, TextTable table, Column column)
     {
         var text = reader.TokenType switch
@@ -189,7 +191,7 @@ sealed class LabelsInputReader
         return length > 0 || column == Column.Label;
     }
 
-    /// <returns>Valid until the next call.</returns>
+    /// <returns>A span that is valid until the next call.</returns>
     ReadOnlySpan<char> Decode(ReadOnlySpan<byte> utf8)
     {
         var characters = _buffer.GetSpan(utf8.Length);

@@ -1,28 +1,28 @@
 namespace Pipeline.Contracts.Analysis;
 
-/// <summary>Where an analysis is in its life. The numbers are stored in PostgreSQL and never change.</summary>
+/// <summary>The state of an analysis job. The numeric values are stored in PostgreSQL and must not change.</summary>
 public enum TaskState : byte
 {
     None = 0,
 
-    /// <summary>Accepted; nobody has read it from the topic yet.</summary>
+    /// <summary>The job was accepted, but no consumer has read it from the topic yet.</summary>
     Submitted = 1,
 
-    /// <summary>Read from the topic; waits for its turn.</summary>
+    /// <summary>The job was read from the topic and is waiting for a worker.</summary>
     Queued = 2,
 
-    /// <summary>A worker is reserved for it.</summary>
+    /// <summary>A worker is reserved for the job.</summary>
     Scheduled = 3,
     Running = 4,
 
-    /// <summary>This attempt failed. A step, never an end.</summary>
+    /// <summary>The current attempt failed. This is not a final state.</summary>
     Failed = 5,
 
-    /// <summary>Waits for its next attempt.</summary>
+    /// <summary>The job is waiting for its next attempt.</summary>
     Retrying = 6,
     Completed = 7,
 
-    /// <summary>It can never succeed, or every attempt failed.</summary>
+    /// <summary>The job failed with a permanent error, or all its attempts failed.</summary>
     Abandoned = 8,
     Cancelled = 9,
 }
@@ -48,17 +48,16 @@ public static class TaskStates
             _ => throw new ArgumentOutOfRangeException(nameof(state), state, "Not a state of an analysis job."),
         };
 
-    /// <summary>None for a name that this version does not know.</summary>
+    /// <summary>Parses a state's name. Returns <see cref="TaskState.None"/> if the name is unknown.</summary>
     public static TaskState Parse(string name) => ByName.GetValueOrDefault(name);
 
-    /// <summary>Whether nothing can follow.</summary>
     public static bool IsFinal(this TaskState state) =>
         state is TaskState.Completed or TaskState.Abandoned or TaskState.Cancelled;
 
     /// <summary>
-    /// Whether a task in one state may come into the other. A request is read again after a crash, so that every state
-    /// that is not final may go back to queued, and an answer may come from any of them. What runs is scheduled again
-    /// where its message is delivered again, or where another process takes over.
+    /// Returns whether a state transition is allowed. A request is consumed again after a crash, so a job can return to
+    /// queued, or receive its result, in any state that isn't final. A running job is scheduled again if its message is
+    /// redelivered or another process takes over.
     /// </summary>
     public static bool MayBecome(this TaskState from, TaskState to) =>
         !from.IsFinal()

@@ -1,6 +1,6 @@
 namespace Pipeline.Contracts.Analysis;
 
-/// <summary>Numbers texts from 0, and allocates each of them only once.</summary>
+/// <summary>Interns strings and assigns each distinct string a zero-based index.</summary>
 sealed class TextTable
 {
     readonly Dictionary<string, int>.AlternateLookup<ReadOnlySpan<char>> _numbers = new Dictionary<
@@ -8,7 +8,7 @@ sealed class TextTable
         int
     >().GetAlternateLookup<ReadOnlySpan<char>>();
 
-    /// <summary>The same text often comes several times in a row, which then needs no lookup.</summary>
+    /// <summary>The most recent index. It saves a lookup when the same string occurs several times in a row.</summary>
     int _last;
 
     public List<string> Texts { get; } = [];

@@ -4,7 +4,7 @@ namespace Pipeline.Contracts.Client;
 
 /// <summary>The outcome of one request.</summary>
 /// <param name="Status">0 if there was no response.</param>
-/// <param name="Message">Why events of the batch are still unsent, if any are.</param>
+/// <param name="Message">The error to report if any events of the batch remain unsent.</param>
 sealed record BatchResponse(int Status, string Message)
 {
     public TimeSpan RetryAfter { get; init; }
@@ -56,7 +56,7 @@ sealed record BatchResponse(int Status, string Message)
         catch (Exception e)
             when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
         {
-            // A proxy or a login page responded. Even with status 200, that acknowledges nothing.
+            // A proxy or a login page responded, so no event was acknowledged, even if the status is 200.
             return response;
         }
     }

@@ -45,7 +45,7 @@ public sealed class PipelineEvent
     /// <summary>Any other data to store with the event.</summary>
     public JsonObject? Metadata { get; init; }
 
-    /// <summary>One line of NDJSON, with its line feed.</summary>
+    /// <summary>Serializes the event as one line of NDJSON, including the line feed.</summary>
     internal byte[] ToLine()
     {
         var line = new ArrayBufferWriter<byte>();

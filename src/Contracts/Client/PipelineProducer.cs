@@ -14,7 +14,9 @@ public sealed class PipelineProducer
     static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(200),
         LongestDelay = TimeSpan.FromSeconds(10);
 
-    /// <summary>It follows no redirects, which would pass the API key to another server.</summary>
+    /// <summary>
+    /// The default client. Redirects are disabled because they could leak the API key to another server.
+    /// </summary>
     static readonly HttpClient SharedClient = new(
         new SocketsHttpHandler
         {
@@ -107,7 +109,7 @@ public sealed class PipelineProducer
                 bytesMax = batch.Sum(e => e.Line.Length) / 2;
                 continue;
             }
-            // The random part keeps producers from all returning at once after an outage.
+            // Jitter keeps producers from all retrying at once after an outage.
             var wait = delay * (0.5 + (Random.Shared.NextDouble() / 2));
             wait += response.RetryAfter > TimeSpan.Zero ? response.RetryAfter : TimeSpan.Zero;
             if (!response.IsTransient || Clock.GetElapsedTime(progressAt) + wait > RetryTimeout)
@@ -121,7 +123,7 @@ public sealed class PipelineProducer
         return result;
     }
 
-    /// <returns>The first event is on top.</returns>
+    /// <returns>A stack with the first event on top.</returns>
     static Stack<PendingEvent> Serialize(IEnumerable<PipelineEvent> events, SendResult result)
     {
         var lines = new List<PendingEvent>();
@@ -160,7 +162,7 @@ public sealed class PipelineProducer
         return batch;
     }
 
-    /// <summary>Counts the accepted and rejected events, and returns the others.</summary>
+    /// <summary>Adds the accepted and rejected events to the result, and returns the events to retry.</summary>
     static List<PendingEvent> Settle(List<PendingEvent> batch, BatchResponse response, SendResult result)
     {
         if (response.Status == 413 && batch is [var only])

@@ -35,6 +35,6 @@ public sealed class RejectedEvent
     /// <summary>A stable code, such as <c>missing_field</c>.</summary>
     public string Reason { get; }
 
-    /// <summary>What is wrong, for people to read. The wording can change.</summary>
+    /// <summary>A human-readable description of the error. The wording can change.</summary>
     public string Detail { get; }
 }

@@ -3,9 +3,7 @@ using System.Text.Json;
 
 namespace Pipeline.Contracts.Events;
 
-/// <summary>
-/// The fields of <c>data</c> that the contract knows. Others are kept in the bytes and not looked at here.
-/// </summary>
+/// <summary>The known fields of an event's <c>data</c>. Other fields are preserved but not interpreted.</summary>
 public enum DataField : sbyte
 {
     Unknown = -1,
@@ -33,19 +31,19 @@ public enum DataField : sbyte
     Fingerprint,
     Assignee,
 
-    /// <summary>How long of an annotation's time nobody worked: its duration was measured without.</summary>
+    /// <summary>The idle time during an annotation. The event's duration excludes it.</summary>
     IdleMs,
 
     /// <summary>
-    /// How long the object has taken since it was begun. Looked at in events of sources alone, see
-    /// <see cref="EventIdentity.IsOfSource"/>.
+    /// The running total of time spent on the object. It applies only to imported events (see
+    /// <see cref="EventIdentity.IsOfSource"/>).
     /// </summary>
     TotalMs,
 
-    /// <summary>True where the sender did not measure the duration, and sends one only because it is required.</summary>
+    /// <summary>True if the sender didn't measure the duration, and sends one only because it is required.</summary>
     DurationUnknown,
 
-    /// <summary>One person's work on a task that several people annotate.</summary>
+    /// <summary>Identifies one person's work on a task that several people annotate.</summary>
     SubmissionId,
 
     /// <summary>True if a created task is new even though its id is known.</summary>
@@ -103,7 +101,7 @@ public static class DataFields
     static readonly string[] Paths = [.. Names.Select(n => "data." + n)];
     static readonly byte[][] Utf8Names = [.. Names.Select(System.Text.Encoding.UTF8.GetBytes)];
 
-    /// <summary>Fields by the length of their name, so that a look-up compares one to three candidates.</summary>
+    /// <summary>The fields grouped by name length, so that a lookup compares only a few candidates.</summary>
     static readonly DataField[][] ByLength =
     [
         .. Enumerable
@@ -115,12 +113,12 @@ public static class DataFields
 
     public static string Name(this DataField field) => Names[(int)field];
 
-    /// <summary>The field as verdicts name it, such as <c>data.duration</c>.</summary>
+    /// <summary>Returns the field's path for error messages, such as <c>data.duration</c>.</summary>
     public static string Path(this DataField field) => Paths[(int)field];
 
     /// <summary>
-    /// Whether any value is accepted, and ignored if it is unusable. Earlier releases stored these fields without
-    /// reading them, and an event that they accepted must stay valid.
+    /// Returns whether an invalid value of the field is ignored instead of rejected. Earlier releases didn't validate
+    /// these fields, and an event that they accepted must stay valid.
     /// </summary>
     public static bool IsLenient(this DataField field) =>
         field
@@ -140,9 +138,9 @@ public static class DataFields
     }
 }
 
-/// <summary>A JSON token by its place in the body it was read from: no string is made until one is needed.</summary>
-/// <param name="Start">First byte; inside the quotes for strings.</param>
-/// <param name="Length">Bytes, escapes not undone.</param>
+/// <summary>The position of a JSON token in a buffer. It avoids allocating a string until one is needed.</summary>
+/// <param name="Start">The offset of the first byte. For a string, this is after the opening quote.</param>
+/// <param name="Length">The length in bytes, before unescaping.</param>
 public readonly record struct Token(int Start, int Length, JsonTokenType Kind, bool Escaped)
 {
     public bool Exists => Kind != JsonTokenType.None;

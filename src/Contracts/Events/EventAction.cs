@@ -3,12 +3,12 @@ using System.Text.Json;
 namespace Pipeline.Contracts.Events;
 
 /// <summary>
-/// What an annotator did, as far as a metric asks for it: <c>data.type</c> of annotation and task_status,
-/// <c>data.action</c> of tool_efficiency.
+/// The actions that metrics distinguish. They come from <c>data.type</c> in annotation and task_status events, and from
+/// <c>data.action</c> in tool_efficiency events.
 /// </summary>
 public enum EventAction : byte
 {
-    /// <summary>Counts as an event and enters no metric by name.</summary>
+    /// <summary>Any other action. The event is counted, but no action-specific metric uses it.</summary>
     Other,
     Create,
     Complete,
@@ -21,11 +21,11 @@ public enum EventAction : byte
     Load,
     FrameSwitch,
 
-    /// <summary>A task was created, assigned, prefilled, reopened or deleted, which takes no time.</summary>
+    /// <summary>A task was created, assigned, prefilled, reopened or deleted. This adds no working time.</summary>
     Prepare,
 }
 
-/// <summary>Who made an object, <c>data.source</c>.</summary>
+/// <summary>The origin of an annotated object, from <c>data.source</c>.</summary>
 public enum ObjectSource : byte
 {
     None,
@@ -33,7 +33,7 @@ public enum ObjectSource : byte
     Model,
     Imported,
 
-    /// <summary>A word that the contract does not know.</summary>
+    /// <summary>An unrecognized value.</summary>
     Other,
 }
 
@@ -93,7 +93,7 @@ public static class EventActions
             6 when name.SequenceEqual("reopen"u8) || name.SequenceEqual("delete"u8) => EventAction.Prepare,
             7 when name.SequenceEqual("prefill"u8) => EventAction.Prepare,
             8 when name.SequenceEqual("complete"u8) => EventAction.Complete,
-            // Like a modification, it ends the first pass and is never an item.
+            // Like a modification, a resubmission ends the first pass and doesn't count as an item.
             8 when name.SequenceEqual("resubmit"u8) => EventAction.Modify,
             _ => EventAction.Other,
         };

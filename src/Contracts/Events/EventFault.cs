@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts.Events;
 
 /// <summary>
-/// Why a record is not processed. A closed list: the codes are label values, dead-letter reasons and API verdicts.
+/// The reason that a record wasn't processed. The codes appear in responses, dead letters and metric labels.
 /// </summary>
 public enum FaultReason : byte
 {
@@ -38,8 +38,8 @@ public enum FaultReason : byte
 }
 
 /// <summary>
-/// One fault: its reason and, where there is one, the field it is about (a name of the contract, never text of the
-/// sender).
+/// An error in an event, with the affected field if there is one. The field name always comes from the event schema,
+/// never from the sender's input.
 /// </summary>
 public readonly record struct EventFault(FaultReason Reason, string? Field = null)
 {
@@ -85,12 +85,10 @@ public readonly record struct EventFault(FaultReason Reason, string? Field = nul
     static readonly Dictionary<string, FaultReason> ReasonsByCode = Enum.GetValues<FaultReason>()
         .ToDictionary(r => new EventFault(r).Code, StringComparer.Ordinal);
 
-    /// <summary>
-    /// The reason of a code that came over the wire; none for a code that this version does not know.
-    /// </summary>
+    /// <summary>Parses an error code. Returns <see cref="FaultReason.None"/> if the code is unknown.</summary>
     public static FaultReason ReasonOf(string code) => ReasonsByCode.GetValueOrDefault(code);
 
-    /// <summary>A sentence for people. It never quotes the sender's bytes.</summary>
+    /// <summary>A human-readable description. It never includes the sender's input.</summary>
     public string Detail =>
         Reason switch
         {

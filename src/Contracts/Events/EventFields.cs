@@ -2,8 +2,9 @@ using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Contracts.Events;
 
-/// <summary>A field as the contract's page and schema tell it.</summary>
-/// <param name="Example">As JSON.</param>
+/// <summary>Describes a field for the events reference and the JSON Schema.</summary>
+/// <param name="Example">An example value, as JSON.</param>
+/// <param name="Words">The allowed values, if the field is an enumeration.</param>
 public sealed record EventField(
     string Name,
     FieldKind Kind,
@@ -13,17 +14,17 @@ public sealed record EventField(
     WordList? Words = null
 )
 {
-    /// <summary>For what is no plain value: the JSON type.</summary>
+    /// <summary>The JSON type (<c>object</c> or <c>array</c>) if the field isn't a scalar.</summary>
     public string? Structure { get; init; }
 
-    /// <summary>The format of a text that is one of a kind.</summary>
+    /// <summary>The JSON Schema format of a string, such as <c>uuid</c>.</summary>
     public string? Format { get; init; }
 }
 
-/// <summary>What the fields of events mean. What they must hold is <see cref="FieldRule"/>'s.</summary>
+/// <summary>The descriptions of event fields. <see cref="FieldRule"/> has the validation rules.</summary>
 public static class EventFields
 {
-    /// <summary>Those of the event itself.</summary>
+    /// <summary>The top-level fields of an event.</summary>
     public static readonly EventField[] Own =
     [
         new("event_type", FieldKind.Key, true, "The kind of event.", "\"annotation\"", EventWords.Types),
@@ -74,7 +75,7 @@ public static class EventFields
         },
     ];
 
-    /// <summary>Those of <c>data</c>.</summary>
+    /// <summary>Returns the fields of <c>data</c> for an event type.</summary>
     public static IEnumerable<EventField> Of(EventType type) =>
         FieldRule
             .Of(type)

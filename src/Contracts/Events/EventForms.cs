@@ -5,15 +5,12 @@ using System.Text.Json;
 namespace Pipeline.Contracts.Events;
 
 /// <summary>
-/// Puts an event that other clients write in their own way into the contract's forms: numbers and booleans in texts,
-/// ids as numbers, times, words, empty texts. Only what can be read in
-/// one way is. The sender's bytes stay as they are; the event is read from a copy.
+/// Converts unambiguous alternative notations to the canonical event format: quoted numbers and booleans, numeric ids,
+/// other time formats, aliases of enum values, and empty strings. It edits a copy, so the sender's bytes are unchanged.
 /// </summary>
 static class EventForms
 {
-    /// <summary>
-    /// Whether another form may be the cause of this fault. Fields that are missing or occur twice stay so.
-    /// </summary>
+    /// <summary>Returns whether normalization might fix the error. It can't fix missing or duplicate fields.</summary>
     public static bool MayBeRead(EventFault fault) =>
         fault.Reason
             is FaultReason.WrongType
@@ -22,13 +19,13 @@ static class EventForms
                 or FaultReason.ControlCharacter
                 or FaultReason.InvalidTimestamp
                 or FaultReason.InvalidEventId
-                // What only describes the event may hold them.
+                // These can occur in descriptive fields such as metadata, which are then ignored.
                 or FaultReason.InvalidString
                 or FaultReason.NumberOutOfRange
                 or FaultReason.TooDeep;
 
-    /// <param name="parsed">The event's tokens, as far as the contract knows them.</param>
-    /// <returns>The fault that is left, or none.</returns>
+    /// <param name="parsed">The tokens of the known fields, from the first parse.</param>
+    /// <returns>The error that remains after normalization, if any.</returns>
     public static EventFault Read(ReadOnlySpan<byte> body, ref ParsedEvent parsed, EventFault fault)
     {
         var edits = new Edits(body);
@@ -38,14 +35,14 @@ static class EventForms
         var (start, length, tokens) = (parsed.Start, parsed.Length, parsed);
         fault = EventParser.ReadRewritten(text, ref parsed);
         if (fault.Exists)
-            // Whoever looks at a refused event looks at what was sent.
+            // The tokens of a rejected event must refer to the original bytes.
             parsed = tokens;
         else
             (parsed.Start, parsed.Length, parsed.Rewritten, parsed.Notes) = (start, length, text, edits.Notes);
         return fault;
     }
 
-    /// <returns>False where the event's type cannot be told, so that nothing is known of its data.</returns>
+    /// <returns>False if the event type isn't recognized, so the rules for its data are unknown.</returns>
     static bool Rewrite(ref Edits edits, in ParsedEvent parsed)
     {
         var written = edits.TextOf(parsed.EventTypeToken);
@@ -93,7 +90,9 @@ static class EventForms
             Word(ref edits, rule.Words, token, name, word);
     }
 
-    /// <summary>C# writes members of enumerations as numbers. No list knows what they mean.</summary>
+    /// <summary>
+    /// Warns about a number in an enum field. C# serializes enums as numbers, whose meaning is unknown here.
+    /// </summary>
     static void NumberAsWord(ref Edits edits, FieldRule rule, Token token, string name)
     {
         if (rule.Words is null || token.Kind != JsonTokenType.Number)
@@ -110,10 +109,10 @@ static class EventForms
             edits.Quote(token, NoteCodes.Word, name, known);
     }
 
-    /// <returns>Whether the token was another form of a key.</returns>
+    /// <returns>True if the token was replaced.</returns>
     static bool Key(ref Edits edits, Token token, string name, bool required)
     {
-        // A fraction or an exponent could be written in several ways, each of them another id.
+        // Convert only integers. Fractions and exponents have several spellings, which would become different ids.
         if (token.Kind == JsonTokenType.Number && edits.Raw(token).IndexOfAny(".eE"u8) < 0)
             edits.Quote(token, NoteCodes.NumberAsText, name, Encoding.ASCII.GetString(edits.Raw(token)));
         else if (!required && token is { Kind: JsonTokenType.String, Length: 0 })
@@ -160,7 +159,10 @@ static class EventForms
             );
     }
 
-    /// <summary>Texts that nothing is computed of: an error that is an object says no less.</summary>
+    /// <summary>
+    /// Converts a number or boolean to a string. An object or array in an optional field is ignored, because no metric
+    /// uses free text.
+    /// </summary>
     static void FreeText(ref Edits edits, FieldRule rule, Token token, string name)
     {
         if (token.Kind is JsonTokenType.Number or JsonTokenType.True or JsonTokenType.False)
@@ -195,7 +197,7 @@ static class EventForms
             edits.Quote(token, NoteCodes.Id, "event_id", $"{id}");
     }
 
-    /// <summary>Changes to an event's bytes, by the places of its tokens.</summary>
+    /// <summary>Collects token replacements and the warnings that describe them.</summary>
     ref struct Edits(ReadOnlySpan<byte> body)
     {
         const int ShownCharactersMax = 64;
@@ -207,7 +209,7 @@ static class EventForms
 
         public readonly ReadOnlySpan<byte> Raw(Token token) => token.Raw(_body);
 
-        /// <returns>The text without escapes; null for what is no text, or longer than a key.</returns>
+        /// <returns>The unescaped string, or null if the token isn't a valid string or is too long for a key.</returns>
         public readonly string? TextOf(Token token)
         {
             Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
@@ -224,7 +226,9 @@ static class EventForms
         public readonly bool IsReadableObject(Token token) =>
             token.Kind == JsonTokenType.StartObject && EventParser.IsReadable(_body[token.Start..EndOf(token)]);
 
-        /// <summary>The reader throws for half of a surrogate pair.</summary>
+        /// <summary>
+        /// Checks the escapes before decoding, because the JSON reader throws on an unpaired surrogate.
+        /// </summary>
         readonly bool IsText(Token token) => JsonStrings.HasOnlyScalarEscapes(Raw(token));
 
         public readonly void Note(string code, string field, string sent, string? readAs) =>
@@ -252,7 +256,9 @@ static class EventForms
             );
         }
 
-        /// <summary>The token of an object or an array is its first byte alone.</summary>
+        /// <summary>
+        /// Returns the offset after a value. The token of an object or array covers only its first byte.
+        /// </summary>
         readonly int EndOf(Token token)
         {
             if (token.Kind is not (JsonTokenType.StartObject or JsonTokenType.StartArray))

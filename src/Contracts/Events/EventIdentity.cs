@@ -5,21 +5,21 @@ using System.Text;
 namespace Pipeline.Contracts.Events;
 
 /// <summary>
-/// Ids of events that name none (the processors' <c>EventRecord.IdOf</c> decides which one an event gets), and digests.
-/// A derived id is a UUID of version 8 (RFC 9562) over SHA-256, the same wherever and whenever it is computed, so that
-/// a resent batch and a replayed offset are recognised.
+/// Computes event digests, and derives ids for events that have none. A derived id is a version 8 UUID (RFC 9562) based
+/// on SHA-256. It is deterministic, so resent batches and replayed offsets are recognized as duplicates. The processors
+/// choose which derivation applies to an event.
 /// </summary>
 public static class EventIdentity
 {
     public const int DigestBytes = 16;
 
-    /// <summary>Setting up OpenSSL's state for each call takes longer than hashing an event.</summary>
+    /// <summary>A reused hasher. Initializing OpenSSL's state takes longer than hashing an event.</summary>
     [ThreadStatic]
     static IncrementalHash? _sha256;
 
     static IncrementalHash Sha256 => _sha256 ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
 
-    /// <summary>The first 16 bytes of SHA-256 over the event's own bytes.</summary>
+    /// <summary>Writes the first 16 bytes of the event's SHA-256 hash.</summary>
     public static void Digest(ReadOnlySpan<byte> value, Span<byte> digest)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
@@ -29,13 +29,11 @@ public static class EventIdentity
         hash[..DigestBytes].CopyTo(digest);
     }
 
-    /// <summary>
-    /// The id of an event by its place in a batch: the same for the same batch id, position and bytes.
-    /// </summary>
+    /// <summary>Derives an id from the batch id, the event's position in the batch and the event's bytes.</summary>
     public static Guid FromBatch(string batchId, int position, ReadOnlySpan<byte> value) =>
         Derive(1, batchId, position, value);
 
-    /// <summary>The id of a record that belongs to no batch, by its place in the log.</summary>
+    /// <summary>Derives an id from the Kafka topic id, partition and offset, for a record without a batch id.</summary>
     public static Guid FromLog(string topicId, int partition, long offset)
     {
         Span<byte> at = stackalloc byte[sizeof(long)];
@@ -43,15 +41,15 @@ public static class EventIdentity
         return Derive(2, topicId, partition, at);
     }
 
-    /// <summary>The id of an event in a CloudEvent, which is identified by its attributes source and id.</summary>
+    /// <summary>Derives an id from a CloudEvent's <c>source</c> and <c>id</c> attributes.</summary>
     public static Guid FromCloudEvent(string source, string id) => Derive(4, source, 0, Encoding.UTF8.GetBytes(id));
 
     /// <summary>
-    /// The id of an event of another tool: the same whichever way the event comes. It begins with "src", so that it says
-    /// of itself that the tool's own id is all that counts: a known one is a duplicate whatever else of the event
-    /// differs, and it is remembered as long as the store lasts.
+    /// Derives the id of an event imported from another tool. The id doesn't depend on the import method. Its first
+    /// bytes are "src", which marks an id that never expires from the ledger. A second event with this id is a
+    /// duplicate even if its content differs.
     /// </summary>
-    /// <param name="ownId">What the tool knows the event by.</param>
+    /// <param name="ownId">The event's id in the other tool.</param>
     public static Guid OfSource(string source, string ownId)
     {
         Span<byte> id = stackalloc byte[16];
@@ -60,6 +58,7 @@ public static class EventIdentity
         return new Guid(id, bigEndian: true);
     }
 
+    /// <summary>Returns whether the id belongs to an imported event (see <see cref="OfSource"/>).</summary>
     public static bool IsOfSource(Guid eventId)
     {
         Span<byte> id = stackalloc byte[16];

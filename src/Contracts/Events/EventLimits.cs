@@ -1,15 +1,17 @@
 namespace Pipeline.Contracts.Events;
 
-/// <summary>What an event and a batch may have at most, wherever they come from.</summary>
+/// <summary>The size limits of events and batches. They apply to every source of events.</summary>
 public static class EventLimits
 {
-    /// <summary>Code points of an id, a tool, or another string that becomes part of a key.</summary>
+    /// <summary>
+    /// The maximum number of code points in an id, a tool name or another string that is part of a key.
+    /// </summary>
     public const int KeyCharactersMax = 128;
 
-    /// <summary>Nesting levels within one event, its own object included.</summary>
+    /// <summary>The maximum JSON nesting depth, including the event object itself.</summary>
     public const int DepthMax = 64;
 
-    /// <summary>Bytes of one event. Half of Kafka's default record limit leaves room for key and header.</summary>
+    /// <summary>Half of Kafka's default record size limit, which leaves room for the key and headers.</summary>
     public const int EventBytesMax = 512 * 1024;
 
     public const int BatchEventsMax = 1000;

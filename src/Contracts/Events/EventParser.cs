@@ -5,16 +5,15 @@ using Pipeline.Contracts.Labels;
 namespace Pipeline.Contracts.Events;
 
 /// <summary>
-/// Reads and checks one event. The same code decides at Ingest and in the processors, so that what Ingest accepted is
-/// never refused later.
-/// What is written in the contract's forms is read in one pass; only what that refuses is looked at again, see <see
-/// cref="EventForms"/>.
+/// Parses and validates one event. Ingest and the processors share this code, so an accepted event never fails
+/// validation later. An event in the canonical format is parsed in one pass. If that fails, <see cref="EventForms"/>
+/// tries to normalize the event and parses it again.
 /// </summary>
 public static class EventParser
 {
     /// <summary>
-    /// Depth that the reader allows; an event deeper than <see cref="EventLimits.DepthMax"/> is a fault of that event
-    /// alone, not of the body around it.
+    /// The JSON reader's depth limit. It is far above <see cref="EventLimits.DepthMax"/>, so that a deeply nested event
+    /// is rejected without failing the whole batch.
     /// </summary>
     public const int ReaderDepthMax = 1_000_000;
 
@@ -22,7 +21,7 @@ public static class EventParser
 
     static readonly byte[] ByteOrderMark = [0xEF, 0xBB, 0xBF];
 
-    /// <summary>Reads a whole record value as one event. Never throws for what the bytes hold.</summary>
+    /// <summary>Parses a Kafka record value as one event. Invalid input doesn't throw.</summary>
     public static EventFault Parse(ReadOnlySpan<byte> value, ref ParsedEvent parsed)
     {
         parsed = default;
@@ -30,7 +29,7 @@ public static class EventParser
             return new EventFault(FaultReason.TooLarge);
         if (!Utf8.IsValid(value))
             return new EventFault(FaultReason.InvalidUtf8);
-        // Tokens count from the value's first byte, the mark included, so that it is blanked and not cut off.
+        // Replace the byte order mark with spaces, so that token offsets still match the original value.
         if (value.StartsWith(ByteOrderMark))
             return ParseCopy(
                 [.. "   "u8, .. value[ByteOrderMark.Length..]],
@@ -69,18 +68,16 @@ public static class EventParser
     }
 
     /// <summary>
-    /// Reads the value the reader stands on (its first token was read) and leaves the reader on its last token,
-    /// whatever the fault, so
-    /// that the next event of a batch can be read. UTF-8 was checked by the caller.
+    /// Parses the event that starts at the reader's current token. The reader ends on the event's last token even if
+    /// the event is invalid, so the caller can continue with the batch. The caller must have validated the UTF-8.
     /// </summary>
-    /// <exception cref="JsonException">The bytes are not JSON.</exception>
+    /// <exception cref="JsonException">The input is not valid JSON.</exception>
     public static EventFault ReadEvent(ref Utf8JsonReader reader, ReadOnlySpan<byte> body, ref ParsedEvent parsed)
     {
         var fault = ReadEvent(ref reader, body, ref parsed, anyWord: false);
         return fault.Exists && EventForms.MayBeRead(fault) ? EventForms.Read(body, ref parsed, fault) : fault;
     }
 
-    /// <summary>Reads an event that was put into the contract's forms.</summary>
     internal static EventFault ReadRewritten(byte[] text, ref ParsedEvent parsed)
     {
         var reader = new Utf8JsonReader(text, ReaderOptions);
@@ -173,8 +170,7 @@ public static class EventParser
     static bool TryUnescape(scoped ref Utf8JsonReader reader, scoped Span<byte> name, out int length)
     {
         length = 0;
-        // Half surrogates make CopyString throw; the event is refused for them later, the name only has to be "unknown"
-        // here.
+        // CopyString throws on an unpaired surrogate. Treat the name as unknown, since a later check rejects the event.
         if (reader.ValueSpan.Length > name.Length || !JsonStrings.HasOnlyScalarEscapes(reader.ValueSpan))
             return false;
         length = reader.CopyString(name);
@@ -182,8 +178,8 @@ public static class EventParser
     }
 
     /// <summary>
-    /// The place in <paramref name="parsed"/> for the property that the reader stands on; the name is null for a field
-    /// that the contract does not know.
+    /// Returns a reference to the token in <paramref name="parsed"/> for the reader's current property. If the property
+    /// is unknown, <paramref name="name"/> is null and the reference must not be used.
     /// </summary>
     static ref Token Slot(ref ParsedEvent parsed, scoped ref Utf8JsonReader reader, out string? name)
     {
@@ -231,12 +227,9 @@ public static class EventParser
         }
     }
 
-    /// <summary>
-    /// Passes over a value, checking its numbers and its depth, and leaves the reader on its last token.
-    /// </summary>
+    /// <summary>Skips a value, validating its numbers and depth, and leaves the reader on its last token.</summary>
     /// <param name="deepest">
-    /// The reader's depth of the innermost object or array that the event may hold: levels around the event do not
-    /// count.
+    /// The highest reader depth allowed for an object or array, adjusted for the levels that enclose the event.
     /// </param>
     static EventFault Skip(ref Utf8JsonReader reader, int deepest)
     {
@@ -261,12 +254,12 @@ public static class EventParser
         return fault;
     }
 
-    /// <summary>Whether a value may stand in an event as one of its fields.</summary>
+    /// <summary>Returns whether a value's escapes, numbers and depth are valid for a top-level field.</summary>
     internal static bool IsReadable(ReadOnlySpan<byte> value)
     {
         var reader = new Utf8JsonReader(value, ReaderOptions);
         reader.Read();
-        // The event itself is a level, and the reader counts from 0.
+        // Subtract one level for the event object, and one because the reader's depth is zero-based.
         return JsonStrings.HasOnlyScalarEscapes(value) && !Skip(ref reader, EventLimits.DepthMax - 2).Exists;
     }
 
@@ -287,7 +280,6 @@ public static class EventParser
         );
     }
 
-    /// <summary>The first fault of an event is the one reported.</summary>
     static void Note(ref EventFault fault, EventFault found)
     {
         if (!fault.Exists)

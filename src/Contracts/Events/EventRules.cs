@@ -17,8 +17,8 @@ public enum FieldKind : byte
     Boolean,
 }
 
-/// <summary>What <c>data</c> must hold, by event type: the table of the contract, row by row.</summary>
-/// <param name="Words">The closed list that the text is of; null for any text.</param>
+/// <summary>The validation rule for one field of <c>data</c>. Each event type has its own rules.</summary>
+/// <param name="Words">The allowed values, or null if the field isn't an enumeration.</param>
 sealed record FieldRule(DataField Field, FieldKind Kind, bool Required, WordList? Words = null)
 {
     readonly byte[][]? _words = Words is null ? null : [.. Words.Names.Select(Encoding.UTF8.GetBytes)];
@@ -80,7 +80,7 @@ sealed record FieldRule(DataField Field, FieldKind Kind, bool Required, WordList
     public static IReadOnlyList<FieldRule> Of(EventType type) => ByType[(int)type];
 
     /// <param name="anyWord">
-    /// Whether a closed list takes words that it does not know, after all known forms were put into the contract's.
+    /// Whether enum fields accept unknown values. True after the known aliases have been normalized.
     /// </param>
     public static EventFault Check(EventType type, in DataTokens data, ReadOnlySpan<byte> body, bool anyWord)
     {

@@ -4,13 +4,13 @@ using Pipeline.Contracts.Labels;
 namespace Pipeline.Contracts.Events;
 
 /// <summary>
-/// The contract's strict form of an event as JSON Schema (draft 2020-12), made of the rules by which events are judged.
+/// Generates the JSON Schema (draft 2020-12) of the canonical event format from the validation rules.
 /// </summary>
 public static class EventSchema
 {
     public const string Path = "/schemas/event.json";
 
-    /// <summary>The document as it is served.</summary>
+    /// <summary>Returns the standalone schema document that is served at <see cref="Path"/>.</summary>
     public static JsonObject Document()
     {
         var schema = new JsonObject
@@ -24,7 +24,7 @@ public static class EventSchema
         return schema;
     }
 
-    /// <summary>The schema without what only a document of its own has.</summary>
+    /// <summary>Returns the schema for embedding, without <c>$schema</c>, <c>$id</c> and <c>title</c>.</summary>
     public static JsonObject Event()
     {
         var schema = Fields(EventFields.Own);
@@ -36,7 +36,7 @@ public static class EventSchema
         return schema;
     }
 
-    /// <summary>A valid event of this type with every field of its data that goes with it.</summary>
+    /// <summary>Returns a valid example event of the given type, with all applicable <c>data</c> fields.</summary>
     public static JsonObject Example(EventType type)
     {
         var example = new JsonObject();

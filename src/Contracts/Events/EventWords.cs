@@ -2,14 +2,13 @@ using System.Collections.Frozen;
 
 namespace Pipeline.Contracts.Events;
 
-/// <summary>A word of the contract and what other clients write for it.</summary>
+/// <summary>A canonical enum value (<c>Word</c>) and the aliases that clients send for it (<c>Forms</c>).</summary>
 public sealed record EventWord(string Word, params string[] Forms);
 
 /// <summary>
-/// A closed list of words. Letter case, underscores, hyphens and spaces do not tell words apart, and what a word
-/// is about may stand before it (<c>annotation_save</c>). A form that can mean two things (<c>end</c>, <c>cancel</c>,
-/// <c>accepted</c>, <c>in_progress</c>) is in no list: it stays an unknown word, which is kept and enters no figure by
-/// name.
+/// The allowed values of an enum field. Matching ignores case, underscores, hyphens, dots and spaces, and allows a
+/// prefix, as in <c>annotation_save</c>. Ambiguous aliases (<c>end</c>, <c>cancel</c>, <c>accepted</c>,
+/// <c>in_progress</c>) are deliberately not listed. They are stored as sent, and no action-specific metric uses them.
 /// </summary>
 public sealed class WordList
 {
@@ -32,17 +31,17 @@ public sealed class WordList
 
     public IEnumerable<string> Names => Words.Select(w => w.Word);
 
-    /// <returns>The word of the contract, or null.</returns>
+    /// <returns>The canonical value, or null if the text isn't recognized.</returns>
     public string? Find(string text) => text.Length <= LongestForm ? _words.GetValueOrDefault(Fold(text)) : null;
 
     static string Fold(string text) =>
         string.Concat(text.Where(c => c is not ('_' or '-' or ' ' or '.'))).ToLowerInvariant();
 }
 
-/// <summary>The closed lists. <c>data.action</c> is none: it is free text.</summary>
+/// <summary>The allowed values of each enum field. <c>data.action</c> is free text, so it has no list.</summary>
 public static class EventWords
 {
-    /// <summary>Python writes a member of an enumeration with the enumeration's name before it.</summary>
+    /// <summary>The event types. Python formats enum members as <c>EventType.NAME</c>, hence the prefix.</summary>
     public static readonly WordList Types = new(
         "EventType",
         [.. Enum.GetValues<EventType>().Where(t => t != EventType.None).Select(t => new EventWord(t.Name()))]

@@ -4,10 +4,10 @@ using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Contracts.Events;
 
-/// <summary>Says of a refused event which field it is about, what was sent and what is wanted.</summary>
+/// <summary>Builds the error message for a rejected event, with the field, its value and the expected value.</summary>
 public static class FaultDetail
 {
-    /// <param name="value">The event's own bytes, from which the fault was made.</param>
+    /// <param name="value">The bytes of the rejected event.</param>
     public static string Of(EventFault fault, ReadOnlySpan<byte> value)
     {
         if (UnreadableDetail.Of(fault.Reason, value) is { } unreadable)
@@ -67,9 +67,7 @@ public static class FaultDetail
         return at;
     }
 
-    /// <summary>
-    /// What the contract says of the field; closed lists with the word first that is nearest to what was sent.
-    /// </summary>
+    /// <summary>Describes the valid values of a field. Enum values that resemble the sent value come first.</summary>
     static string Wanted(JsonElement root, string field, string sent)
     {
         if (field is "timestamp")
@@ -108,7 +106,7 @@ public static class FaultDetail
         return "one of " + string.Join(", ", nearest.Concat(names.Except(nearest)));
     }
 
-    /// <summary>A field that is there and may be the one that is missing.</summary>
+    /// <summary>Suggests an existing field whose name may be a misspelling of the missing field.</summary>
     static string Like(JsonElement root, string field)
     {
         var (parent, name) = field.StartsWith("data.", StringComparison.Ordinal)

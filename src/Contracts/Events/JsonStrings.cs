@@ -3,17 +3,19 @@ using System.Text.Json;
 
 namespace Pipeline.Contracts.Events;
 
-/// <summary>Strings inside JSON bytes: what they may hold, and their text without escapes.</summary>
+/// <summary>Validates and unescapes strings in UTF-8 JSON.</summary>
 public static class JsonStrings
 {
-    /// <summary>Room for the longest valid key: 128 code points of four bytes.</summary>
+    /// <summary>The size of the longest valid key, which has 128 code points of four bytes each.</summary>
     public const int DecodedKeyBytesMax = EventLimits.KeyCharactersMax * 4;
 
-    /// <summary>A key escaped throughout takes twelve bytes a code point (a surrogate pair of two \uXXXX).</summary>
+    /// <summary>
+    /// The size of a fully escaped key. A surrogate pair (\uXXXX\uXXXX) takes 12 bytes per code point.
+    /// </summary>
     const int EscapedKeyBytesMax = EventLimits.KeyCharactersMax * 12;
 
     /// <summary>
-    /// The fault of a string that becomes part of a key: 1 to 128 code points without control characters.
+    /// Validates a string that is part of a key. It must have 1 to 128 code points and no control characters.
     /// </summary>
     public static EventFault CheckKey(Token token, ReadOnlySpan<byte> body, string field) =>
         token is { Escaped: false, Length: > 0 and <= EventLimits.KeyCharactersMax }
@@ -36,10 +38,10 @@ public static class JsonStrings
     }
 
     /// <summary>
-    /// The text of a string token in UTF-8. Unescaped tokens are returned in place, others are written to <paramref
-    /// name="scratch"/>.
+    /// Gets the unescaped UTF-8 text of a string token. Only tokens with escapes are copied to
+    /// <paramref name="scratch"/>.
     /// </summary>
-    /// <returns>False when the text is longer than a key can be.</returns>
+    /// <returns>False if the text is too long for a key.</returns>
     public static bool TryDecodeKey(
         Token token,
         ReadOnlySpan<byte> body,
@@ -56,7 +58,7 @@ public static class JsonStrings
         if (token.Length > EscapedKeyBytesMax)
             return false;
         Span<byte> unescaped = stackalloc byte[EscapedKeyBytesMax];
-        // The reader undoes escapes only of whole tokens, so the quotes around the slice are read again.
+        // The reader can only unescape a complete token, so include the quotes.
         var reader = new Utf8JsonReader(body.Slice(token.Start - 1, token.Length + 2));
         reader.Read();
         var written = reader.CopyString(unescaped);
@@ -68,8 +70,8 @@ public static class JsonStrings
     }
 
     /// <summary>
-    /// Whether every escape yields a Unicode scalar value other than U+0000. Half surrogate pairs have no UTF-8 form
-    /// and PostgreSQL's text holds no U+0000, so that events with either could be stored but never be queried.
+    /// Returns whether every escape is a Unicode scalar value other than U+0000. UTF-8 can't encode unpaired surrogates
+    /// and PostgreSQL text can't contain U+0000, so an event with either could be stored but not queried.
     /// </summary>
     public static bool HasOnlyScalarEscapes(ReadOnlySpan<byte> json)
     {
@@ -101,8 +103,8 @@ public static class JsonStrings
     }
 
     /// <summary>
-    /// Whether the property that the reader stands on has this name. The reader's own comparison throws for half a
-    /// surrogate pair.
+    /// Returns whether the reader's current property has the given name. Unlike <c>ValueTextEquals</c>, it doesn't
+    /// throw on an unpaired surrogate.
     /// </summary>
     public static bool IsNamed(ref Utf8JsonReader reader, ReadOnlySpan<byte> name) =>
         (!reader.ValueIsEscaped || HasOnlyScalarEscapes(reader.ValueSpan)) && reader.ValueTextEquals(name);
@@ -124,7 +126,7 @@ public static class JsonStrings
         return count;
     }
 
-    /// <summary>The text of a key that was checked before.</summary>
+    /// <summary>Decodes a key that has already been validated.</summary>
     public static string GetString(Token token, ReadOnlySpan<byte> body)
     {
         Span<byte> scratch = stackalloc byte[DecodedKeyBytesMax];

@@ -1,15 +1,15 @@
 namespace Pipeline.Contracts.Events;
 
-/// <summary>Where one stood, without its sign.</summary>
+/// <summary>The byte range of a NaN or Infinity literal, excluding its sign.</summary>
 public readonly record struct NonFinitePlace(int Start, int Length);
 
-/// <summary>NaN and Infinity, which JSON does not have and Python's and others' writers write all the same.</summary>
+/// <summary>
+/// Handles NaN and Infinity literals. They aren't valid JSON, but serializers such as Python's emit them.
+/// </summary>
 public static class NonFinite
 {
-    /// <summary>
-    /// Puts a number of the same length in the place of each, so that whatever stands around them can be read.
-    /// </summary>
-    /// <returns>Where they stood, in order.</returns>
+    /// <summary>Replaces each literal with a number of the same length, so that the JSON can be parsed.</summary>
+    /// <returns>The positions of the replaced literals, in order.</returns>
     public static List<NonFinitePlace> Replace(Span<byte> json)
     {
         var places = new List<NonFinitePlace>();

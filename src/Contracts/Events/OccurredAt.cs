@@ -1,16 +1,15 @@
 namespace Pipeline.Contracts.Events;
 
-/// <summary>
-/// When an event happened, by a clock that can be trusted: the sender's, corrected where it is known to be wrong. All
-/// times are unix microseconds.
-/// </summary>
+/// <summary>Corrects an event's timestamp for the sender's clock skew. All times are Unix microseconds.</summary>
 public static class OccurredAt
 {
-    /// <summary>A request takes longer than nothing, so that a clock that is right never sends in the future.</summary>
+    /// <summary>
+    /// This tolerance is small because an accurate clock never reports a send time after the arrival.
+    /// </summary>
     const long AheadToleratedUs = 5 * Rfc3339.MicrosecondsPerSecond;
 
     /// <summary>
-    /// A proxy that passes a slow upload on when it is whole makes each clock look behind by the time of the upload.
+    /// This tolerance is large because a proxy that buffers a slow upload makes the sender's clock appear to be behind.
     /// </summary>
     const long BehindToleratedUs = 5 * 60 * Rfc3339.MicrosecondsPerSecond;
 
@@ -18,16 +17,17 @@ public static class OccurredAt
     const long Year2000Us = 946_684_800 * Rfc3339.MicrosecondsPerSecond;
 
     /// <summary>
-    /// How far the sender's clock is ahead (negative: behind), as far as it is known to be wrong; else 0.
+    /// Returns the sender's clock skew, which is positive if the clock is ahead. Returns 0 if the skew is unknown or
+    /// within the tolerance.
     /// </summary>
     /// <param name="sentAtUs">
-    /// What the batch says. Before the receipt it says as little about the clock as about the delay: a batch may be
-    /// resent after hours, or read from an archive.
+    /// The batch's send time. It can't prove that a clock is behind, because a batch may be resent hours later or read
+    /// from an archive.
     /// </param>
     /// <param name="attemptSentAtUs">
-    /// When this very request was sent, by the same clock. Where it is given, it alone decides.
+    /// The send time of this HTTP request. It takes precedence over the batch's send time.
     /// </param>
-    /// <param name="receivedAtUs">When the request's first byte arrived.</param>
+    /// <param name="receivedAtUs">The arrival time of the request's first byte.</param>
     public static long SkewUs(long? sentAtUs, long? attemptSentAtUs, long receivedAtUs)
     {
         if ((attemptSentAtUs ?? sentAtUs) is not { } sent)
@@ -37,10 +37,10 @@ public static class OccurredAt
     }
 
     /// <summary>
-    /// Takes the clock's skew off the event's time, unless only the time as it was sent is possible: then the time of
-    /// sending is wrong and not the clock.
+    /// Subtracts the clock skew from the timestamp. If that would move a valid timestamp out of range, the send time is
+    /// assumed to be wrong and the timestamp is left unchanged.
     /// </summary>
-    /// <returns>False when the result is before the year 2000 or more than 24 h after the receipt.</returns>
+    /// <returns>False if the result is before the year 2000 or more than 24 hours after the arrival.</returns>
     public static bool TryCorrect(
         long timestampUs,
         long skewUs,
@@ -55,7 +55,7 @@ public static class OccurredAt
         return IsPossible(occurredAtUs, receivedAtUs);
     }
 
-    /// <summary>The same where only the batch says when it was sent.</summary>
+    /// <summary>Corrects the timestamp using only the batch's send time.</summary>
     /// <inheritdoc cref="TryCorrect"/>
     public static bool TryResolve(
         long timestampUs,

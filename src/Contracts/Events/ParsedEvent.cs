@@ -3,31 +3,29 @@ using System.Text.Json;
 namespace Pipeline.Contracts.Events;
 
 /// <summary>
-/// One event as places in the bytes it was read from. It is a struct that callers keep and fill again, so that reading
-/// an event allocates nothing. All tokens refer to <see cref="Text"/>.
+/// A parsed event, stored as token positions in the buffer that <see cref="Text"/> returns. Callers reuse this struct
+/// so that parsing doesn't allocate.
 /// </summary>
 public struct ParsedEvent
 {
-    /// <summary>The event's own object in the sender's bytes: first byte and length.</summary>
+    /// <summary>The offset of the event's JSON object in the original bytes.</summary>
     public int Start;
     public int Length;
 
     public EventType Type;
 
-    /// <summary>
-    /// The sender's id; empty where the event has none and one is derived, see <see cref="EventIdentity"/>.
-    /// </summary>
+    /// <summary>The id that was sent, or empty if <see cref="EventIdentity"/> has to derive one.</summary>
     public Guid EventId;
 
-    /// <summary>The sender's time, unix microseconds.</summary>
+    /// <summary>The timestamp that was sent, in Unix microseconds.</summary>
     public long TimestampUs;
 
     /// <summary>
-    /// The event in the contract's forms, which all tokens refer to; null where the sender's bytes are in them.
+    /// The normalized copy of the event, or null if the original was already in the canonical format.
     /// </summary>
     public byte[]? Rewritten;
 
-    /// <summary>What was read otherwise than it was written; null for nothing.</summary>
+    /// <summary>Warnings about values that were normalized or ignored, or null if there are none.</summary>
     public IReadOnlyList<ReadingNote>? Notes;
 
     public Token EventTypeToken,
@@ -42,14 +40,14 @@ public struct ParsedEvent
         Metadata;
     public DataTokens Data;
 
-    /// <param name="value">The span that the parser was given.</param>
-    /// <returns>What the tokens refer to.</returns>
+    /// <summary>Returns the buffer that the tokens point into, which is the normalized copy if there is one.</summary>
+    /// <param name="value">The original input of the parser.</param>
     public readonly ReadOnlySpan<byte> Text(ReadOnlySpan<byte> value) => Rewritten is null ? value : Rewritten;
 
     public readonly Token this[DataField field] => Data[(int)field];
 
-    /// <summary>The duration in ms, NaN where there is none or the sender marked it as unknown.</summary>
-    /// <param name="body">What the tokens refer to.</param>
+    /// <summary>Returns the duration in milliseconds, or NaN if it is missing or marked as unknown.</summary>
+    /// <param name="body">The buffer that <see cref="Text"/> returns.</param>
     public readonly double DurationMs(ReadOnlySpan<byte> body)
     {
         var token = this[DataField.Duration];

@@ -1,9 +1,6 @@
 namespace Pipeline.Contracts.Events;
 
-/// <summary>
-/// In which way something was read otherwise than it was written. A closed list: the codes are in answers and
-/// statistics.
-/// </summary>
+/// <summary>The codes of normalization warnings. They appear in responses and statistics.</summary>
 public static class NoteCodes
 {
     public const string NumberInText = "number_in_text",
@@ -21,8 +18,8 @@ public static class NoteCodes
         Clock = "clock_corrected";
 }
 
-/// <summary>What of an event or a batch was read otherwise than it was written, or left out.</summary>
-/// <param name="Field">A name of the contract.</param>
-/// <param name="Sent">As it was written, shortened.</param>
-/// <param name="ReadAs">Null where it was left out.</param>
+/// <summary>A warning that a value in an event or batch was normalized, ignored or not recognized.</summary>
+/// <param name="Field">The field's name in the event schema.</param>
+/// <param name="Sent">The original value, truncated if it is long.</param>
+/// <param name="ReadAs">The value that was used, or null if the value was ignored.</param>
 public sealed record ReadingNote(string Code, string Field, string Sent, string? ReadAs);

@@ -1,8 +1,8 @@
 namespace Pipeline.Contracts.Events;
 
 /// <summary>
-/// RFC 3339 date-times as UTC microseconds since 1970. Fractions beyond a microsecond are cut; a leap second counts as
-/// the second after it.
+/// Parses RFC 3339 timestamps into Unix microseconds. Finer precision is truncated, and a leap second is treated as the
+/// following second.
 /// </summary>
 public static class Rfc3339
 {

@@ -2,10 +2,10 @@ using System.Text.Json;
 
 namespace Pipeline.Contracts.Events;
 
-/// <summary>What a task_status event says became of its task. The numbers are stored.</summary>
+/// <summary>The action that a task_status event reports. The numeric values are stored and must not change.</summary>
 public enum TaskAction : byte
 {
-    /// <summary>An event of another type, or a word that the contract does not know.</summary>
+    /// <summary>The event has another type, or its action isn't recognized.</summary>
     None,
     Create,
     Assign,
@@ -22,10 +22,10 @@ public enum TaskAction : byte
     /// <summary>A submission that is known not to be the first.</summary>
     Resubmit,
 
-    /// <summary>The task got labels that no person made, such as imported ones.</summary>
+    /// <summary>The task received labels that no person created, such as imported labels.</summary>
     Prefill,
 
-    /// <summary>The task is to do again, whatever its state.</summary>
+    /// <summary>The task must be done again, regardless of its current state.</summary>
     Reopen,
     Delete,
 
@@ -71,7 +71,7 @@ public static class TaskActions
         return TaskAction.None;
     }
 
-    /// <summary><c>data.submissionId</c> of a task_status event. As in other ids, an integer is read as text.</summary>
+    /// <summary>Returns <c>data.submissionId</c> of a task_status event. An integer is converted to a string.</summary>
     /// <returns>Null if there is none, or if it isn't a valid id.</returns>
     public static string? SubmissionIdOf(in ParsedEvent parsed, ReadOnlySpan<byte> body)
     {
@@ -84,6 +84,6 @@ public static class TaskActions
             : null;
     }
 
-    /// <summary>Whether it says if a submission is good.</summary>
+    /// <summary>Returns whether the action accepts or rejects a submission.</summary>
     public static bool IsVerdict(this TaskAction action) => action is TaskAction.MarkValid or TaskAction.MarkInvalid;
 }

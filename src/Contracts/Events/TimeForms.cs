@@ -4,25 +4,25 @@ using System.Text;
 namespace Pipeline.Contracts.Events;
 
 /// <summary>
-/// Times that are not RFC 3339 and can be read in one way only. One without an offset is none of them: it may be local
-/// time or UTC.
+/// Parses RFC 3339 and other unambiguous time formats. A date and time without a UTC offset is rejected, because it
+/// could be local time or UTC.
 /// </summary>
 public static class TimeForms
 {
-    /// <summary>What a time may be, for people.</summary>
+    /// <summary>A description of the accepted formats, for error messages.</summary>
     public const string Wanted = "RFC 3339 with an offset, like 2024-01-01T00:00:00Z, or unix seconds or milliseconds";
 
     const int LengthMax = 64;
 
     /// <summary>
-    /// 2000 to 9999 in seconds. The same years in ms, µs and ns lie apart, so that the number tells its unit; before
-    /// 2000 it would not.
+    /// The years 2000 to 9999 in Unix seconds. This range doesn't overlap with the same years in ms, µs or ns, so a
+    /// number's magnitude identifies its unit. Much earlier dates would be ambiguous.
     /// </summary>
     const long SecondsMin = 946_684_800,
         SecondsMax = 253_402_300_799;
 
-    /// <summary>An offset can carry the first and the last times out of the calendar: those are none.</summary>
-    /// <param name="text">A text without its escapes, or a JSON number as it is written.</param>
+    /// <summary>Parses a time. Fails if the UTC offset moves the time outside the years 1 to 9999.</summary>
+    /// <param name="text">An unescaped string or a raw JSON number.</param>
     public static bool TryParse(ReadOnlySpan<byte> text, out long unixMicroseconds)
     {
         text = text.Trim(" \t"u8);
@@ -35,7 +35,7 @@ public static class TimeForms
             ) && IsInCalendar(unixMicroseconds);
     }
 
-    /// <summary>The form that <see cref="Rfc3339"/> reads. The time is one of <see cref="TryParse"/>.</summary>
+    /// <summary>Formats a result of <see cref="TryParse"/> as RFC 3339.</summary>
     public static string Write(long unixMicroseconds) =>
         DateTime
             .UnixEpoch.AddTicks(unixMicroseconds * TimeSpan.TicksPerMicrosecond)
@@ -67,8 +67,8 @@ public static class TimeForms
     }
 
     /// <summary>
-    /// A space for the T, no seconds, a comma before the fraction, <c>+0800</c>, <c>+08</c>, <c>UTC</c>, and the name
-    /// of a zone in brackets behind the offset (RFC 9557).
+    /// Parses variants of RFC 3339: a space instead of the T, no seconds, a decimal comma, the offsets <c>+0800</c>,
+    /// <c>+08</c> and <c>UTC</c>, and a time zone name in brackets after the offset (RFC 9557).
     /// </summary>
     static bool TryOtherNotation(ReadOnlySpan<byte> bytes, out long us)
     {

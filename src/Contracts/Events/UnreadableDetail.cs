@@ -3,12 +3,12 @@ using System.Text.Json;
 
 namespace Pipeline.Contracts.Events;
 
-/// <summary>Says where an event's bytes are no JSON that can be kept, and what is there.</summary>
+/// <summary>Builds error messages that locate invalid JSON, or a value that can't be stored, in an event.</summary>
 static class UnreadableDetail
 {
     const int ShownBytesMax = 256;
 
-    /// <returns>Null for other faults, and where the place is not found.</returns>
+    /// <returns>Null for other kinds of error, or if the position can't be found.</returns>
     public static string? Of(FaultReason reason, ReadOnlySpan<byte> value) =>
         reason switch
         {
@@ -23,7 +23,7 @@ static class UnreadableDetail
 
     static string? Malformed(ReadOnlySpan<byte> value)
     {
-        // Not the final block: so the reader tells what is wrong from what is not there.
+        // With isFinalBlock: false, the reader returns false for truncated JSON and throws only for invalid JSON.
         var reader = new Utf8JsonReader(value, isFinalBlock: false, new JsonReaderState(EventParser.ReaderOptions));
         try
         {
@@ -74,7 +74,7 @@ static class UnreadableDetail
         return null;
     }
 
-    /// <summary>The names that lead to the value at this place, as they are written.</summary>
+    /// <summary>Returns the dotted path of the value at a byte offset. Property names aren't unescaped.</summary>
     static string PathTo(ReadOnlySpan<byte> json, int start)
     {
         var names = new Stack<string>();

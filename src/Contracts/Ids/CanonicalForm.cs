@@ -5,15 +5,15 @@ using System.Text;
 namespace Pipeline.Contracts.Ids;
 
 /// <summary>
-/// Normalization Form C of the Unicode Standard (annex 15). Own code, because the hosts run without ICU, where
-/// <see cref="string.Normalize()"/> returns what it was given.
+/// Implements Unicode Normalization Form C (UAX #15). The hosts run without ICU, so <see cref="string.Normalize()"/>
+/// would return its input unchanged.
 /// </summary>
 static class CanonicalForm
 {
-    /// <summary>Every text of characters below it is composed already.</summary>
+    /// <summary>A string whose characters are all below this code point is already normalized.</summary>
     const char FirstCombining = '\u0300';
 
-    /// <summary>Hangul syllables are computed (section 3.12 of the standard).</summary>
+    /// <summary>Hangul syllables are composed arithmetically (section 3.12 of the Unicode Standard).</summary>
     const int SyllableBase = 0xAC00,
         LeadBase = 0x1100,
         VowelBase = 0x1161,
@@ -59,7 +59,7 @@ static class CanonicalForm
             into.Add(character);
     }
 
-    /// <summary>Marks on one character stand in the order of their classes; marks of one class keep theirs.</summary>
+    /// <summary>Sorts each run of combining marks by combining class. The sort is stable.</summary>
     static void Order(List<int> characters)
     {
         for (var end = 0; end < characters.Count; end++)
@@ -74,7 +74,7 @@ static class CanonicalForm
     }
 
     /// <summary>
-    /// Each mark that nothing keeps apart from its character goes into it, where there is such a character.
+    /// Combines each unblocked character with the preceding starter, if they have a precomposed form.
     /// </summary>
     static void Compose(List<int> characters)
     {
@@ -82,7 +82,7 @@ static class CanonicalForm
         for (var i = 0; i < characters.Count; i++)
         {
             var (character, mark) = (characters[i], ClassOf(characters[i]));
-            // lastClass is that of the last mark that stayed behind the starter, -1 where none did.
+            // lastClass is the class of the last uncombined mark after the starter, or -1 if there is none.
             if (starter >= 0 && lastClass < mark && Pair(characters[starter], character) is { } whole)
             {
                 characters[starter] = whole;
@@ -111,9 +111,9 @@ static class CanonicalForm
         return Characters.Value.Wholes.TryGetValue((first, second), out var whole) ? whole : null;
     }
 
-    /// <param name="Parts">What a character comes apart into; the second is 0 where there is but one.</param>
-    /// <param name="Wholes">What two characters become.</param>
-    /// <param name="Classes">Of the marks alone; all others have 0.</param>
+    /// <param name="Parts">The canonical decompositions. The second code point is 0 if there is only one.</param>
+    /// <param name="Wholes">The precomposed character for each pair that has one.</param>
+    /// <param name="Classes">The combining class of each mark. All other characters have class 0.</param>
     sealed record Tables(
         FrozenDictionary<int, (int First, int Second)> Parts,
         FrozenDictionary<(int First, int Second), int> Wholes,

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Pipeline.Contracts.Ids;
 
 /// <summary>
-/// The one spelling by which ids of users and projects are stored and asked for. Texts that look the same are the same:
-/// macOS writes an accent as a character of its own, and pages write spaces that do not break.
+/// Normalizes user and project ids for storage and queries, so that ids that look the same are equal. For example,
+/// macOS writes accents as separate combining characters, and web pages use non-breaking spaces.
 /// </summary>
 public static class IdText
 {
@@ -19,10 +19,10 @@ public static class IdText
     ]);
 
     /// <summary>
-    /// Unicode's form NFC, with plain spaces for those that do not break, and without spaces at its ends. Nothing else
-    /// changes: neither case nor the spaces between words.
+    /// Converts an id to Unicode NFC, replaces non-breaking spaces with plain spaces, and trims spaces from both ends.
+    /// Case and inner spaces are preserved.
     /// </summary>
-    /// <returns>The same string where it is spelled so already. Empty for one that holds nothing but spaces.</returns>
+    /// <returns>The same instance if it is already normalized, or an empty string if it has only spaces.</returns>
     public static string Normal(string id)
     {
         if (id.AsSpan().ContainsAny(NoBreakSpaces))

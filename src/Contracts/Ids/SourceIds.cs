@@ -1,14 +1,14 @@
 namespace Pipeline.Contracts.Ids;
 
-/// <summary>Ids of people of other tools: <c>SOURCE:NUMBER</c>.</summary>
+/// <summary>The ids of users imported from other tools, in the format <c>SOURCE:NUMBER</c>.</summary>
 public static class SourceIds
 {
-    /// <summary>The number of nobody.</summary>
+    /// <summary>The placeholder that replaces <c>NUMBER</c> if an event has no known user.</summary>
     public const string Nobody = "nobody";
 
     /// <summary>
-    /// Whether this stands for what no person did: an import, or a change of which a tool does not say who made it. It
-    /// occupies no time and stands in no list of people.
+    /// Returns whether the id is the placeholder for an import, or for a change whose author the tool doesn't report.
+    /// The placeholder has no working time and doesn't appear in lists of people.
     /// </summary>
     public static bool IsNobody(string userId) =>
         userId.EndsWith(Nobody, StringComparison.Ordinal)

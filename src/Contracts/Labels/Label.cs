@@ -1,6 +1,6 @@
 namespace Pipeline.Contracts.Labels;
 
-/// <summary>What a label is used for. The numbers are stored and never change.</summary>
+/// <summary>The purpose of a label. The numeric values are stored and must not change.</summary>
 public enum LabelRole : byte
 {
     Annotation = 0,
@@ -8,19 +8,23 @@ public enum LabelRole : byte
     /// <summary>The correct answers, against which accuracy is measured.</summary>
     Gold = 1,
 
-    /// <summary>Gold only once a lead has confirmed it, because the tool may have set the mark by default.</summary>
+    /// <summary>
+    /// Counts as gold only after a lead confirms it, because the tool may have set the flag by default.
+    /// </summary>
     ImportedGold = 2,
 
     Model = 3,
 
-    /// <summary>Removes the earlier labels of the submission, or without a submission id those of the user.</summary>
+    /// <summary>
+    /// Removes the submission's earlier labels, or the user's earlier labels if there is no submission id.
+    /// </summary>
     Withdrawal = 4,
 }
 
 /// <summary>The <c>data</c> of a label event: one submission for one annotation task.</summary>
 public sealed record Label(string TaskId, IReadOnlyList<LabelAnswer> Answers)
 {
-    /// <summary>The task of a withdrawal whose sender knows only the submission's id.</summary>
+    /// <summary>The wildcard task id, for a withdrawal whose sender knows only the submission id.</summary>
     public const string AnyTask = "*";
 
     public LabelRole Role { get; init; }
@@ -28,7 +32,7 @@ public sealed record Label(string TaskId, IReadOnlyList<LabelAnswer> Answers)
     /// <summary>Labels with the same id are versions of one submission.</summary>
     public string? SubmissionId { get; init; }
 
-    /// <summary>A hash of the task's data, which matches the tasks of linked projects.</summary>
+    /// <summary>A hash of the task's data, used to match tasks across linked projects.</summary>
     public string? TaskHash { get; init; }
 
     /// <summary>Whether the label covers only the questions that it names.</summary>
@@ -52,7 +56,7 @@ public sealed record LabelAnswer(string Question, AnswerKind Kind)
     /// <summary>The spans or boxes.</summary>
     public IReadOnlyList<LabelRegion> Regions { get; init; } = [];
 
-    /// <summary>The number of further parts that were left out, such as rotated boxes.</summary>
+    /// <summary>The number of parts that were omitted because they can't be compared, such as rotated boxes.</summary>
     public int NotCompared { get; init; }
 }
 
@@ -65,16 +69,16 @@ public readonly record struct LabelRegion(double X, double Y, double Width, doub
         new(start, 0, end - start, 1, className);
 }
 
-/// <summary>The limits of one label. Ids and questions have those of other ids.</summary>
+/// <summary>The limits of one label. Its ids and question names have the same length limit as other ids.</summary>
 public static class LabelLimits
 {
     public const int AnswersMax = 100;
 
-    /// <summary>The choices, spans or boxes of one answer.</summary>
+    /// <summary>The maximum number of choices, spans or boxes in one answer.</summary>
     public const int ItemsMax = 1000;
 
     public const int ClassCharactersMax = 256;
 
-    /// <summary>The absolute value of an offset, coordinate or size.</summary>
+    /// <summary>The maximum absolute value of an offset, coordinate or size.</summary>
     public const double CoordinateMax = 1e12;
 }

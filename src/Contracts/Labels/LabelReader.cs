@@ -11,8 +11,8 @@ public static class LabelReader
 {
     internal static readonly string[] Roles = ["annotation", "gold", "imported_gold", "model", "withdrawal"];
 
-    /// <param name="data">The object <c>data</c> of a label event.</param>
-    /// <returns>Null if the label is valid, otherwise what is wrong with it.</returns>
+    /// <param name="data">The <c>data</c> object of a label event.</param>
+    /// <returns>Null if the label is valid, or an error message.</returns>
     public static string? Check(ReadOnlySpan<byte> data)
     {
         try
@@ -30,7 +30,7 @@ public static class LabelReader
         }
     }
 
-    /// <param name="data">The object <c>data</c> of a label event.</param>
+    /// <param name="data">The <c>data</c> object of a label event.</param>
     public static Label Read(ReadOnlySpan<byte> data)
     {
         var reader = new Utf8JsonReader(data);
@@ -67,7 +67,7 @@ public static class LabelReader
     }
 
     /// <summary>Reads a list of <c>[start, end, class]</c> or <c>[x, y, width, height, class]</c>.</summary>
-    /// <param name="path">Names the list in an error.</param>
+    /// <param name="path">The list's path, for error messages.</param>
     public static LabelRegion[] ReadRegions(JsonElement list, AnswerKind kind, string path) =>
         ReadList(list, path, LabelLimits.ItemsMax, (item, itemPath) => ReadRegion(item, kind, itemPath));
 
@@ -117,7 +117,7 @@ public static class LabelReader
         if (kind != AnswerKind.Spans)
             return new LabelRegion(Number(0), Number(1), Number(2), Number(3), name);
         var span = LabelRegion.Span(Number(0), Number(1), name);
-        // This rounded sum is stored as the end, and must be readable too.
+        // This rounded sum is stored as the span's end, so it must also be in range.
         InRange(span.X + span.Width);
         return span;
     }
@@ -142,7 +142,7 @@ public static class LabelReader
     {
         var text = json.ValueKind switch
         {
-            // Normalizing can make a text longer, so it comes before the check.
+            // Normalize before checking the length, because normalization can make a string longer.
             JsonValueKind.String when normalizes => IdText.Normal(json.GetString()!),
             JsonValueKind.String => json.GetString(),
             JsonValueKind.Number when JsonMarshal.GetRawUtf8Value(json) is var raw && raw.ContainsAny(".eE"u8) =>
@@ -162,7 +162,7 @@ public static class LabelReader
             );
     }
 
-    /// <summary>Makes 1.0 equal to 1, because pandas writes integers that way if a column has gaps.</summary>
+    /// <summary>Formats 1.0 as 1, because pandas writes integers as floats if a column has missing values.</summary>
     internal static string? NumberText(ReadOnlySpan<byte> json) =>
         JsonNumbers.ToDouble(json) switch
         {

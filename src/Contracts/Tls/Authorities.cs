@@ -6,8 +6,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Pipeline.Contracts.Tls;
 
 /// <summary>
-/// Authorities of one's own, which sign the certificate of a server instead of those that the system trusts. Nothing is
-/// asked about revoked certificates: such authorities seldom answer that.
+/// Private certificate authorities (CAs) that replace the system trust store for validating a server's certificate.
+/// Revocation isn't checked, because private CAs rarely support it.
 /// </summary>
 public sealed class Authorities
 {
@@ -17,8 +17,8 @@ public sealed class Authorities
     Authorities(X509Certificate2Collection certificates, string setting) =>
         (_certificates, _setting) = (certificates, setting);
 
-    /// <param name="file">Certificates in PEM.</param>
-    /// <param name="setting">Where the file is named, for whoever reads an error.</param>
+    /// <param name="file">The path of a PEM file with the CA certificates.</param>
+    /// <param name="setting">The name of the setting that specifies the file, for error messages.</param>
     /// <exception cref="InvalidOperationException">The file cannot be read, or holds no certificate.</exception>
     public static Authorities Read(string file, string setting)
     {
@@ -36,7 +36,9 @@ public sealed class Authorities
             : throw new InvalidOperationException($"{setting}: {file} contains no PEM certificate.");
     }
 
-    /// <summary>What is wrong with a setting that names such a file; null where nothing is, or it is empty.</summary>
+    /// <summary>
+    /// Validates a CA file. Returns an error message, or null if the file is valid or the path is empty.
+    /// </summary>
     public static string? Error(string file, string setting)
     {
         try
@@ -51,8 +53,8 @@ public sealed class Authorities
         }
     }
 
-    /// <summary>Takes a certificate that one of these signed, and that is for the server's name.</summary>
-    /// <exception cref="AuthenticationException">It is another one; the message says in which way.</exception>
+    /// <summary>Accepts a certificate that one of these CAs signed and that matches the server's host name.</summary>
+    /// <exception cref="AuthenticationException">The certificate is invalid. The message gives the reason.</exception>
     public bool Check(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (certificate is not X509Certificate2 given || chain is null)

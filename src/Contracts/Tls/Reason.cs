@@ -3,12 +3,14 @@ using System.Security.Authentication;
 namespace Pipeline.Contracts.Tls;
 
 /// <summary>
-/// Why a connection failed, as a person is told. What TLS found stands in an inner exception, behind a sentence that names
-/// no cause.
+/// Gets a useful message for a failed connection. For TLS errors, the outer exception's message is generic and the
+/// cause is in an inner exception.
 /// </summary>
 public static class Reason
 {
-    /// <summary>What .NET says where a library, such as Npgsql, compared the certificate itself.</summary>
+    /// <summary>
+    /// Appears in .NET's message if a library such as Npgsql rejects the certificate in its own callback.
+    /// </summary>
     const string Rejected = "RemoteCertificateValidationCallback";
 
     public static string Of(Exception failure)
