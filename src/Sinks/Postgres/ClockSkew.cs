@@ -4,8 +4,8 @@ using Npgsql;
 namespace Pipeline.Sinks.Postgres;
 
 /// <summary>
-/// How far this host's clock is from PostgreSQL's, asked together with whether it answers and takes writes. Times of
-/// receipt are this host's: a wrong clock corrupts nothing, but shifts what is told by them.
+/// Measures the skew between this host's clock and PostgreSQL's, and checks that the server accepts writes. Receipt
+/// times come from this host's clock, so skew corrupts no data but shifts the statistics that use them.
 /// </summary>
 sealed class ClockSkew
 {
@@ -30,18 +30,18 @@ sealed class ClockSkew
             );
     }
 
-    /// <summary>Another pool of this host to the same server.</summary>
+    /// <summary>A second pool for the same server, which is also cleared if the server is read-only.</summary>
     public NpgsqlDataSource? Other { get; set; }
 
-    /// <summary>This host's clock minus PostgreSQL's; null until it was asked.</summary>
+    /// <summary>This host's clock minus PostgreSQL's, or null before the first successful probe.</summary>
     public double? Seconds { get; private set; }
 
     /// <summary>
-    /// A connection that was opened while its server took no writes, because it was a standby after a failover or full,
-    /// would be kept and go on taking none for as long as an hour. So all of them are given up, and the next ones lead
-    /// to whichever server is the primary then.
+    /// Measures the skew. If the server is read-only, such as after a failover or with a full disk, this clears the
+    /// pools so that new connections reach the current primary. Pooled connections could otherwise stay read-only for
+    /// an hour.
     /// </summary>
-    /// <exception cref="InvalidOperationException">The server takes no writes.</exception>
+    /// <exception cref="InvalidOperationException">The server doesn't accept writes.</exception>
     public async Task AskAsync(CancellationToken stop)
     {
         await using var command = _database.CreateCommand(Question);
@@ -57,7 +57,7 @@ sealed class ClockSkew
             throw new InvalidOperationException($"PostgreSQL does not accept writes because {why}.");
         }
         var there = reader.GetDateTime(0);
-        // The answer was made somewhere in between; within that, the clocks agree.
+        // The server read its clock during the round trip, so any time in that interval counts as no skew.
         Seconds =
             there < before ? (before - there).TotalSeconds
             : there > after ? (after - there).TotalSeconds
@@ -65,7 +65,7 @@ sealed class ClockSkew
     }
 
     /// <summary>
-    /// This query runs every second, so it is the first to meet a pooler that loses prepared statements.
+    /// Runs the probe. It runs every second, so it is the first query to fail if a pooler loses prepared statements.
     /// </summary>
     static async Task<NpgsqlDataReader> ExecuteAsync(NpgsqlCommand command, CancellationToken cancellationToken)
     {

@@ -4,12 +4,12 @@ using Npgsql;
 namespace Pipeline.Sinks.Postgres;
 
 /// <summary>
-/// A connection URI as PostgreSQL's own library reads it (documentation of libpq, "Connection URIs" and "Parameter Key
-/// Words"), in Npgsql's settings. Npgsql itself reads no URIs and has other names; they may stand in the URI, too.
+/// Converts a libpq connection URI to Npgsql settings, because Npgsql doesn't parse URIs. The URI may also use Npgsql's
+/// keywords. See "Connection URIs" and "Parameter Key Words" in the libpq documentation.
 /// </summary>
 static class ConnectionUri
 {
-    /// <summary>Names of libpq that are others in Npgsql.</summary>
+    /// <summary>Maps libpq keywords to their Npgsql equivalents.</summary>
     static readonly Dictionary<string, string> Names = new(StringComparer.Ordinal)
     {
         ["dbname"] = "Database",
@@ -34,7 +34,7 @@ static class ConnectionUri
     };
 
     /// <summary>
-    /// What Npgsql does anyway, or has no need of. Anything else that it lacks is refused by its name.
+    /// The libpq keywords that Npgsql doesn't need. Any other unsupported keyword causes an error that names it.
     /// </summary>
     static readonly HashSet<string> WithoutEffect =
     [
@@ -50,7 +50,7 @@ static class ConnectionUri
     public static bool Is(string text) =>
         text.StartsWith("postgres", StringComparison.Ordinal) && text.Contains("://", StringComparison.Ordinal);
 
-    /// <exception cref="ArgumentException">A parameter is not known, or has a value that is not.</exception>
+    /// <exception cref="ArgumentException">A parameter is unknown or has an invalid value.</exception>
     public static NpgsqlConnectionStringBuilder Read(string text)
     {
         var rest = text[(text.IndexOf("://", StringComparison.Ordinal) + 3)..];
@@ -91,7 +91,7 @@ static class ConnectionUri
         {
             var parts = parameter.Split('=', 2);
             var (name, value) = (Uri.UnescapeDataString(parts[0]), parts.ElementAtOrDefault(1) ?? "");
-            // An address beside a name is not needed: the name is looked up.
+            // Ignore hostaddr if there is a host name, which is resolved instead.
             if (name == "host" || (name == "hostaddr" && hosts is [""]))
                 hosts = value.Split(',');
             else if (name == "port")
@@ -104,17 +104,17 @@ static class ConnectionUri
         return builder;
     }
 
-    /// <summary>As in libpq, an empty value is none.</summary>
+    /// <summary>Sets one parameter. As in libpq, an empty value is ignored.</summary>
     static void Set(NpgsqlConnectionStringBuilder builder, string name, string escaped)
     {
         var value = Uri.UnescapeDataString(escaped);
         (name, value) = (name, value) switch
         {
             ("ssl", "true") => ("sslmode", "require"),
-            // Npgsql writes these words in one.
+            // Npgsql spells these values without hyphens.
             ("sslmode" or "require_auth", _) => (name, value.Replace("-", "", StringComparison.Ordinal)),
             ("load_balance_hosts", "random" or "disable") => (name, value == "random" ? "true" : "false"),
-            // For ever; no wait of ours is.
+            // 0 means no timeout. Use the default instead, because every wait must have a deadline.
             ("connect_timeout", "0") => (name, ""),
             _ => (name, value),
         };
@@ -125,11 +125,11 @@ static class ConnectionUri
     static (string Host, string Port) HostAndPort(string server)
     {
         var colon = server.LastIndexOf(':');
-        // Colons in brackets are those of an address.
+        // Colons inside brackets belong to an IPv6 address.
         return colon > server.LastIndexOf(']') ? (server[..colon], server[(colon + 1)..]) : (server, "");
     }
 
-    /// <summary>One port is that of all hosts.</summary>
+    /// <summary>Sets the hosts and ports. A single port applies to all hosts.</summary>
     static void SetServers(NpgsqlConnectionStringBuilder builder, string[] hosts, string[] ports)
     {
         if (ports.Length > 1 && ports.Length != hosts.Length)
@@ -145,7 +145,8 @@ static class ConnectionUri
     }
 
     /// <summary>
-    /// libpq checks the server's certificate wherever it is told by which, and against the system's in full.
+    /// Applies libpq's rules: a root certificate turns <c>require</c> into <c>verify-ca</c>, and
+    /// <c>sslrootcert=system</c> implies <c>verify-full</c>.
     /// </summary>
     static void Verify(NpgsqlConnectionStringBuilder builder)
     {

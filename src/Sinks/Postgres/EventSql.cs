@@ -4,8 +4,9 @@ namespace Pipeline.Sinks.Postgres;
 static class EventSql
 {
     /// <summary>
-    /// How far an event's time can be after its log time: a day for the sender's clock and an hour for our own clocks.
-    /// Table <c>events</c> is partitioned by log time, so a query by event time uses this to skip earlier weeks.
+    /// How far an event's time can be after its Kafka timestamp: a day for the sender's clock and an hour for the
+    /// servers'. Table <c>events</c> is partitioned by Kafka timestamp, so a query by event time uses this to skip
+    /// earlier weeks.
     /// </summary>
     public const string SkewMax = "interval '25 hours'";
 

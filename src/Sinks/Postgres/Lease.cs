@@ -15,7 +15,7 @@ static class Lease
 
     static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>When a lease ends that is taken now.</summary>
+    /// <summary>Returns an expression for the expiry time of a lease that starts now.</summary>
     public static string End(string duration) => $"clock_timestamp() + {duration}";
 
     public static string Take(string owner, string duration) => $"owner = {owner}, {Renew(duration)}";
@@ -25,7 +25,9 @@ static class Lease
     /// <summary>SET clauses that free the row, which no process may take until the delay has passed.</summary>
     public static string ReleaseAfter(string delay) => Take("NULL", delay);
 
-    /// <summary>Takes a lease that has no owner and is never renewed, and whose column holds its start.</summary>
+    /// <summary>
+    /// Returns a SET clause that stores the start time of a lease that has no owner and is never renewed.
+    /// </summary>
     public static string Start(string column) => $"{column} = clock_timestamp()";
 
     /// <summary>The condition that a lease from <see cref="Start"/> has run out.</summary>

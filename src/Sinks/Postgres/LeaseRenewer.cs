@@ -25,7 +25,7 @@ abstract class LeaseRenewer<TKey>(TimeProvider clock, ILogger log) : PeriodicWor
     )
     {
         using var leased = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        // After a rebalance, a record may be read again while it still runs. Tracking one of the two is enough.
+        // After a rebalance, a job can be delivered again while it is still running. Tracking one run is enough.
         var isTracked = _running.TryAdd(key, leased);
         try
         {

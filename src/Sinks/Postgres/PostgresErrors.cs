@@ -17,7 +17,9 @@ static class PostgresErrors
             _ => null,
         };
 
-    /// <summary>A prepared statement exists already or is missing, because the server session has changed.</summary>
+    /// <summary>
+    /// Returns whether a prepared statement already exists or is missing, which means that a pooler switched sessions.
+    /// </summary>
     internal static bool IsFromPooler(PostgresException e) =>
         e.SqlState is PostgresErrorCodes.DuplicatePreparedStatement or PostgresErrorCodes.InvalidSqlStatementName;
 

@@ -5,12 +5,14 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Sinks.Postgres;
 
 /// <summary>
-/// Another owner has the log, or the outcome of a commit is unknown: the batch is discarded and the log acquired again.
+/// Thrown when the batch must be discarded and the partition acquired again, for example because the partition has
+/// another owner or a commit's outcome is unknown.
 /// </summary>
 sealed class FencedException(string message, Exception? inner = null) : Exception(message, inner);
 
 /// <summary>
-/// The log is not the one that was stored up to now, or lacks records that were not stored. An operator decides.
+/// Thrown when the Kafka partition doesn't match the stored offsets, or has lost records that weren't stored yet. An
+/// operator must decide how to continue.
 /// </summary>
 sealed class LogMismatchException(ConsumerPartition log, string code, string message) : Exception(message)
 {
@@ -22,29 +24,29 @@ sealed class LogMismatchException(ConsumerPartition log, string code, string mes
     /// </summary>
     public string Code { get; } = code;
 
-    /// <summary>For <c>topic_changed</c>: the id of the open log that is stored.</summary>
+    /// <summary>For <c>topic_changed</c>, the topic id that the stored offsets belong to.</summary>
     public string? StoredTopicId { get; init; }
 }
 
-/// <summary>No revision is live until a backup is restored to its end: hosts wait for that.</summary>
+/// <summary>Thrown while a backup is only partly restored, so that no revision is live. Hosts wait and retry.</summary>
 sealed class UnfinishedRestoreException()
     : Exception(
         "The database contains a partly restored backup. If pipeline restore is no longer running, run it again."
     );
 
-/// <summary>What a failure of PostgreSQL means for the batch that met it.</summary>
+/// <summary>The category of a PostgreSQL failure, which determines how the batch is handled.</summary>
 enum StoreFault
 {
-    /// <summary>The store is down, slow or in conflict with itself: the same batch works later.</summary>
+    /// <summary>An outage, a timeout or a conflict between transactions. The same batch can succeed later.</summary>
     Transient,
 
-    /// <summary>Another owner has the log.</summary>
+    /// <summary>The partition must be acquired again, because it may have another owner.</summary>
     Fenced,
 
     /// <summary>A value in the batch can never be stored.</summary>
     Refused,
 
-    /// <summary>A bug or a wrong set-up: going on would repeat it for ever.</summary>
+    /// <summary>A bug or a configuration error. Retrying won't help.</summary>
     Fatal,
 }
 
@@ -71,14 +73,14 @@ static class PostgresFaults
             PostgresException p
                 when p.SqlState.StartsWith("22", StringComparison.Ordinal)
                     || p.SqlState.StartsWith("54", StringComparison.Ordinal) => StoreFault.Refused,
-            // 23: what events hold cannot violate a constraint of ours; a missing week of events (23514) is made when
-            // the log is acquired again.
+            // 23: constraint violations, which event data can't cause. The exception is 23514, a missing weekly table,
+            // which is created after the partition is acquired again.
             PostgresException p when p.SqlState == PostgresErrorCodes.CheckViolation => StoreFault.Transient,
             PostgresException p when p.SqlState.StartsWith("23", StringComparison.Ordinal) => StoreFault.Fatal,
             // The TEMPORARY privilege is missing. The host keeps running, so that pipeline doctor can report it.
             PostgresException { Routine: "InitTempTableNamespace" } => StoreFault.Transient,
-            // 28, 3D: the server refuses us or has no such database, as it does while it is being set up; 42: our SQL
-            // does not fit the schema.
+            // 42: the SQL doesn't match the schema. Login failures (28) and a missing database (3D) are transient,
+            // because they also occur while the server is being set up.
             PostgresException p when p.SqlState.StartsWith("42", StringComparison.Ordinal) => StoreFault.Fatal,
             NpgsqlException or IOException or SocketException or TimeoutException or UnfinishedRestoreException =>
                 StoreFault.Transient,

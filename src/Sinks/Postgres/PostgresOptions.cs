@@ -4,7 +4,7 @@ using Pipeline.Contracts.Tls;
 
 namespace Pipeline.Sinks.Postgres;
 
-/// <summary>Where PostgreSQL is. Section <c>Pipeline:Postgres</c>.</summary>
+/// <summary>The PostgreSQL connection settings. Section <c>Pipeline:Postgres</c>.</summary>
 sealed class PostgresOptions : IValidatableObject
 {
     public const string Section = "Pipeline:Postgres";
@@ -15,11 +15,13 @@ sealed class PostgresOptions : IValidatableObject
         IdleLook = "Connection Pruning Interval";
 
     /// <summary>
-    /// Connections of a pool at most. More would wait for the same cores, and take other hosts' places in the server.
+    /// More connections would only compete for the server's cores, and use up connection slots that other hosts need.
     /// </summary>
     const int ConnectionsMax = 20;
 
-    /// <summary>What a burst has opened is given back after so many seconds, looked at every so many.</summary>
+    /// <summary>
+    /// How long a connection may be idle before it is closed, and how often the pool checks for that.
+    /// </summary>
     const int IdleSeconds = 30,
         IdleLookSeconds = 5;
 
@@ -50,10 +52,11 @@ sealed class PostgresOptions : IValidatableObject
     public bool MigrateAtStart { get; set; } = true;
 
     /// <summary>
-    /// Npgsql's settings: what the connection string says, and keep-alives and timeouts where it says nothing.
+    /// Builds Npgsql's settings from the connection string, with defaults for keepalives and timeouts that it doesn't
+    /// set.
     /// </summary>
-    /// <exception cref="ArgumentException">The connection string cannot be read.</exception>
-    /// <exception cref="FormatException">A port is no number.</exception>
+    /// <exception cref="ArgumentException">The connection string is invalid.</exception>
+    /// <exception cref="FormatException">A port isn't a number.</exception>
     public NpgsqlConnectionStringBuilder Build(string applicationName) => Build(ConnectionString, applicationName);
 
     /// <inheritdoc cref="Build(string)"/>
@@ -96,15 +99,15 @@ sealed class PostgresOptions : IValidatableObject
         Default("Max Auto Prepare", 40);
         Default("Auto Prepare Min Usages", 2);
         Default("Include Error Detail", false);
-        // Of several servers the one that takes writes. Npgsql takes the question only where there is a choice.
+        // With several hosts, connect to the one that accepts writes. Npgsql rejects this setting for a single host.
         if (builder.Host.Contains(',', StringComparison.Ordinal))
             Default("Target Session Attributes", "read-write");
         else if (builder.TargetSessionAttributes is "read-write" or "primary" or "prefer-primary")
             builder.TargetSessionAttributes = null;
         BoundPool(builder);
-        // Npgsql 10 asks for Kerberos encryption first; where the server hangs up on that, its second attempt, without,
-        // leaves its socket to the garbage collector: each attempt during an outage would cost a descriptor. Who wants
-        // it asks for it.
+        // Npgsql 10 tries Kerberos encryption first. If the server disconnects, the retry without it leaves a socket
+        // open until garbage collection, so each attempt during an outage would leak a file descriptor. Disable it by
+        // default.
         if (
             !builder.ShouldSerialize(GssMode)
             && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("PGGSSENCMODE"))
@@ -121,7 +124,7 @@ sealed class PostgresOptions : IValidatableObject
         }
         catch (KeyNotFoundException)
         {
-            // Npgsql 10 says that of an unknown keyword without a value.
+            // Npgsql 10 throws this for an unknown keyword without a value.
             throw new ArgumentException("it contains an unknown keyword");
         }
         catch (ArgumentException e) when (e.ParamName?.All(c => char.IsAsciiLetter(c) || c is ' ' or '_') == false)
@@ -134,8 +137,8 @@ sealed class PostgresOptions : IValidatableObject
     }
 
     /// <summary>
-    /// What the string says stays, and what it does not say fits to that: Npgsql refuses a smallest size above the
-    /// largest, and a look at idle ones that comes later than their end.
+    /// Sets pool defaults that are compatible with the explicit settings. Npgsql rejects a minimum size above the
+    /// maximum, and a pruning interval that is longer than the idle lifetime.
     /// </summary>
     static void BoundPool(NpgsqlConnectionStringBuilder builder)
     {
@@ -168,7 +171,7 @@ sealed class PostgresOptions : IValidatableObject
             var built = build("");
             if (built is { RootCertificate: { } authority, SslMode: >= SslMode.VerifyCA })
                 Authorities.Read(authority, "its root certificate");
-            // Made, and not opened: some settings are at odds only with each other.
+            // Create a data source without connecting, which detects settings that conflict with each other.
             using var _ = NpgsqlDataSource.Create(built);
             return null;
         }

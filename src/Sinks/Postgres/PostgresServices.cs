@@ -7,10 +7,10 @@ namespace Pipeline.Sinks.Postgres;
 static class PostgresServices
 {
     /// <summary>
-    /// A pool for everything that is quick, and what brings the schema up to date. <see cref="PostgresOptions"/> are
-    /// the host's affair.
+    /// Registers the connection pool for short queries, and the services that migrate the schema. The host must
+    /// register <see cref="PostgresOptions"/>.
     /// </summary>
-    /// <param name="application">As PostgreSQL's own views show it.</param>
+    /// <param name="application">The application name that <c>pg_stat_activity</c> shows.</param>
     /// <param name="needsSessions">
     /// Whether this host keeps locks, settings and temporary tables in its sessions.
     /// </param>
@@ -28,10 +28,12 @@ static class PostgresServices
     }
 
     /// <summary>
-    /// Sessions of one kind of work, as <c>[FromKeyedServices(purpose)]</c> <see cref="WorkSessions"/>, or as their
-    /// source.
+    /// Registers <see cref="WorkSessions"/> and their unpooled data source, with <paramref name="purpose"/> as the
+    /// service key.
     /// </summary>
-    /// <param name="commandTimeout">Seconds; null for the configured ones, 0 for no limit.</param>
+    /// <param name="commandTimeout">
+    /// The timeout in seconds. Null uses the configured timeout, and 0 disables it.
+    /// </param>
     public static void AddSessions(this IServiceCollection services, string purpose, int? commandTimeout = null)
     {
         services.AddKeyedSingleton(purpose, (p, _) =>

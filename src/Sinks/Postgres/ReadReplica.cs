@@ -21,7 +21,7 @@ sealed class ReadReplica(
 
     const string Identity = "(SELECT system_identifier FROM pg_control_system()) || '/' || current_database()";
 
-    /// <summary>The views hide other tenants' rows from a tenant's role.</summary>
+    /// <summary>Also reads the role, because a tenant's role would see only that tenant's rows in the views.</summary>
     const string ReplicaSql = $"""
         SELECT {Identity} AS identity, pg_is_in_recovery() AS is_standby, pg_last_wal_replay_lsn() AS position,
             session_user::text AS role
@@ -94,7 +94,7 @@ sealed class ReadReplica(
 
     async Task CheckAsync(CancellationToken cancellationToken)
     {
-        // In this order, a standby of the primary can't be ahead of it.
+        // Query the replica first, so that a real standby can't appear to be ahead of the primary.
         var standby = await replica.Command(ReplicaSql).SingleAsync<ReplicaState>(cancellationToken);
         if (!standby.IsStandby)
             throw new InvalidOperationException("The server is not a standby. It accepts writes.");

@@ -25,8 +25,8 @@ static class RowMapping
         await command.StreamAsync<T>(cancellationToken).ToListAsync(cancellationToken);
 
     /// <summary>
-    /// For a query whose values PostgreSQL may reject; see <see cref="PostgresFaults.IsBrokenStatement"/>. The command
-    /// needs an open connection that keeps its session.
+    /// Prepares and runs a query whose values PostgreSQL may reject (see
+    /// <see cref="PostgresFaults.IsBrokenStatement"/>). The command needs an open connection that keeps its session.
     /// </summary>
     public static async Task<List<T>> PrepareAndListAsync<T>(
         this NpgsqlCommand command,
@@ -42,7 +42,7 @@ static class RowMapping
         CancellationToken cancellationToken
     ) => (await command.ToListAsync<T>(cancellationToken)).FirstOrDefault();
 
-    /// <summary>For a query that returns exactly one row.</summary>
+    /// <summary>Runs a query that returns exactly one row.</summary>
     public static async Task<T> SingleAsync<T>(this NpgsqlCommand command, CancellationToken cancellationToken) =>
         (await command.ToListAsync<T>(cancellationToken)).Single();
 

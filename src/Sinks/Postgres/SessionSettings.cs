@@ -9,7 +9,10 @@ namespace Pipeline.Sinks.Postgres;
 /// </summary>
 static class SessionSettings
 {
-    /// <summary>PostgreSQL rejects partitioned tables if <c>default_tablespace</c> names the database's own.</summary>
+    /// <summary>
+    /// Also clears <c>default_tablespace</c> if it is the database's default, which PostgreSQL rejects for partitioned
+    /// tables.
+    /// </summary>
     const string Required = """
         SET DateStyle = 'ISO, MDY'; SET TimeZone = 'UTC'; SET IntervalStyle = postgres; SET extra_float_digits = 1;
         SET bytea_output = hex; SET standard_conforming_strings = on; SET array_nulls = on;
@@ -21,8 +24,8 @@ static class SessionSettings
         """;
 
     /// <summary>
-    /// Pipeline sets its own deadlines. The server's would cancel every attempt of a long migration or erasure, and end
-    /// the idle sessions that hold partitions and locks.
+    /// The settings that connection options can override. Pipeline sets its own deadlines. Server timeouts would cancel
+    /// every attempt of a long migration or erasure, and terminate the idle sessions that hold partitions and locks.
     /// </summary>
     static readonly (string Name, string Sql)[] Overridable =
     [

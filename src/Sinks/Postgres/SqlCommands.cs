@@ -3,7 +3,7 @@ using NpgsqlTypes;
 
 namespace Pipeline.Sinks.Postgres;
 
-/// <summary>Commands with values for $1, $2, …</summary>
+/// <summary>Creates commands with positional parameters ($1, $2 and so on).</summary>
 static class SqlCommands
 {
     public static NpgsqlCommand Command(this NpgsqlConnection session, string sql) => new(sql, session);
@@ -16,7 +16,7 @@ static class SqlCommands
         return command;
     }
 
-    /// <summary>For values that do not say of which type they are.</summary>
+    /// <summary>Creates a command with explicit parameter types, for values whose type Npgsql can't infer.</summary>
     public static NpgsqlCommand Command(
         this NpgsqlConnection session,
         string sql,
@@ -31,7 +31,7 @@ static class SqlCommands
 
     public static NpgsqlCommand Command(this NpgsqlDataSource database, string sql) => database.CreateCommand(sql);
 
-    /// <summary>On a connection of the pool; null is NULL.</summary>
+    /// <summary>Creates a command that runs on a pooled connection. A null value is sent as NULL.</summary>
     public static NpgsqlCommand Command(
         this NpgsqlDataSource database,
         string sql,
@@ -44,7 +44,10 @@ static class SqlCommands
         return command;
     }
 
-    /// <summary>On a connection of the pool. Null is NULL, whose type the statement must imply.</summary>
+    /// <summary>
+    /// Creates a command that runs on a pooled connection. A null value is sent as NULL, and PostgreSQL must be able to
+    /// infer its type.
+    /// </summary>
     public static NpgsqlCommand Command(this NpgsqlDataSource database, string sql, params object?[] values)
     {
         var command = database.CreateCommand(sql);

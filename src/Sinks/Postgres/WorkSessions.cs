@@ -4,8 +4,8 @@ using Pipeline.Sinks.Postgres.Schema;
 namespace Pipeline.Sinks.Postgres;
 
 /// <summary>
-/// Sessions in no pool, for work that keeps a lock, settings or temporary tables in them: given back to a pool, one
-/// would go on holding them. Opened when the schema is there.
+/// Opens unpooled connections for work that uses session locks, settings or temporary tables. A pooled connection would
+/// keep that state after it is returned. Opening waits until the schema is up to date.
 /// </summary>
 sealed class WorkSessions(NpgsqlDataSource sessions, SchemaReady schema)
 {
@@ -16,19 +16,20 @@ sealed class WorkSessions(NpgsqlDataSource sessions, SchemaReady schema)
     }
 
     /// <summary>
-    /// For work that one process at a time does. The turn ends with the session, in whatever way that ends.
+    /// Opens a session with an exclusive advisory lock, for work that only one process may do at a time. The lock is
+    /// released when the session ends for any reason.
     /// </summary>
-    /// <param name="work">Its name, the same in every process.</param>
+    /// <param name="work">The lock's name, which must be the same in every process.</param>
     /// <param name="settings">
-    /// Statements for the session, as a time after which a process that stands still loses it. By statements: poolers
-    /// refuse settings that come with the connection.
+    /// SET statements for the session, such as a timeout after which a frozen process loses the lock. They are
+    /// statements because poolers reject startup options.
     /// </param>
-    /// <returns>Null while another process has the turn.</returns>
+    /// <returns>The session, or null if another process holds the lock.</returns>
     public Task<NpgsqlConnection?> TakeTurnAsync(string work, string settings, CancellationToken stop) =>
         TryLockAsync("pg_try_advisory_lock", work, settings, stop);
 
-    /// <summary>For work that all processes share, and that earlier releases do with <see cref="TakeTurnAsync"/>.</summary>
-    /// <returns>Null while a process of such a release does the work.</returns>
+    /// <summary>Opens a session with a shared advisory lock, for work that all processes share.</summary>
+    /// <returns>The session, or null if a process of an earlier release holds the lock exclusively.</returns>
     public Task<NpgsqlConnection?> TryJoinAsync(string work, string settings, CancellationToken cancellationToken) =>
         TryLockAsync("pg_try_advisory_lock_shared", work, settings, cancellationToken);
 

@@ -6,10 +6,10 @@ using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 
-/// <summary>The task that an event names, and what it says of it.</summary>
+/// <summary>The annotation task that an event refers to, and the action that the event performs on it.</summary>
 sealed record TaskPart(string TaskId, TaskAction Action, string? Assignee, bool Resets)
 {
-    /// <returns>Null where it names none.</returns>
+    /// <returns>Null if the event has no task id.</returns>
     public static TaskPart? Read(in ParsedEvent parsed, ReadOnlySpan<byte> text)
     {
         var action = TaskActions.Of(parsed, text);
@@ -29,7 +29,7 @@ sealed record TaskPart(string TaskId, TaskAction Action, string? Assignee, bool 
     public static string? TaskIdOf(in ParsedEvent parsed, ReadOnlySpan<byte> text, TextOf textOf) =>
         IdOf(parsed.Type == EventType.TaskStatus ? parsed[DataField.TaskId] : parsed.TaskId, text, textOf);
 
-    /// <returns>Null for anything that is no id.</returns>
+    /// <returns>Null if the token isn't a valid id.</returns>
     static string? IdOf(Token token, ReadOnlySpan<byte> body, TextOf textOf)
     {
         Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
@@ -42,9 +42,9 @@ sealed record TaskPart(string TaskId, TaskAction Action, string? Assignee, bool 
     }
 }
 
-/// <summary>An event of a task.</summary>
-/// <param name="BegunUs">Null where it takes no time.</param>
-/// <param name="IsChange">Whether it added, changed or deleted an object.</param>
+/// <summary>An event that belongs to an annotation task, with the fields that the task follower needs.</summary>
+/// <param name="BegunUs">The event's start, or null if it doesn't count as active time.</param>
+/// <param name="IsChange">Whether the event added, changed or deleted an object.</param>
 sealed record FollowedEvent(
     AnnotationTaskKey Task,
     string UserId,
@@ -65,7 +65,7 @@ sealed record FollowedEvent(
     /// <inheritdoc cref="TaskStep.ReceivedAtUs"/>
     public long? ReceivedAtUs { get; init; }
 
-    /// <summary>Whether a verdict, or whether somebody reviews, may depend on it.</summary>
+    /// <summary>Whether the event can affect a review's outcome, or who counts as a reviewer.</summary>
     public bool IsTurn =>
         IsChange
         || Action.IsVerdict()
@@ -76,8 +76,8 @@ sealed record FollowedEvent(
                 or TaskAction.Skip
                 or TaskAction.Reopen;
 
-    /// <param name="rules">Those by which the event was counted.</param>
-    /// <returns>Null where it names no task.</returns>
+    /// <param name="rules">The rules that applied when the event was stored.</param>
+    /// <returns>Null if the event has no task id, or its type doesn't count as work.</returns>
     public static FollowedEvent? Of(Pipeline.Sinks.Redaction.StoredEvent stored, CountingRules rules)
     {
         var row = stored.Row;

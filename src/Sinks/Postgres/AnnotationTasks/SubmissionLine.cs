@@ -3,10 +3,12 @@ using Pipeline.Metrics;
 
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 
-/// <summary>The submissions and verdicts of a task that have the same submission id, or that have none.</summary>
+/// <summary>
+/// A chain of submissions and verdicts in one task that share a submission id, or that all have none.
+/// </summary>
 sealed class SubmissionLine
 {
-    /// <summary>The state that the task would have if this were its only line.</summary>
+    /// <summary>The state that the task would have if this were its only chain.</summary>
     public TaskPhase? State { get; set; }
 
     public TaskEnd? Latest { get; private set; }
@@ -16,7 +18,7 @@ sealed class SubmissionLine
     /// <summary>Takes over a submission that was stored without an id, such as one from an earlier release.</summary>
     public void Continue(TaskEnd submission) => Latest = submission;
 
-    /// <summary>Whether a submit is the second half of what the same person's complete began.</summary>
+    /// <summary>Returns whether a submit follows the same person's complete, so that both are one submission.</summary>
     public bool IsOfLastComplete(TaskStep step) =>
         State == TaskPhase.Submitted
         && Latest is { Step: { Action: TaskAction.Complete } complete, Verdict: null }
@@ -29,7 +31,9 @@ sealed class SubmissionLine
         return Latest = new TaskEnd(step, others?.Verdict is null ? others : null);
     }
 
-    /// <summary>Correcting one's own submission isn't a fix.</summary>
+    /// <summary>
+    /// Marks the latest submission as fixed by a reviewer, unless the person corrected their own work.
+    /// </summary>
     public void Fix(TaskStep step)
     {
         if (Latest is { } last && last.Step.Person.Key != step.Person.Key)

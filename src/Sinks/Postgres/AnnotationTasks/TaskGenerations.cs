@@ -3,12 +3,12 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 
 /// <summary>
-/// Splits the steps of a task id into the tasks that have had this id. A delete or a reset ends one generation, and the
-/// next step starts another. Most ids have one.
+/// Splits the steps of a task id into generations, one for each task that has used the id. A delete or a reset ends a
+/// generation, and the next step starts another. Most ids have only one generation.
 /// </summary>
 sealed class TaskGenerations
 {
-    /// <param name="changes">When who changed an object of the task.</param>
+    /// <param name="changes">The time and person of each change to the task's objects.</param>
     public TaskGenerations(IEnumerable<TaskStep> steps, IReadOnlyList<(long AtUs, string Key)> changes)
     {
         var inOrder = steps.ToList();
@@ -19,8 +19,8 @@ sealed class TaskGenerations
         foreach (var step in inOrder)
         {
             var isDelete = step.Action == TaskAction.Delete;
-            // Tools don't say when they deleted a task, so a delete can be dated after the task that replaced it. That
-            // task's reset already ends the deleted one.
+            // Tools don't report when they deleted a task, so a delete can be dated after the task that replaced it.
+            // Skip such a delete, because the new task's reset has already ended the old generation.
             if (isDelete && successors.Exists(s => s.AtUs <= step.AtUs && s.ReceivedAtUs > step.ReceivedAtUs))
                 continue;
             if ((isDelete || step.Resets) && current.Count > 0)
@@ -37,16 +37,16 @@ sealed class TaskGenerations
             Histories.Count > 1 || inOrder.Exists(s => s.SubmissionId is not null || s.Action == TaskAction.Delete);
     }
 
-    /// <summary>Oldest first. Empty if the id was only ever deleted.</summary>
+    /// <summary>One history per generation, oldest first. Empty if all steps are deletes.</summary>
     public List<TaskHistory> Histories { get; } = [];
 
     /// <summary>
-    /// Whether a new step can change time from long before it: to which generation that time belongs, or whether it is
-    /// the person's work on their own submission.
+    /// Whether a new step can reclassify much earlier work, by moving it to another generation or between annotating
+    /// and reviewing.
     /// </summary>
     public bool CanChangeEarlierTimes { get; }
 
-    /// <summary>The first generation that isn't deleted at this time, or else the last one.</summary>
+    /// <summary>Returns the first generation that isn't deleted at this time, or else the last one.</summary>
     public (int Generation, TaskHistory? History) At(long us)
     {
         var generation = 0;

@@ -9,28 +9,31 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 /// </summary>
 sealed class TaskHistory
 {
-    /// <summary>The task has the first of these states that any of its lines has.</summary>
+    /// <summary>The task has the first of these states that any of its submission chains has.</summary>
     static readonly TaskPhase[] Precedence = [TaskPhase.Returned, TaskPhase.Submitted, TaskPhase.Accepted];
 
     readonly IReadOnlyList<(long AtUs, string Key)> _changes;
     readonly SubmissionLine _withoutId = new();
     readonly Dictionary<string, SubmissionLine> _byId = [];
 
-    /// <summary>How many lines are in each state, so that a step doesn't have to read all of them.</summary>
+    /// <summary>The number of chains in each state, so that a step doesn't have to scan all chains.</summary>
     readonly int[] _linesByState = new int[(int)TaskPhase.Deleted];
 
     /// <summary>The people who have a submission id of their own. They annotate the task and don't review it.</summary>
     readonly HashSet<string> _annotators = [];
 
-    /// <summary>Whose submission is under review from then on, if anyone's, and who returned it.</summary>
+    /// <summary>
+    /// The start of each review period, with the author of the submission under review and the reviewer who returned
+    /// it. Either can be null.
+    /// </summary>
     readonly List<(long AtUs, string? Submitter, string? ReturnedBy)> _turns = [];
 
     SubmissionLine? _lastSubmitted;
     bool _isReopened;
     bool _wasAccepted;
 
-    /// <param name="steps">Those of one generation. A delete can only be the last.</param>
-    /// <param name="changes">When who changed an object of the task.</param>
+    /// <param name="steps">The steps of one generation. Only the last step can be a delete.</param>
+    /// <param name="changes">The time and person of each change to the task's objects.</param>
     public TaskHistory(IEnumerable<TaskStep> steps, IReadOnlyList<(long AtUs, string Key)> changes)
     {
         _changes = changes;
@@ -38,7 +41,7 @@ sealed class TaskHistory
         inOrder.Sort(TaskStep.Compare);
         foreach (var step in inOrder)
             Take(step);
-        // Only now are all annotators known.
+        // This must run last, because it needs the complete set of annotators.
         foreach (var end in Ends.Where(e => e.Outcome == TaskOutcome.Accepted && IsChangedByReviewer(e)))
             end.Outcome = TaskOutcome.Fixed;
     }
@@ -48,14 +51,16 @@ sealed class TaskHistory
     /// <summary>Submissions and skips, in order.</summary>
     public List<TaskEnd> Ends { get; } = [];
 
-    /// <summary>Whom it was given to last.</summary>
+    /// <summary>The user to whom the task was last assigned.</summary>
     public string? Assignee { get; private set; }
 
     public TaskStep? FirstSubmission { get; private set; }
 
     TaskPhase? State => Moves.Count > 0 ? Moves[^1].State : null;
 
-    /// <summary>The state that the submissions give the task. Null if there are none, or none since it was reopened.</summary>
+    /// <summary>
+    /// The state derived from the submissions. Null if there are none, or none since the task was reopened.
+    /// </summary>
     TaskPhase? Progress
     {
         get
@@ -70,8 +75,8 @@ sealed class TaskHistory
     }
 
     /// <summary>
-    /// Whether somebody who is at the task then reviews it: the latest submission is somebody else's, and nobody but
-    /// this person returned it.
+    /// Returns whether a person's work just before this time counts as reviewing. It does if the latest submission is
+    /// another person's, and no other reviewer has returned it.
     /// </summary>
     public bool IsReview(string key, long untilUs)
     {
@@ -105,7 +110,7 @@ sealed class TaskHistory
                     Move(step, TaskPhase.ToDo);
                 break;
             case TaskAction.Pause when State is TaskPhase.Returned or TaskPhase.Skipped:
-                // Tools say it when the page is left.
+                // Tools send a pause when the user leaves the page, which must not change these states.
                 break;
             case TaskAction.Start or TaskAction.Pause or TaskAction.Resume or TaskAction.Modify:
                 if (!IsHandedIn(State) && State != TaskPhase.InWork && !IsHandedIn(_withoutId.State))
@@ -122,7 +127,7 @@ sealed class TaskHistory
                 break;
             case TaskAction.ReviewFix:
                 (step.SubmissionId is { } id ? _byId.GetValueOrDefault(id) ?? _withoutId : _withoutId).Fix(step);
-                // It can arrive before the submission, and every task needs a state.
+                // A fix can arrive before the submission, and every task needs a state.
                 if (State is null)
                     Move(step, TaskPhase.ToDo);
                 break;
@@ -142,7 +147,7 @@ sealed class TaskHistory
         }
     }
 
-    /// <summary>Finds or starts the line of a submission, skip or verdict.</summary>
+    /// <summary>Finds or creates the chain that a submission, skip or verdict belongs to.</summary>
     SubmissionLine LineOf(TaskStep step)
     {
         if (step.SubmissionId is not { } id)
@@ -173,7 +178,10 @@ sealed class TaskHistory
         Move(step, line, TaskPhase.Submitted);
     }
 
-    /// <summary>Tools send a complete beside a submission, and when the reviewer who gave the last verdict is done.</summary>
+    /// <summary>
+    /// Returns whether a complete isn't a new submission. Tools also send a complete along with a submit, and when a
+    /// reviewer finishes after a verdict.
+    /// </summary>
     bool IsRedundant(TaskStep complete, SubmissionLine line) =>
         (!_isReopened && IsHandedIn(line.State))
         || (line == _withoutId && IsHandedIn(Progress))
@@ -196,7 +204,7 @@ sealed class TaskHistory
         line.Judge(verdict);
         _isReopened = false;
         Move(verdict, line, isReturned ? TaskPhase.Returned : TaskPhase.Accepted);
-        // Other reviewers go on while another submission has no verdict.
+        // Other people still count as reviewers while another submission is waiting for a verdict.
         var returnedBy = isReturned && !HasLine(TaskPhase.Submitted) ? verdict.Person.Key : null;
         if (line.Latest is { } latest)
             _turns.Add((verdict.AtUs, latest.Step.Person.Key, returnedBy));
@@ -210,7 +218,9 @@ sealed class TaskHistory
             && !_annotators.Contains(c.Key)
         );
 
-    /// <summary>Sets the state of a line. The task's history shows the step unless another line keeps the task as it is.</summary>
+    /// <summary>
+    /// Sets a chain's state and records a transition, unless another chain keeps the task in its current state.
+    /// </summary>
     void Move(TaskStep step, SubmissionLine line, TaskPhase state)
     {
         SetState(line, state);

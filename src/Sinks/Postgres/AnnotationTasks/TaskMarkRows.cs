@@ -5,8 +5,8 @@ using Pipeline.Sinks.Postgres.Events.Aggregates;
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 
 /// <summary>
-/// Adds to table <c>task_marks</c> when events began, and when they changed objects. Adding an event twice changes
-/// nothing.
+/// Writes table <c>task_marks</c>. A mark is the time at which an event of a task started, or changed an object. Adding
+/// an event twice has no effect.
 /// </summary>
 sealed class TaskMarkRows
 {

@@ -4,8 +4,8 @@ using NpgsqlTypes;
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 
 /// <summary>
-/// Tables <c>task_states</c>, <c>task_moves</c> and <c>task_outcomes</c>: what answers read. A task's rows are made anew
-/// of its history whenever anything of it came, and those that differ are written.
+/// Writes the tables that task queries read: <c>task_states</c>, <c>task_moves</c> and <c>task_outcomes</c>. A task's
+/// rows are rebuilt from its history whenever it gets a new event, and only changed rows are written.
 /// </summary>
 static class TaskStateRows
 {
@@ -39,7 +39,7 @@ static class TaskStateRows
             WHERE task_outcomes.* IS DISTINCT FROM excluded.*
         """;
 
-    /// <summary>Brings the sums of these tasks to what <c>task_times</c> says.</summary>
+    /// <summary>Recomputes the total times of the given tasks from <c>task_times</c>.</summary>
     public const string AddTimes = """
         UPDATE task_states s SET (annotated_s, reviewed_s) = (
             SELECT coalesce(sum(t.annotated_s), 0)::int, coalesce(sum(t.reviewed_s), 0)::int FROM task_times t
@@ -48,7 +48,7 @@ static class TaskStateRows
         WHERE (s.tenant, s.project_id, s.task_id) = (k.tenant, k.project_id, k.task_id)
         """;
 
-    /// <returns>The tasks in which a step can change the time that was spent long before it.</returns>
+    /// <returns>The tasks for which <see cref="TaskGenerations.CanChangeEarlierTimes"/> is true.</returns>
     public static async Task<HashSet<AnnotationTaskKey>> ReplaceAsync(
         NpgsqlConnection session,
         IReadOnlyCollection<AnnotationTaskKey> tasks,
@@ -84,7 +84,7 @@ static class TaskStateRows
         return [.. found.Where(t => t.Value.CanChangeEarlierTimes).Select(t => t.Key)];
     }
 
-    /// <param name="N">Counts through all generations of the task.</param>
+    /// <param name="N">The row's position among the rows of all generations of the task.</param>
     readonly record struct Row<T>(AnnotationTaskKey Key, int Generation, int N, T Value);
 
     static List<Row<T>> Rows<T>(

@@ -4,27 +4,29 @@ using Pipeline.Sinks.Postgres.Events.Subjects;
 
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 
-/// <summary>Somebody who had a part in a task.</summary>
+/// <summary>A person who took part in a task.</summary>
 /// <param name="UserId">Null for a person who was erased.</param>
-/// <param name="Key">Tells people of one task apart, erased ones too.</param>
+/// <param name="Key">Identifies the person within one task, even after an erasure.</param>
 readonly record struct TaskPerson(string? UserId, string Key)
 {
-    /// <summary>No id has a control character.</summary>
+    /// <summary>An erased person's key starts with a control character, so it can't collide with a user id.</summary>
     public static TaskPerson Of(string? userId, Guid? who) => new(userId, userId ?? $"\u0001{who}");
 }
 
-/// <summary>What one task_status event says.</summary>
+/// <summary>One action on an annotation task, from a task_status event.</summary>
 sealed record TaskStep(long AtUs, Guid EventId, TaskAction Action, TaskPerson Person, string? Assignee, string Tool)
 {
     public string? SubmissionId { get; init; }
 
-    /// <summary>Whether it creates a new task even if the id is known.</summary>
+    /// <summary>Whether the step creates a new task even if the id is already in use.</summary>
     public bool Resets { get; init; }
 
     /// <summary>Set only for a delete or a reset.</summary>
     public long? ReceivedAtUs { get; init; }
 
-    /// <summary>The order of steps with the same time. Verdicts and later ranks refer to what was there before.</summary>
+    /// <summary>
+    /// Orders steps that have the same time. Verdicts, reopens and deletes come after the steps that they apply to.
+    /// </summary>
     int Rank =>
         Action switch
         {
@@ -46,19 +48,22 @@ sealed record TaskStep(long AtUs, Guid EventId, TaskAction Action, TaskPerson Pe
     }
 }
 
-/// <summary>A task came to stand somewhere.</summary>
-/// <param name="Before">Null for the first.</param>
+/// <summary>A state transition of a task.</summary>
+/// <param name="Before">The previous state, or null for the first transition.</param>
 /// <param name="IsAcceptedAgain">
 /// Whether a task with submission ids becomes accepted once more. Project progress counts only the first time.
 /// </param>
 readonly record struct TaskMove(long AtUs, TaskPhase? Before, TaskPhase State, string? UserId, bool IsAcceptedAgain);
 
-/// <summary>A submission and the last verdict on it, or a skip.</summary>
+/// <summary>One attempt at a task: either a submission with its latest verdict, or a skip.</summary>
 sealed class TaskEnd(TaskStep step, TaskEnd? corrects)
 {
     public TaskStep Step { get; } = step;
 
-    /// <summary>The submission of somebody else that this one corrects: its verdicts are the other one's.</summary>
+    /// <summary>
+    /// Another person's submission that this one corrects. A verdict by the correcting person applies to that
+    /// submission.
+    /// </summary>
     public TaskEnd? Corrects { get; } = corrects;
 
     /// <summary>Whether a reviewer has reported a correction.</summary>

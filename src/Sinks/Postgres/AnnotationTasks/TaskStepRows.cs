@@ -7,8 +7,8 @@ using Pipeline.Sinks.Postgres.Events.Aggregates;
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 
 /// <summary>
-/// Tables <c>task_steps</c> and <c>task_marks</c>: all that is kept of events to tell what became of a task. An event
-/// that is added twice changes nothing.
+/// Reads and writes tables <c>task_steps</c> and <c>task_marks</c>, which hold the event data that a task's history is
+/// built from. Adding an event twice has no effect.
 /// </summary>
 static class TaskStepRows
 {
@@ -18,11 +18,11 @@ static class TaskStepRows
         """;
 
     /// <summary>
-    /// Tells an erased person from others within a task, by a random number that is given for {0} and kept nowhere.
+    /// An SQL expression for an erased person's pseudonym within one task. {0} is a random salt that is never stored.
     /// </summary>
     public const string WhoOf = "md5({0}::text || chr(1) || project_id || chr(1) || task_id)";
 
-    /// <summary>As <see cref="TaskPerson"/> names them.</summary>
+    /// <summary>Inserts an erased person's marks, under the key that <see cref="TaskPerson"/> uses.</summary>
     static readonly string AddErased = $"""
         INSERT INTO task_marks (tenant, user_id, project_id, task_id, bucket, begun, changed)
         SELECT tenant, chr(1) || {string.Format(
@@ -37,7 +37,7 @@ static class TaskStepRows
     const string OfTasks =
         "(tenant, project_id, task_id) IN (SELECT * FROM unnest($1::text[], $2::text[], $3::text[]))";
 
-    /// <summary>What task_status events say.</summary>
+    /// <summary>Inserts a step for each event that has a task action.</summary>
     public static async Task AddAsync(
         NpgsqlConnection session,
         IEnumerable<FollowedEvent> events,
@@ -65,7 +65,7 @@ static class TaskStepRows
         await add.ExecuteNonQueryAsync(stop);
     }
 
-    /// <summary>That objects were changed by somebody whom nobody knows any more.</summary>
+    /// <summary>Records an erased person's object changes under a pseudonym.</summary>
     public static async Task AddErasedChangesAsync(
         NpgsqlConnection session,
         IReadOnlyCollection<(AnnotationTaskKey Task, long Us)> changes,
@@ -90,7 +90,7 @@ static class TaskStepRows
         await add.ExecuteNonQueryAsync(stop);
     }
 
-    /// <summary>What became of each of these tasks; of one without any event there is none.</summary>
+    /// <summary>Reads the histories of these tasks. Tasks without steps are left out.</summary>
     public static async Task<Dictionary<AnnotationTaskKey, TaskGenerations>> ReadAsync(
         NpgsqlConnection session,
         IReadOnlyCollection<AnnotationTaskKey> tasks,
@@ -152,7 +152,7 @@ static class TaskStepRows
 
     public static long Us(DateTime time) => (time - DateTime.UnixEpoch).Ticks / 10;
 
-    /// <summary>As $1 to $3 of a statement.</summary>
+    /// <summary>Returns arrays of the tenants, projects and task ids, for the parameters $1 to $3.</summary>
     public static (object, NpgsqlDbType)[] Keys(IEnumerable<AnnotationTaskKey> tasks)
     {
         var keys = tasks.ToList();

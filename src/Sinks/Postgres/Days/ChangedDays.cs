@@ -26,8 +26,8 @@ static class ChangedDays
         row => new(new(row.GetString(0), row.GetString(1), row.GetString(2)), row.GetDateTime(3))
     );
 
-    /// <param name="notedBefore">From <c>days_state</c>, read after the fence.</param>
-    /// <returns>Null if no bucket is in such a day, which is the usual case.</returns>
+    /// <param name="notedBefore">The end of the closed days, read from <c>days_state</c> after the fence check.</param>
+    /// <returns>Null if no bucket is in a closed day, which is the usual case.</returns>
     public static NpgsqlBatchCommand? Record(ActivityBuckets buckets, DateTime notedBefore)
     {
         var beforeUs = (notedBefore - DateTime.UnixEpoch).Ticks / 10;

@@ -31,12 +31,10 @@ readonly record struct RollupPass(string Revision, DateTime? ClosedBefore, int D
 /// <param name="keysAtOnce">Pairs of user and project per transaction. The first pass covers all their days.</param>
 sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = null, int keysAtOnce = 50)
 {
-    /// <summary>Transactions of <see cref="RecountedObjects"/> per pass.</summary>
+    /// <summary>The most <see cref="RecountedObjects"/> transactions in one pass.</summary>
     const int RecountsMax = 100;
 
-    /// <summary>
-    /// How long batches can queue behind the closing of a day, which itself waits for a running batch.
-    /// </summary>
+    /// <summary>How long closing a day waits for running batches. New batches are blocked during that time.</summary>
     const int LockTimeoutMs = 1000;
 
     /// <summary>
@@ -60,7 +58,7 @@ sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = nu
         ) SELECT tenant, user_id, project_id FROM keys LIMIT $4
         """;
 
-    /// <summary>Includes rollups whose buckets a replay has replaced, so that none is left over.</summary>
+    /// <summary>Also queues days that only have a rollup, so that no stale rollup remains after a replay.</summary>
     const string EnqueueDays = """
         INSERT INTO changed_days (tenant, user_id, project_id, day)
         SELECT * FROM unnest($1::text[], $2::text[], $3::text[]) AS k (tenant, user_id, project_id) CROSS JOIN LATERAL (
@@ -73,8 +71,8 @@ sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = nu
         """;
 
     /// <summary>
-    /// Uses the earlier of the database's clock and ours, so a clock that is ahead closes no day. No day is closed in
-    /// an empty database either, so a first import of old events records no changed days.
+    /// Uses the earlier of the database's clock and this host's, so that a fast clock can't close a day early. Days
+    /// aren't closed while the database is empty, so a first import of old events doesn't have to record changed days.
     /// </summary>
     const string ReadState = """
         SELECT noted_before, added_up_before,
@@ -84,6 +82,8 @@ sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = nu
 
     readonly RecountedObjects _objects = new(session);
 
+    /// <param name="NotedBefore">Earlier days are closed, so batches must record their changes to them.</param>
+    /// <param name="AddedUpBefore">Earlier days are rolled up, so queries can use their rollups.</param>
     sealed record State(DateTime NotedBefore, DateTime AddedUpBefore, DateTime Now);
 
     /// <summary>Opens the session for a pass. Returns null while a process of an earlier release runs one.</summary>
@@ -164,8 +164,8 @@ sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = nu
             .SingleAsync<string>(cancellationToken);
 
     /// <summary>
-    /// Runs while no batch is past its fence. Earlier batches have committed what will be rolled up, and later batches
-    /// record their changes.
+    /// Closes the days under a lock that excludes all batches. Earlier batches have committed and will be rolled up.
+    /// Later batches record their changes in <c>changed_days</c>.
     /// </summary>
     /// <returns>False if a batch takes too long.</returns>
     async Task<bool> TryCloseAsync(DateTime before, CancellationToken cancellationToken)

@@ -21,12 +21,13 @@ sealed partial class DailyRollupWorker(
     public const string Sessions = "closed-days";
 
     /// <summary>
-    /// Seconds of pause per second of work during a backlog, which keeps changing its days and must not be slowed.
+    /// Seconds of pause per second of work during a backlog. The backlog has priority, and would change the same days
+    /// again.
     /// </summary>
     const int PauseFactor = 9;
 
     /// <summary>
-    /// In offsets. A replay that is still reading years of events would have each day rolled up many times.
+    /// Replays that lag by more offsets than this are skipped, because their days would be rolled up many times.
     /// </summary>
     const int ReplayLagMax = 20_000;
 

@@ -61,8 +61,8 @@ sealed class RecountedObjects(NpgsqlConnection session)
     async Task RecountAsync(List<SubjectKey> keys, int logId, DateTime notedBefore, CancellationToken cancellationToken)
     {
         var buckets = new ActivityBuckets();
-        // The objects are locked now. If a batch changed one since it was found, the batch has already recounted it,
-        // and the two credits cancel out.
+        // This read locks the objects. If a batch changed an object in the meantime, that batch has already recounted
+        // it, and the subtraction and addition cancel out.
         foreach (
             var (key, state) in await SubjectStatements.ReadAsync(
                 ObjectTable.Instance,

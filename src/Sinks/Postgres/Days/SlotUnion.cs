@@ -34,14 +34,14 @@ sealed class SlotUnion
     }
 
     /// <summary>
-    /// The same as <see cref="ActiveTime.Runs"/> of <see cref="Slots"/>, but it takes one step for each range of
-    /// occupied slots instead of one for each slot.
+    /// Returns the same result as <see cref="ActiveTime.Runs"/> for <see cref="Slots"/>, but iterates over ranges of
+    /// occupied slots instead of single slots.
     /// </summary>
     public List<(long First, long Last)> Runs(int gapSeconds)
     {
         var gap = gapSeconds / ActiveTime.SlotSeconds;
         List<(long, long)> runs = [];
-        // The first slot always ends this made-up run, which is removed below.
+        // Start with a sentinel run. The first slot always ends it, and it is removed below.
         long first = 0,
             last = int.MinValue;
         foreach (var (number, page) in _pages.OrderBy(p => p.Key))
@@ -71,7 +71,7 @@ sealed class SlotUnion
     public static long SlotOf(DateTime time) => SlotBits.SlotOf((time - DateTime.UnixEpoch).Ticks / 10);
 
     /// <param name="bucket">The start of the row's bucket.</param>
-    /// <param name="row">The bytes of a row's bits, first slot first.</param>
+    /// <param name="row">The row's slot bitmap, starting with the earliest slot.</param>
     public void Unite(DateTime bucket, ReadOnlySpan<byte> row)
     {
         Span<byte> padded = stackalloc byte[(SlotBits.Bytes + 7) / 8 * 8];

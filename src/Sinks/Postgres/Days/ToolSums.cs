@@ -67,7 +67,9 @@ readonly ref struct ToolSums
     /// <param name="activity">The table or view, which gets the alias <c>a</c>.</param>
     /// <param name="member">The alias of a row with the tenant, user and project.</param>
     /// <param name="range">A condition on <c>a.bucket</c>.</param>
-    /// <param name="period">Buckets for which this expression is equal share an entry, which names the first.</param>
+    /// <param name="period">
+    /// An expression to group buckets by. Each group is one entry, with its earliest bucket.
+    /// </param>
     public static string Sql(string activity, string member, string range, string period = "a.bucket") =>
         $"""
             (SELECT string_agg(entry, '') FROM (

@@ -1,16 +1,16 @@
 namespace Pipeline.Sinks.Postgres.Events;
 
 /// <summary>
-/// The temporary tables of a session. What a batch changes of known rows goes through them; the statement that reads
-/// their rows deletes them. <c>ON COMMIT DELETE ROWS</c> would empty all of them, their TOAST tables and the indexes of
-/// these at every commit, which took longer than the rest of a small batch.
+/// A session's temporary tables, in which a batch stages its changes to existing rows. The statement that reads the
+/// staged rows also deletes them. <c>ON COMMIT DELETE ROWS</c> would truncate every table, TOAST table and index at
+/// each commit, which takes longer than the rest of a small batch.
 /// </summary>
 sealed class BatchTables
 {
-    /// <summary>Deleted rows leave four bytes behind, which each batch reads past.</summary>
+    /// <summary>Until a vacuum, each deleted row leaves a 4-byte line pointer that every batch has to scan.</summary>
     const int RowsMax = 10_000;
 
-    /// <summary>They live as long as the session.</summary>
+    /// <summary>Creates the tables, which exist until the session ends.</summary>
     public static readonly string Make = $"""
         CREATE TEMPORARY TABLE batch_ids (
             event_id uuid NOT NULL, "offset" bigint NOT NULL, logged_at timestamptz NOT NULL, log_id int NOT NULL, tenant text COLLATE "C" NOT NULL, digest bytea NOT NULL
@@ -19,23 +19,22 @@ sealed class BatchTables
         """;
 
     /// <summary>
-    /// Makes them small again, and young. Autovacuum does not reach temporary tables, and the database is as old as its
-    /// oldest table: after 200 million transactions PostgreSQL would vacuum everything again and again, and after two
-    /// thousand million write nothing any more. Their session alone can vacuum them.
+    /// Shrinks and freezes the tables, which prevents transaction id wraparound. Autovacuum can't process temporary
+    /// tables, so their session must. Otherwise, PostgreSQL would vacuum continuously after 200 million transactions,
+    /// and reject writes after 2 billion.
     /// </summary>
     public const string Renew =
         "VACUUM (FREEZE) pg_temp.batch_ids, pg_temp.batch_activity, pg_temp.batch_objects, pg_temp.batch_tasks";
 
     int _rows;
 
-    /// <summary>Whether so much went through them that they are to be renewed.</summary>
     public bool AreLong => _rows >= RowsMax;
 
     public void Note(int rows) => _rows += rows;
 
     public void Renewed() => _rows = 0;
 
-    /// <summary>The rows of one of them, which is empty afterwards; for <c>WITH</c>.</summary>
+    /// <summary>Returns a statement for a <c>WITH</c> clause that deletes and returns a table's staged rows.</summary>
     public static string Take(string table) => $"DELETE FROM pg_temp.batch_{table} RETURNING *";
 
     static string Like(string table) =>

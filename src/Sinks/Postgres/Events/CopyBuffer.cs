@@ -5,13 +5,13 @@ using Npgsql;
 namespace Pipeline.Sinks.Postgres.Events;
 
 /// <summary>
-/// Rows in PostgreSQL's binary COPY format (documentation of COPY, "Binary Format"), through one small array per
-/// session. Npgsql's importer does the same a value at a time, each an asynchronous call, which cost more than reading
-/// and checking the event.
+/// Writes rows in PostgreSQL's binary COPY format (see "Binary Format" in the COPY documentation), using one small
+/// buffer per session. Npgsql's importer needs an asynchronous call for each value, which costs more than parsing and
+/// validating the event.
 /// </summary>
 sealed class CopyBuffer
 {
-    /// <summary>Written out when a row ends beyond this.</summary>
+    /// <summary>The buffer is sent at the end of a row once it holds this many bytes.</summary>
     const int FlushBytes = 48 * 1024;
 
     /// <summary>2000-01-01, from which PostgreSQL counts microseconds.</summary>
@@ -23,7 +23,7 @@ sealed class CopyBuffer
     int _length;
     NpgsqlRawCopyStream? _stream;
 
-    /// <param name="sql">A COPY … FROM STDIN (FORMAT binary) whose columns are those of the rows.</param>
+    /// <param name="sql">A <c>COPY … FROM STDIN (FORMAT binary)</c> statement with the rows' columns.</param>
     public async Task StartAsync(NpgsqlConnection session, string sql, CancellationToken stop)
     {
         _length = 0;
@@ -31,11 +31,11 @@ sealed class CopyBuffer
         _stream = await session.BeginRawBinaryCopyAsync(sql, stop);
     }
 
-    /// <summary>To be awaited after each row.</summary>
+    /// <summary>Sends the buffer if it is full. Call it after each row.</summary>
     public ValueTask EndRowAsync(CancellationToken stop) =>
         _length < FlushBytes ? ValueTask.CompletedTask : WriteAsync(stop);
 
-    /// <summary>Ends the COPY: its rows are in the transaction.</summary>
+    /// <summary>Sends the remaining rows and completes the COPY.</summary>
     public async Task CompleteAsync(CancellationToken stop)
     {
         // The file trailer: a row of -1 columns.
@@ -43,12 +43,12 @@ sealed class CopyBuffer
         await WriteAsync(stop);
         await _stream!.DisposeAsync();
         _stream = null;
-        // One event of half a megabyte must not be remembered for ever.
+        // Shrink the buffer if a very large event made it grow.
         if (_bytes.Length > 4 * FlushBytes)
             _bytes = new byte[64 * 1024];
     }
 
-    /// <summary>Puts everything gathered on its way to the server.</summary>
+    /// <summary>Sends all buffered data to the server.</summary>
     public async Task FlushAsync(CancellationToken stop)
     {
         await WriteAsync(stop);
@@ -87,12 +87,12 @@ sealed class CopyBuffer
             Null();
     }
 
-    /// <summary>A timestamptz from unix microseconds.</summary>
+    /// <summary>Writes Unix microseconds as a timestamptz.</summary>
     public void Time(long unixUs) => BigInt(unixUs - EpochUs);
 
     public void Uuid(Guid value) => value.TryWriteBytes(Value(16), bigEndian: true, out _);
 
-    /// <summary>A bit(270): its length in bits, then the bits.</summary>
+    /// <summary>Writes a bit(270) value: the number of bits, followed by the bits.</summary>
     public void Bits(in Pipeline.Metrics.SlotBits value)
     {
         BinaryPrimitives.WriteInt32BigEndian(Take(4), 4 + Pipeline.Metrics.SlotBits.Bytes);
@@ -101,9 +101,9 @@ sealed class CopyBuffer
     }
 
     /// <summary>
-    /// Begins a value of a composite type: its fields follow, each behind its type's number (<see cref="Field"/>).
+    /// Begins a value of a composite type. Call <see cref="Field"/> before writing each of its fields.
     /// </summary>
-    /// <returns>Where it begins, for <see cref="EndComposite"/>.</returns>
+    /// <returns>The start position to pass to <see cref="EndComposite"/>.</returns>
     public int BeginComposite(int fields)
     {
         var start = _length;
@@ -112,13 +112,13 @@ sealed class CopyBuffer
         return start;
     }
 
-    /// <param name="type">The oid, as pg_type.dat has it: these never change.</param>
+    /// <param name="type">The OID of the field's type, from pg_type.dat. Built-in OIDs never change.</param>
     public void Field(int type) => BinaryPrimitives.WriteInt32BigEndian(Take(4), type);
 
     public void EndComposite(int start) =>
         BinaryPrimitives.WriteInt32BigEndian(_bytes.AsSpan(start), _length - start - 4);
 
-    /// <summary>Null for 0.</summary>
+    /// <summary>Writes an integer, or NULL if the value is 0.</summary>
     public void IntOrNull(long value)
     {
         if (value == 0)
@@ -127,7 +127,7 @@ sealed class CopyBuffer
             Int((int)value);
     }
 
-    /// <summary>Null for 0.</summary>
+    /// <summary>Writes a bigint, or NULL if the value is 0.</summary>
     public void BigIntOrNull(long value)
     {
         if (value == 0)
@@ -152,7 +152,7 @@ sealed class CopyBuffer
             Bytes(value);
     }
 
-    /// <summary>A bytea, or a text that is already UTF-8.</summary>
+    /// <summary>Writes a bytea, or text that is already encoded as UTF-8.</summary>
     public void Bytes(ReadOnlySpan<byte> value) => value.CopyTo(Value(value.Length));
 
     public void Text(string? value)

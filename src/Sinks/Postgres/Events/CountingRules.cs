@@ -4,13 +4,13 @@ using Pipeline.Sinks.Postgres.Events.Aggregates;
 namespace Pipeline.Sinks.Postgres.Events;
 
 /// <summary>
-/// What of an event's duration counts. Each log notes by which rules its events were counted, so that an erasure leaves
-/// its neighbours what they were.
+/// The rules for counting event durations. Each partition records which rules applied to which offsets, so that an
+/// erasure can recount the remaining events with the same result.
 /// </summary>
-/// <param name="DurationMsMax">A longer one is an outlier.</param>
+/// <param name="DurationMsMax">A longer duration is an outlier and isn't counted.</param>
 /// <param name="TasksOccupyDuration">
-/// Whether a task_status event occupies the slots of its duration, which is the whole session of some clients, or that
-/// of its end alone.
+/// Whether a task_status event occupies the time slots of its whole duration, or only the slot in which it ends. Some
+/// clients send the length of the whole session as the duration.
 /// </param>
 readonly record struct CountingRules(double DurationMsMax, bool TasksOccupyDuration = false)
 {
@@ -18,13 +18,15 @@ readonly record struct CountingRules(double DurationMsMax, bool TasksOccupyDurat
         DurationMsLeast = 60 * 1000,
         DurationMsGreatest = 8 * 60 * 60 * 1000;
 
-    /// <summary>No event occupies a slot so long before it occurred.</summary>
+    /// <summary>An upper bound on how long before its timestamp an event can occupy a time slot.</summary>
     public const long ReachUs = (DurationMsGreatest * 1000L) + ActivityBuckets.BucketUs;
 
-    /// <summary>Those of logs that had noted none.</summary>
+    /// <summary>The rules that apply to offsets for which no rules were recorded.</summary>
     public static readonly CountingRules Before = new(DurationMsDefault, TasksOccupyDuration: true);
 
-    /// <summary>Whole µs, rounded half up; false for a duration that is none or out of range.</summary>
+    /// <summary>
+    /// Converts a duration to microseconds, rounding half up. Returns false if it is NaN or out of range.
+    /// </summary>
     public bool TryDuration(double ms, out long us)
     {
         var counts = ms >= 0 && ms <= DurationMsMax;
@@ -32,7 +34,7 @@ readonly record struct CountingRules(double DurationMsMax, bool TasksOccupyDurat
         return counts;
     }
 
-    /// <summary>When the event began to occupy slots.</summary>
+    /// <summary>Returns the start of the time that the event occupies.</summary>
     public long BeginUs(EventRow row) =>
         (row.Type != EventType.TaskStatus || TasksOccupyDuration)
         && !row.IsWithoutIdle

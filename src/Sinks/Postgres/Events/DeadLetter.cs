@@ -3,7 +3,7 @@ using Pipeline.Contracts.Events;
 
 namespace Pipeline.Sinks.Postgres.Events;
 
-/// <summary>A record that is not stored, with its cause and everything that is needed to send it again.</summary>
+/// <summary>A record that couldn't be processed, with the cause and everything that is needed to redrive it.</summary>
 sealed record DeadLetter
 {
     public required long Offset { get; init; }
@@ -15,39 +15,38 @@ sealed record DeadLetter
     public byte[]? Value { get; set; }
     public required IReadOnlyList<KeyValuePair<string, byte[]?>> Headers { get; init; }
 
-    /// <summary>Whether what reads them believed them; null where that is not known.</summary>
+    /// <summary>Whether the consumer trusted the record's headers, or null if that is unknown.</summary>
     public bool? HeadersTrusted { get; init; }
 
     /// <summary>
-    /// Which dead letter the record was made from. Where that one is still open, it gets an attempt, and this one no row.
+    /// The dead letter that this record was redriven from. If that dead letter is open or discarded, its attempt count
+    /// is incremented and no new row is inserted.
     /// </summary>
     public RedriveHeader? Redriven { get; init; }
 
-    /// <summary>The broker's time of the record; of a redriven event, when it was first received.</summary>
+    /// <summary>The record's Kafka timestamp or, for a redriven event, the time when it was first received.</summary>
     public required long LoggedAtUs { get; set; }
 
-    /// <summary>What the cause said, when it is more than the fault's own sentence.</summary>
+    /// <summary>A more specific error message than the fault's default, if there is one.</summary>
     public string? Message { get; init; }
 
-    /// <summary>
-    /// Dead letters with one cause share it, so that an operator sees a thousand of a kind as one line.
-    /// </summary>
+    /// <summary>A key that groups dead letters by cause, so that an operator sees one line per cause.</summary>
     public string Fingerprint
     {
         get => field ?? (Fault.Field is null ? Fault.Code : $"{Fault.Code}:{Fault.Field}");
         init;
     }
 
-    /// <summary>Null: when it is written.</summary>
+    /// <summary>The time of the failure. If null, the time of the insert is used.</summary>
     public DateTimeOffset? FailedFirst { get; init; }
 
     /// <inheritdoc cref="FailedFirst"/>
     public DateTimeOffset? FailedLast { get; init; }
 
-    /// <summary>A tombstone covers it: it is counted as dropped, and nothing of it is kept.</summary>
+    /// <summary>Whether a tombstone covers the record. If so, it is counted as dropped and isn't stored.</summary>
     public bool IsErased { get; set; }
 
-    /// <summary>The switch that keeps the event from being stored; null for a fault of its own.</summary>
+    /// <summary>The traffic rule that dead-lettered the event, or null if there was another cause.</summary>
     public int? RuleId { get; init; }
 
     public int Attempts { get; init; } = 1;

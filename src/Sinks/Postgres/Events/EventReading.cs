@@ -9,9 +9,9 @@ using Pipeline.Sinks.TrafficRules;
 
 namespace Pipeline.Sinks.Postgres.Events;
 
-/// <summary>What of a row does not stand in the event's own bytes.</summary>
-/// <param name="Tool">The tool of the batch, where the event names none.</param>
-/// <param name="Header">The <c>ingest</c> header as it came.</param>
+/// <summary>The values of an <see cref="EventRow"/> that aren't read from the event's JSON.</summary>
+/// <param name="Tool">The batch's tool, which applies if the event specifies none.</param>
+/// <param name="Header">The raw <c>ingest</c> header.</param>
 readonly record struct EventOccasion(
     long Offset,
     Guid EventId,
@@ -24,36 +24,36 @@ readonly record struct EventOccasion(
 )
 {
     /// <summary>
-    /// Of a stored row: the ids under which it was counted, however they are spelled today. Null: as the event names
-    /// them.
+    /// For a stored event, the id under which it was counted, even if ids are normalized differently in this version.
+    /// If null, the id is read from the event.
     /// </summary>
     public string? UserId { get; init; }
 
     /// <inheritdoc cref="UserId"/>
     public string? ProjectId { get; init; }
 
-    /// <summary>Of a stored row: what its running total grew by.</summary>
+    /// <summary>For a stored event, the increase of its running total.</summary>
     public long? GrownUs { get; init; }
 }
 
 /// <summary>
-/// The text of UTF-8 bytes; a reader may give one string for equal ones. Ids of objects do not go through it:
-/// they would drive out those that come again.
+/// Decodes UTF-8 bytes, and may return a cached string. Don't use it for object ids, which would evict the values that
+/// repeat.
 /// </summary>
 delegate string TextOf(ReadOnlySpan<byte> utf8);
 
 /// <summary>
-/// Makes rows of events: on their way in, and again when aggregates are computed anew from what is stored.
+/// Creates rows from parsed events, both when they are first stored and when aggregates are recomputed.
 /// </summary>
 static class EventReading
 {
-    /// <summary>A hundred years: more is not believed.</summary>
+    /// <summary>100 years. A larger running total is ignored as implausible.</summary>
     const double TotalMsMax = 100.0 * 365 * 24 * 3600 * 1000;
 
     /// <summary>15 minutes and room for rounding, so that readers find the time in a nearby bucket.</summary>
     const double StatedMsMax = (15 * 60 * 1000) + 1;
 
-    /// <summary>The longest table row.</summary>
+    /// <summary>The most time that one row of an imported table can state.</summary>
     const double StatedExtraMsMax = 16 * 3600 * 1000;
 
     static readonly TextOf NewString = Encoding.UTF8.GetString;
@@ -121,12 +121,12 @@ static class EventReading
         if (occasion.GrownUs is { } grown)
             row.Grow(grown);
         else if (row.DurationMs == 0 && EventIdentity.IsOfSource(occasion.EventId))
-            // Tools that do not measure it have to send one all the same.
+            // Tools that don't measure durations must still send one, so treat 0 as unknown.
             row.Grow(0);
         return row;
     }
 
-    /// <summary>What switches go by, of an event that gets no row.</summary>
+    /// <summary>Returns the attributes that traffic rules match on, without creating a row.</summary>
     public static EventAttributes AttributesOf(
         in ParsedEvent parsed,
         ReadOnlySpan<byte> value,
@@ -172,7 +172,7 @@ static class EventReading
             ? (int)Math.Round(ms)
             : 0;
 
-    /// <summary>By the one spelling that is asked for. An id of nothing but spaces has none.</summary>
+    /// <summary>Reads and normalizes an id. An id that consists only of white space is returned unchanged.</summary>
     static string Id(Token token, ReadOnlySpan<byte> value, TextOf textOf)
     {
         var text = Text(token, value, textOf)!;

@@ -8,7 +8,7 @@ using Pipeline.Sinks.TrafficRules;
 
 namespace Pipeline.Sinks.Postgres.Events;
 
-/// <summary>One valid event on its way into PostgreSQL. Times are unix microseconds.</summary>
+/// <summary>A valid event, ready to be written to PostgreSQL. Timestamps are Unix microseconds.</summary>
 /// <remarks>Its segments may refer to pooled memory. Copy them to keep them after the batch has been written.</remarks>
 sealed class EventRow
 {
@@ -21,7 +21,7 @@ sealed class EventRow
     public required long OccurredAtUs { get; init; }
     public required long ReceivedAtUs { get; init; }
 
-    /// <summary>The broker's own time of the record: what the ledger and retention go by.</summary>
+    /// <summary>The record's Kafka timestamp, which the ledger and retention use.</summary>
     public required long LoggedAtUs { get; init; }
 
     public required string Tenant { get; init; }
@@ -30,25 +30,25 @@ sealed class EventRow
     public string? Tool { get; init; }
     public string? AnnotationType { get; init; }
 
-    /// <summary>In ms as sent; NaN where there is none.</summary>
+    /// <summary>The duration as sent or as derived from a running total, or NaN if the event has none.</summary>
     public double DurationMs { get; set; } = double.NaN;
 
     /// <summary>
-    /// How long the object has taken since it was begun, where the event says that instead of a duration.
+    /// The total time spent on the object so far, if the event reports a running total instead of a duration.
     /// </summary>
     public long? TotalUs { get; init; }
 
-    /// <summary>What <see cref="TotalUs"/> grew by: the duration that counts.</summary>
+    /// <summary>The increase of <see cref="TotalUs"/> over the previous total. It is used as the duration.</summary>
     public long? GrownUs { get; private set; }
 
     /// <summary>
-    /// Whether that was found out before: what it grew from may have been erased since.
+    /// Whether the increase comes from a stored row. It isn't recomputed, because earlier events may have been erased.
     /// </summary>
     public bool IsGrown { get; set; }
 
     /// <summary>
-    /// Whether the duration leaves out a part in which nobody worked. It lies somewhere before the end, so that the
-    /// event occupies the slot of its end alone.
+    /// Whether the duration excludes idle time. The start of such an event is unknown, so it occupies only the time
+    /// slot in which it ends.
     /// </summary>
     public bool IsWithoutIdle { get; init; }
 
@@ -57,7 +57,7 @@ sealed class EventRow
     /// <summary>The payable time that ends at this event. 0 for a measured event.</summary>
     public int StatedUs { get; init; }
 
-    /// <summary>Further payable time, which covers no clock time.</summary>
+    /// <summary>Additional payable time that isn't tied to a time interval.</summary>
     public int StatedExtraMs { get; init; }
 
     public bool Success { get; init; }
@@ -81,40 +81,37 @@ sealed class EventRow
     /// <summary>The data of a label event; null after <see cref="DropValue"/>.</summary>
     public Label? Label { get; set; }
 
-    /// <summary>A label counts in no work metric.</summary>
+    /// <summary>Whether this is a label event. Labels are excluded from all work metrics.</summary>
     public bool IsLabel => Type == EventType.Label;
 
-    /// <summary>Of a performance event; NaN where there is none.</summary>
+    /// <summary>The frame rate of a performance event, or NaN if the event has none.</summary>
     public double Fps { get; init; } = double.NaN;
 
-    /// <summary>When the sender said it sent the batch, by its own clock.</summary>
+    /// <summary>When the batch was sent, according to the sender's clock.</summary>
     public long? SentAtUs { get; set; }
 
-    /// <summary>
-    /// Whether <see cref="OccurredAtUs"/> is not the event's own timestamp, because the sender's clock was off.
-    /// </summary>
+    /// <summary>Whether <see cref="OccurredAtUs"/> was corrected for the sender's clock skew.</summary>
     public bool Corrected { get; set; }
 
-    /// <summary>What the header <c>attempt-sent-at</c> says.</summary>
+    /// <summary>The value of the <c>attempt-sent-at</c> header.</summary>
     public long? AttemptSentAtMs { get; set; }
 
-    /// <summary>The <c>ingest</c> header as it came.</summary>
+    /// <summary>The raw <c>ingest</c> header.</summary>
     public ArraySegment<byte> Header { get; init; }
 
     public bool HasHeader => Header.Array is not null;
 
     /// <summary>
-    /// The record's key and its headers other than <see cref="Header"/>, for the dead letter that this event may
-    /// become.
+    /// The Kafka key. It is kept with <see cref="OtherHeaders"/> in case the event becomes a dead letter.
     /// </summary>
     public ArraySegment<byte> RecordKey { get; set; }
 
     public IReadOnlyList<KeyValuePair<string, byte[]?>> OtherHeaders { get; set; } = [];
 
-    /// <summary>Which dead letter the event was; null for most.</summary>
+    /// <summary>The dead letter that this event was redriven from, if any.</summary>
     public RedriveHeader? Redriven { get; set; }
 
-    /// <summary>What of it was read otherwise than it was written; null for nothing.</summary>
+    /// <summary>The parser's notes on fields that it normalized or didn't recognize, if any.</summary>
     public IReadOnlyList<ReadingNote>? Notes { get; set; }
 
     /// <summary>The event's bytes; empty after <see cref="DropValue"/>.</summary>
@@ -124,7 +121,7 @@ sealed class EventRow
         init => EventIdentity.Digest(_value = value, _digest);
     }
 
-    /// <summary>Of the bytes as they were sent.</summary>
+    /// <summary>The hash of the event's original bytes.</summary>
     public ReadOnlySpan<byte> Digest => _digest;
 
     /// <summary>
@@ -133,11 +130,11 @@ sealed class EventRow
     public byte[]? WrappedValue { get; set; }
 
     /// <summary>
-    /// Whether it takes somebody's time: not a task that is made or given to somebody, and not what no person did.
+    /// Whether the event counts as active time. Creating or assigning a task doesn't, nor do events of system users.
     /// </summary>
     public bool TakesTime => Action != EventAction.Prepare && !SourceIds.IsNobody(UserId);
 
-    /// <summary>Whether it added, changed or deleted an object.</summary>
+    /// <summary>Whether the event added, changed or deleted an object.</summary>
     public bool IsChange =>
         Type == EventType.Annotation
         && Action
@@ -147,33 +144,37 @@ sealed class EventRow
                 or EventAction.Modify
                 or EventAction.Delete;
 
-    /// <summary>Counts what the total grew by; nothing says that no time is known.</summary>
+    /// <summary>
+    /// Uses the increase of the running total as the duration. Zero means that the duration is unknown.
+    /// </summary>
     public void Grow(long us) => (GrownUs, DurationMs) = (us, us > 0 ? us / 1000.0 : double.NaN);
 
-    /// <summary>What the total grew by when the event was stored first.</summary>
+    /// <summary>Restores the increase that was computed when the event was first stored.</summary>
     public void KeepGrowth(long us)
     {
         Grow(us);
         IsGrown = true;
     }
 
-    /// <summary>
-    /// A tombstone covers it: its id is entered, with an empty digest, and nothing else of it is kept.
-    /// </summary>
+    /// <summary>Whether an erasure covers the event. If so, only its id is stored, with an empty digest.</summary>
     public bool IsErased { get; set; }
 
-    /// <summary>An undo took this copy back. It is dropped, and its id stays free.</summary>
+    /// <summary>Whether an undo covers the event. If so, it is dropped, and its id isn't added to the ledger.</summary>
     public bool IsUndone { get; set; }
 
-    /// <summary>An erased assignee was removed from <see cref="Value"/>. The ledger gets an empty digest.</summary>
+    /// <summary>
+    /// Whether an erased assignee was removed from <see cref="Value"/>. If so, the ledger gets an empty digest.
+    /// </summary>
     public bool IsRedacted { get; private set; }
 
     public void Redact(ArraySegment<byte> value) => (_value, IsRedacted) = (value, true);
 
-    /// <summary>For callers that hold many events and don't need their bytes.</summary>
+    /// <summary>Releases the event's bytes, for callers that hold many events and don't need them.</summary>
     public void DropValue() => (_value, Label) = (ArraySegment<byte>.Empty, null);
 
-    /// <summary>In a replay: the live revision stored another copy of this event, so this one is a duplicate.</summary>
+    /// <summary>
+    /// In a replay, whether this is a duplicate because the live revision stored another copy of the event.
+    /// </summary>
     public bool IsLaterCopy { get; set; }
 
     internal LedgerKey Key => new(EventId, Tenant);
@@ -207,45 +208,46 @@ sealed class EventRow
 readonly record struct LedgerKey(Guid EventId, string Tenant)
 {
     /// <summary>
-    /// The id alone spreads well; hashing the tenant's text for each event cost 5 % of the consumer's CPU.
+    /// Hashes only the id, which is well distributed. Hashing the tenant too costs 5% of the consumer's CPU time.
     /// </summary>
     public override int GetHashCode() => EventId.GetHashCode();
 }
 
 /// <summary>
-/// A stretch of one log: every offset from <see cref="From"/> up to <see cref="Next"/> is a valid event, a dead letter,
-/// dropped by a switch, or absent.
+/// A contiguous range of offsets in one partition. Every offset from <see cref="From"/> up to <see cref="Next"/> is a
+/// valid event, a dead letter, dropped by a traffic rule, or absent.
 /// </summary>
 sealed class EventBatch(long from, string topicTenant)
 {
-    /// <summary>Whose the offsets are that hold no record.</summary>
+    /// <summary>The tenant under which offsets without a record are counted.</summary>
     public string TopicTenant { get; } = topicTenant;
 
     public long From { get; } = from;
 
-    /// <summary>One past the last offset of the stretch.</summary>
+    /// <summary>The offset after the last one in the batch.</summary>
     public long Next { get; set; } = from;
 
     public List<EventRow> Events { get; } = [];
     public List<DeadLetter> DeadLetters { get; } = [];
 
-    /// <summary>Events that a switch keeps from being stored, and of which nothing is kept.</summary>
+    /// <summary>The events that a traffic rule discards.</summary>
     public List<DroppedEvent> Dropped { get; } = [];
 
-    /// <summary>Where in the stretch which switches are in force.</summary>
+    /// <summary>The traffic rules in effect, with the offsets that they apply to.</summary>
     public IReadOnlyList<TrafficRuleRange> Rules { get; set; } = [];
 
     /// <summary>
-    /// After the batch was written: those of <see cref="Events"/> that became dead letters because their id was taken.
+    /// The events that became dead letters because their id is already stored with different content. Set after the
+    /// batch is written.
     /// </summary>
     public IReadOnlyList<EventRow> Conflicting { get; internal set; } = [];
 
     /// <summary>
-    /// Offsets that hold no record a consumer can see: transaction markers, aborted or compacted records.
+    /// The number of offsets without a visible record: transaction markers, and aborted or compacted records.
     /// </summary>
     public long Absent => Next - From - Events.Count - DeadLetters.Count - Dropped.Count;
 
-    /// <summary>Cuts the stretch in two at its middle offset; false when it is a single offset.</summary>
+    /// <summary>Splits the batch at its middle offset. Returns false if it has only one offset.</summary>
     public bool TrySplit(out EventBatch first, out EventBatch second)
     {
         var middle = From + ((Next - From) / 2);
@@ -254,7 +256,7 @@ sealed class EventBatch(long from, string topicTenant)
         return middle > From;
     }
 
-    /// <summary>The stretch with its one event as a dead letter.</summary>
+    /// <summary>Returns a copy of this single-event batch in which the event is a dead letter.</summary>
     public EventBatch Refused(EventFault fault, string message)
     {
         var row = Events.Single();
@@ -276,5 +278,5 @@ sealed class EventBatch(long from, string topicTenant)
     }
 }
 
-/// <summary>What one committed batch became.</summary>
+/// <summary>The number of offsets with each outcome in a committed batch.</summary>
 readonly record struct BatchOutcome(int Stored, int Duplicates, int DeadLettered, int Dropped, long Absent);

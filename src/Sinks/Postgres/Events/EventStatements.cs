@@ -11,13 +11,14 @@ using Pipeline.Sinks.TrafficRules;
 namespace Pipeline.Sinks.Postgres.Events;
 
 /// <summary>
-/// The statements of one batch. They name no schema: the session's search_path is the revision that the owner acquired.
+/// The SQL statements of a batch. Table names are unqualified, because the session's search_path is the revision in
+/// which the partition was acquired.
 /// </summary>
 static class EventStatements
 {
     /// <summary>
-    /// A vanished client must not hold its transaction for longer than 5 s. Known ids are looked up by the ledger's
-    /// index, which at the default cost of a random page loses to reading the whole table.
+    /// The timeout keeps an unresponsive client from holding its transaction open for more than 5 s. With the default
+    /// <c>random_page_cost</c>, the planner would scan the whole ledger instead of using its index.
     /// </summary>
     public static readonly string SetUpSession = $"""
         SET idle_in_transaction_session_timeout = '5s'; SET client_min_messages = warning; SET random_page_cost = 1.1;
@@ -26,10 +27,10 @@ static class EventStatements
 
     public static DateTime Time(long unixUs) => DateTime.UnixEpoch.AddTicks(unixUs * 10);
 
-    /// <summary>The fence: raises under an old epoch or offset.</summary>
+    /// <summary>Advances the partition's stored offset. Throws if the fence's epoch or offset is stale.</summary>
     /// <returns>
-    /// The version of the tombstones, before which time whoever changes something notes the day, the rules to count
-    /// by, and whether events may be packed; all read behind the fence.
+    /// The tombstone version, the time before which days are closed for rollup, the counting rules, and whether events
+    /// may be packed. All are read after the fence check.
     /// </returns>
     public static async Task<(long Tombstones, DateTime NotedBefore, CountingRules Rules, bool MayPack)> AdvanceAsync(
         NpgsqlConnection session,
@@ -65,9 +66,10 @@ static class EventStatements
     }
 
     /// <summary>
-    /// What is left of the batch: the temporary tables into their tables, what is noted, dead letters and outcomes.
+    /// Sends the batch's remaining statements in one round trip: pending updates and inserts, dead letters and outcome
+    /// counts.
     /// </summary>
-    /// <exception cref="FencedException">A row to add to was not there.</exception>
+    /// <exception cref="FencedException">A row that should be updated no longer exists.</exception>
     public static async Task UpsertAsync(
         NpgsqlConnection session,
         Fence fence,
@@ -92,7 +94,7 @@ static class EventStatements
                     r.ToDeadLetter(new EventFault(FaultReason.ConflictingDuplicate, "event_id"))
                 )
             )
-            // A record may be read in one batch with the redrive of it.
+            // A record and its redriven copy can be in the same batch, and the original must be written first.
             .OrderBy(l => l.Offset)
             .ToList();
         foreach (var command in DeadLetterStatement.Insert(fence.Log, deadLetters, seal))

@@ -4,8 +4,8 @@ using Pipeline.Sinks.Postgres.Events.Ledger;
 namespace Pipeline.Sinks.Postgres.Events;
 
 /// <summary>
-/// Where events are stored: PostgreSQL, or the simulator's store, which fails at every statement. One call is one
-/// session.
+/// The store that events are written to. In production it is PostgreSQL. The simulator has its own implementation,
+/// which can fail at any statement.
 /// </summary>
 interface IEventStore
 {
@@ -13,7 +13,7 @@ interface IEventStore
 }
 
 /// <summary>
-/// One session with the store, which can own one log. When it ends, whatever it had open is rolled back.
+/// A database session that can own one partition. Closing the session rolls back its open transaction.
 /// </summary>
 interface IEventSession : IAsyncDisposable
 {
@@ -21,30 +21,33 @@ interface IEventSession : IAsyncDisposable
     bool IsOpen { get; }
 
     /// <summary>
-    /// Raises the log's epoch, so that no earlier owner writes any more, and says where the log stands.
+    /// Increments the partition's epoch so that previous owners can no longer write, and returns its stored position.
     /// </summary>
     /// <inheritdoc cref="PartitionOwnership.AcquireAsync"/>
     Task<Fence> AcquireAsync(ConsumerPartition log, PartitionExtent extent, CancellationToken stop);
 
     /// <summary>
-    /// Commits that the record at <paramref name="offset"/> is about to be read, alone: if this process dies now, the
-    /// next owner knows of which record.
+    /// Commits a marker that the record at <paramref name="offset"/> is about to be processed on its own. If the
+    /// process then crashes, the next owner knows which record to suspect.
     /// </summary>
-    /// <exception cref="FencedException">Another owner has the log.</exception>
+    /// <exception cref="FencedException">The partition has another owner.</exception>
     Task MarkTryingAsync(Fence fence, long offset, CancellationToken stop);
 
-    /// <summary>The same of all records before an offset, which are about to be read together.</summary>
+    /// <summary>Commits a marker that the records before an offset are about to be processed together.</summary>
     /// <inheritdoc cref="CrashMarks.MarkTryingBeforeAsync"/>
     Task MarkTryingBeforeAsync(Fence fence, long before, int tries, CancellationToken stop);
 
-    /// <summary>Makes room for rows of these broker's times (unix µs), outside any batch's transaction.</summary>
+    /// <summary>
+    /// Creates any missing weekly partitions of table <c>events</c> for these Kafka timestamps (Unix microseconds).
+    /// Call it outside a batch's transaction.
+    /// </summary>
     Task MakeRoomAsync(IEnumerable<long> loggedAtUs, CancellationToken stop);
 
     Task<IEventTransaction> BeginAsync(CancellationToken stop);
 
     /// <summary>
-    /// Keeps what the session holds from becoming old. To be called every few hours, outside any batch's transaction,
-    /// whether there are batches or not.
+    /// Vacuums the session's temporary tables. Call it every few hours, outside a batch's transaction, even if no
+    /// batches arrive.
     /// </summary>
     Task TendAsync(CancellationToken stop);
 
@@ -52,44 +55,44 @@ interface IEventSession : IAsyncDisposable
     Task CheckAsync(Fence fence, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Gives the log up, so that the next owner knows that this one did not vanish. Changes nothing under an old epoch.
+    /// Releases the partition, so that the next owner doesn't assume a crash. Does nothing if the epoch is stale.
     /// </summary>
     Task ReleaseAsync(Fence fence, CancellationToken stop);
 }
 
-/// <summary>One batch's transaction. Disposed without a commit it leaves nothing behind.</summary>
+/// <summary>The transaction of one batch. Disposing it without a commit rolls it back.</summary>
 interface IEventTransaction : IAsyncDisposable
 {
     /// <summary>
-    /// The fence: moves the offset from where the owner holds it, under its epoch; anything else raises.
+    /// Advances the stored offset. Throws if the stored epoch or offset differs from <paramref name="fence"/>.
     /// </summary>
     Task AdvanceAsync(Fence fence, long next, CancellationToken stop);
 
-    /// <summary>Marks the events and dead letters that a tombstone covers.</summary>
+    /// <summary>Marks the events and dead letters that a tombstone covers, and removes erased assignees.</summary>
     Task IsolateAsync(EventBatch batch, CancellationToken stop);
 
-    /// <summary>Enters the ids that are new and tells <paramref name="ids"/> of those that were known.</summary>
+    /// <summary>Inserts new ids into the ledger, and reports the known ids to <paramref name="ids"/>.</summary>
     Task EnterIdsAsync(Fence fence, Duplicates ids, CancellationToken stop);
 
-    /// <summary>Finds out what running totals grew by.</summary>
+    /// <summary>Sets the duration of each event that reports a running total to the increase of that total.</summary>
     Task GrowAsync(ResolvedEvents resolved, CancellationToken stop);
 
     Task AddRowsAsync(Fence fence, List<EventRow> rows, CancellationToken stop);
 
     Task AddActivityAsync(Fence fence, List<EventRow> rows, CancellationToken stop);
 
-    /// <summary>Dead letters, and what became of every offset of the batch.</summary>
+    /// <summary>Writes the dead letters, and counts the outcome of every offset in the batch.</summary>
     Task AddOutcomesAsync(Fence fence, EventBatch batch, ResolvedEvents resolved, CancellationToken stop);
 
     /// <exception cref="FencedException">
-    /// Whether it was committed is not known: acquiring the log again tells.
+    /// The commit's outcome is unknown. Acquire the partition again and check its stored offset.
     /// </exception>
     Task CommitAsync(CancellationToken stop);
 }
 
-/// <summary>A batch's valid events after the ledger was asked.</summary>
+/// <summary>A batch's valid events, classified by comparing them with the ledger of event ids.</summary>
 sealed record ResolvedEvents(List<EventRow> New, List<EventRow> Repeated, List<EventRow> Conflicting)
 {
-    /// <summary>New ones that a tombstone covers.</summary>
+    /// <summary>The events that an erasure or an undo covers.</summary>
     public List<EventRow> Dropped { get; init; } = [];
 }

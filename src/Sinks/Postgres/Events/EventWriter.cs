@@ -4,9 +4,9 @@ using Pipeline.Sinks.Postgres.Events.Ledger;
 namespace Pipeline.Sinks.Postgres.Events;
 
 /// <summary>
-/// Writes one log's events through one session that owns it. A batch is one transaction: rows, ledger, aggregates,
-/// dead letters, outcomes and offset are committed together or not at all, and only under the epoch that this writer
-/// holds.
+/// Writes the events of one Kafka partition through the database session that owns the partition. Each batch is one
+/// transaction: its events, ids, aggregates, dead letters, outcome counts and next offset commit together, and only if
+/// no other writer has acquired the partition. See "The transaction" in docs/architecture.md.
 /// </summary>
 sealed class EventWriter(IEventStore store) : IAsyncDisposable
 {
@@ -15,12 +15,13 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
 
     public long NextOffset => Owned.NextOffset;
 
+    /// <summary>The partition's id in table <c>offsets</c>.</summary>
     public int LogId => Owned.LogId;
 
     Fence Owned => _fence ?? throw new InvalidOperationException("the partition has not been acquired");
 
-    /// <summary>Opens a new session, which alone may write from now on, and takes the log over.</summary>
-    /// <returns>Where the log stands and what became of its last owners.</returns>
+    /// <summary>Opens a new session and acquires the partition, which fences out all previous owners.</summary>
+    /// <returns>The new epoch, the next offset to store, and the crash count of the previous owners.</returns>
     public async Task<Fence> AcquireAsync(ConsumerPartition log, PartitionExtent extent, CancellationToken stop)
     {
         await CloseAsync();
@@ -28,19 +29,21 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
         return _fence = await _session.AcquireAsync(log, extent, stop);
     }
 
-    /// <summary>Commits that the record at this offset is about to be read, before anything reads it.</summary>
+    /// <inheritdoc cref="IEventSession.MarkTryingAsync"/>
     public Task MarkTryingAsync(long offset, CancellationToken stop) => _session!.MarkTryingAsync(Owned, offset, stop);
 
-    /// <summary>Commits that all records before this offset are about to be read together.</summary>
-    /// <inheritdoc cref="CrashMarks.MarkTryingBeforeAsync"/>
+    /// <inheritdoc cref="IEventSession.MarkTryingBeforeAsync"/>
     public Task MarkTryingBeforeAsync(long before, int tries, CancellationToken stop) =>
         _session!.MarkTryingBeforeAsync(Owned, before, tries, stop);
 
     /// <summary>
-    /// Stores the batch exactly once. After an exception nothing of it is stored, except that a lost COMMIT is unknown:
-    /// acquire again, and the offset tells.
+    /// Stores the batch exactly once. If this method throws, nothing was stored, unless the connection was lost during
+    /// COMMIT. In that case, acquire the partition again: the stored offset shows whether the batch was committed.
     /// </summary>
-    /// <exception cref="FencedException">Another owner has the log, or the commit's outcome is unknown.</exception>
+    /// <exception cref="FencedException">
+    /// The partition has another owner, the batch conflicted with a concurrent change, or the commit's outcome is
+    /// unknown. The caller must acquire the partition again.
+    /// </exception>
     public async Task<BatchOutcome> WriteAsync(EventBatch batch, CancellationToken stop)
     {
         var fence = Owned;
@@ -55,27 +58,27 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
         await _session!.MakeRoomAsync(batch.Events.Select(e => e.LoggedAtUs), stop);
 
         await using var transaction = await _session.BeginAsync(stop);
-        // 1. The fence raises under an old epoch or offset. From here on the log's row is locked, so that another owner
-        // waits or ends this session. A crash up to the commit loses the transaction and nothing else: the next owner
-        // reads the same offsets again.
+        // 1. Fence: advance the stored offset, which throws if this writer's epoch or offset is stale. It also locks
+        // the partition's row, so a new owner must wait or terminate this session. A crash before the commit loses only
+        // this transaction, and the next owner reads the same offsets again.
         await transaction.AdvanceAsync(fence, batch.Next, stop);
-        // 2. What a tombstone covers is dropped; an erasure that commits its tombstone later waits for this
-        // transaction and deletes its rows.
+        // 2. Drop the events that an erasure or an undo covers. An erasure that starts later waits for this
+        // transaction, and then deletes the user's rows.
         await transaction.IsolateAsync(batch, stop);
-        // 3. The ledger takes the ids that are new and tells those that were known.
+        // 3. Insert the event ids into the ledger, and find out which of them were already known.
         var ids = new Duplicates(batch.Events);
         await transaction.EnterIdsAsync(fence, ids, stop);
-        // 4. Ids alike, contents alike? Within a batch, too.
+        // 4. A known id with the same content is a duplicate. With different content, it is a conflict and becomes a
+        // dead letter. This also applies to ids that repeat within the batch.
         var resolved = ids.Resolve();
-        // 5. Some tools tell how long an object took in all: what that grew by is the duration that counts.
+        // 5. Some tools report the total time spent on an object. Use the increase as the event's duration.
         await transaction.GrowAsync(resolved, stop);
-        // 6. Rows of new ids only, straight into their table: a detour over a temporary one costs every byte twice
-        // (docs/architecture.md).
+        // 6. Copy the new events straight into their table. A temporary table would write every byte twice.
         await transaction.AddRowsAsync(fence, resolved.New, stop);
-        // 7. Aggregates of new ids only, dead letters, outcomes.
+        // 7. Add the new events to the aggregates, then write the dead letters and the outcome counts.
         await transaction.AddActivityAsync(fence, resolved.New, stop);
         await transaction.AddOutcomesAsync(fence, batch, resolved, stop);
-        // 8. A connection lost here leaves the outcome open; the offsets row decides when the log is acquired again.
+        // 8. Commit. If the connection is lost here, the outcome is unknown until the partition is acquired again.
         await transaction.CommitAsync(stop);
         fence.NextOffset = batch.Next;
         batch.Conflicting = resolved.Conflicting;
@@ -95,7 +98,7 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
     /// <inheritdoc cref="PartitionOwnership.CheckAsync"/>
     public Task CheckAsync(CancellationToken cancellationToken) => _session!.CheckAsync(Owned, cancellationToken);
 
-    /// <summary>Gives the log up, if this writer still holds it.</summary>
+    /// <summary>Releases the partition if this writer still owns it.</summary>
     public async Task ReleaseAsync(CancellationToken stop)
     {
         if (_fence is not null && _session is { IsOpen: true })

@@ -13,7 +13,7 @@ using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Sinks.Postgres.Events;
 
-/// <summary>Places in a batch where a fault test can end or stop the process.</summary>
+/// <summary>The points in a batch's transaction at which a test can crash or pause the process.</summary>
 enum ArmedPoint
 {
     AfterLedger,
@@ -24,7 +24,8 @@ enum ArmedPoint
 }
 
 /// <summary>
-/// The event store in PostgreSQL. Sessions must not be pooled: a pooled one would come back as another owner's.
+/// The PostgreSQL event store. Its connections must not be pooled, because each session belongs to one partition owner
+/// and must not be reused by another.
 /// </summary>
 sealed class PostgresEventStore(
     NpgsqlDataSource sessions,
@@ -50,8 +51,9 @@ sealed class PostgresEventStore(
     }
 
     /// <summary>
-    /// The first statement of a batch may find that the revision is gone: another one became the live one while the log
-    /// was quiet, for so long that the old one was removed. Acquiring the log again finds it.
+    /// Turns a missing table or function into a <see cref="FencedException"/>. While the partition was idle, another
+    /// revision may have been promoted and the old one dropped. Acquiring the partition again selects the live
+    /// revision.
     /// </summary>
     static async Task OfRevisionAsync(Task statement)
     {
@@ -100,7 +102,7 @@ sealed class PostgresEventStore(
         public Task ReleaseAsync(Fence fence, CancellationToken stop) =>
             PartitionOwnership.ReleaseAsync(connection, fence, stop);
 
-        /// <summary>Weeks of table events are made in transactions of their own, so that their lock is short.</summary>
+        /// <summary>Creates each weekly table in its own transaction, so that the lock is held only briefly.</summary>
         public async Task MakeRoomAsync(IEnumerable<long> loggedAtUs, CancellationToken stop)
         {
             const long weekUs = 7L * 24 * 3600 * 1_000_000;
@@ -142,7 +144,7 @@ sealed class PostgresEventStore(
         public ValueTask DisposeAsync() => connection.DisposeAsync();
     }
 
-    /// <summary>What a session keeps from one transaction to the next.</summary>
+    /// <summary>The buffers, caches and writers that a session reuses across transactions.</summary>
     sealed record Writers(
         CopyBuffer Buffer,
         EventLedger Ledger,
@@ -162,7 +164,9 @@ sealed class PostgresEventStore(
 
         readonly List<Merge> _merges = [];
 
-        /// <summary>New members, changed days, what was read otherwise than it was written.</summary>
+        /// <summary>
+        /// Inserts that are sent together with the outcome counts, such as new members and changed days.
+        /// </summary>
         readonly List<NpgsqlBatchCommand> _notes = [];
 
         long _tombstones;
@@ -184,8 +188,7 @@ sealed class PostgresEventStore(
         {
             if (await writers.Tombstones.RefreshAsync(_connection, _tombstones, stop))
             {
-                // Whom an erasure removed from the members is noted again when the user returns; rows of activity that
-                // it took are not added to.
+                // An erasure may have deleted rows of members and activity, so the caches of those rows are stale.
                 writers.Members.Forget();
                 writers.Activity.Forget();
             }
@@ -228,13 +231,15 @@ sealed class PostgresEventStore(
             }
             catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.CheckViolation)
             {
-                // Retention dropped the week since this session made sure of it; the next one makes it anew.
+                // Retention dropped the weekly table after this session checked for it. The next session recreates it.
                 throw new FencedException("retention just dropped a week of events; the batch will be retried", e);
             }
             armed?.Invoke(ArmedPoint.AfterCopy);
         }
 
-        /// <summary>States of objects and tasks first, because what they count for is part of the activity.</summary>
+        /// <summary>
+        /// Updates objects and tasks before table <c>activity</c>, because their states affect its sums.
+        /// </summary>
         public async Task AddActivityAsync(Fence fence, List<EventRow> rows, CancellationToken stop)
         {
             _notes.AddRange(ReadingStatements.Add(fence, rows));

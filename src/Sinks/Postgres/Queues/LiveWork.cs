@@ -1,9 +1,11 @@
 namespace Pipeline.Sinks.Postgres.Queues;
 
-/// <summary>How many live events this process stores just now.</summary>
+/// <summary>Tracks the load of live events in this process, so that background work can yield to them.</summary>
 sealed class LiveWork(TimeProvider clock)
 {
-    /// <summary>A slow commit is no end of the work: whoever took the store over then would make it slower still.</summary>
+    /// <summary>
+    /// The timeout is long enough that a slow commit doesn't look idle. Background work would slow that commit further.
+    /// </summary>
     static readonly TimeSpan Lately = TimeSpan.FromSeconds(1),
         Window = TimeSpan.FromSeconds(1);
 
@@ -21,7 +23,7 @@ sealed class LiveWork(TimeProvider clock)
     /// <summary>Whether events are waiting to be stored, so that they need all the capacity.</summary>
     public bool HasBacklog => IsLately(ref _fullAt);
 
-    /// <summary>Records a second, within the last full window.</summary>
+    /// <summary>The records per second in the last complete window.</summary>
     public double PerSecond => Volatile.Read(ref _perSecond);
 
     /// <summary>Returns as soon as there is no backlog, or after the timeout.</summary>

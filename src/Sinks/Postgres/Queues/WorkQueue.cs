@@ -3,8 +3,11 @@ using Npgsql;
 namespace Pipeline.Sinks.Postgres.Queues;
 
 /// <summary>A table of pending work that any number of processes share. See docs/background-work.md.</summary>
-/// <param name="Key">The columns of an index. The first two name the owner, such as a tenant and a project.</param>
-/// <param name="Claim">Queues with the same claim never process the same owner at the same time.</param>
+/// <param name="Key">
+/// The columns of an index. The first two, such as tenant and project, identify the rows' owner. A process claims an
+/// owner before it works on the rows.
+/// </param>
+/// <param name="Claim">The name of the lock. Queues that share it never process the same owner concurrently.</param>
 /// <param name="PageRows">Rows per transaction. Rows with the same key are never split.</param>
 /// <param name="Read">Reads the key's columns, followed by <see cref="Values"/>.</param>
 sealed record WorkQueue<T>(string Table, string[] Key, string Claim, int PageRows, Func<NpgsqlDataReader, T> Read)
@@ -38,7 +41,7 @@ sealed record WorkQueue<T>(string Table, string[] Key, string Claim, int PageRow
         } while (lastKey.Length > 0);
     }
 
-    /// <summary>One transaction of a sweep.</summary>
+    /// <summary>Processes one page of the queue in one transaction.</summary>
     /// <param name="afterKey">Empty for the first page.</param>
     /// <returns>The processed rows, and the key after which to continue. That is empty at the end of the queue.</returns>
     public Task<(List<T> Rows, object[] LastKey)> ProcessPageAsync(

@@ -42,7 +42,9 @@ sealed partial class Migrations(
         ORDER BY a.xact_start LIMIT 1
         """;
 
-    /// <summary>Skipped during a restore, which brings its own revision and makes it live last.</summary>
+    /// <summary>
+    /// Makes the first revision live. It is skipped during a restore, which makes its own revision live at the end.
+    /// </summary>
     const string AddFirst = $"""
         INSERT INTO control.live (revision) SELECT '{FirstRevision}'
         WHERE NOT EXISTS (SELECT FROM control.migrations WHERE schema ~ '^rev_') ON CONFLICT DO NOTHING

@@ -8,7 +8,7 @@ namespace Pipeline.Sinks.Postgres.Schema;
 static partial class RevisionViews
 {
     /// <summary>
-    /// Drops and recreates the views if the revision or their definition has changed. They hold nothing but privileges.
+    /// Recreates the views if the revision or their definition has changed. Only their privileges are lost.
     /// </summary>
     /// <returns>Whether the views were recreated.</returns>
     public static async Task<bool> RemakeAsync(
@@ -28,7 +28,7 @@ static partial class RevisionViews
         return true;
     }
 
-    /// <summary>Queries of the views wait from here until the transaction ends.</summary>
+    /// <summary>Drops the views. Queries that use them are blocked until the transaction ends.</summary>
     public static async Task DropAsync(NpgsqlConnection connection, string live, CancellationToken cancellationToken)
     {
         // Drop only our own views, without CASCADE. This keeps the schema's privileges, and a user's view that depends
@@ -80,7 +80,8 @@ static partial class RevisionViews
     static string Text(string revision) => Fill("Views.sql", revision) + Fill("Panels.sql", revision);
 
     /// <summary>
-    /// True for every role except that of another tenant. PostgreSQL evaluates the subquery once per statement.
+    /// An SQL condition that limits a tenant's role to that tenant's rows. Other roles see all rows. PostgreSQL
+    /// evaluates the subquery once per statement.
     /// </summary>
     const string IsOwnTenant =
         "(tenant = (SELECT tenant FROM control.panel_roles WHERE role = session_user)) IS NOT FALSE";

@@ -3,7 +3,7 @@ using Npgsql;
 namespace Pipeline.Sinks.Postgres.Schema;
 
 /// <summary>
-/// Dropping a view drops its privileges. This class gives recreated views exactly those they had before.
+/// Saves the privileges on the views and restores them, because recreating a view drops its privileges.
 /// </summary>
 sealed class ViewPrivileges(HashSet<string> views, List<ViewPrivileges.Grant> grants)
 {

@@ -5,7 +5,7 @@ using Pipeline.Sinks.Postgres.Queues;
 
 namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 
-/// <summary>Annotation tasks that must be rebuilt, on their way into or out of table <c>changed_tasks</c>.</summary>
+/// <summary>A set of annotation tasks that must be rebuilt. Table <c>changed_tasks</c> is their queue.</summary>
 sealed class ChangedTasks
 {
     const string Insert = """
@@ -35,7 +35,9 @@ sealed class ChangedTasks
             _tasks[task] = rolesChangedUs;
     }
 
-    /// <summary>The partition's progress stays at <paramref name="firstOffset"/> until these tasks are rebuilt.</summary>
+    /// <summary>
+    /// Queues the tasks. The partition's progress stays at <paramref name="firstOffset"/> until they are rebuilt.
+    /// </summary>
     public Task EnqueueAsync(
         NpgsqlConnection session,
         int logId,
@@ -55,7 +57,10 @@ sealed class ChangedTasks
             )
             .RunAsync(cancellationToken);
 
-    /// <summary>Also queues the days whose times depend on the change. The caller must have claimed the projects.</summary>
+    /// <summary>
+    /// Rebuilds the tasks, and queues the days whose task times are affected. The caller must have claimed the
+    /// projects.
+    /// </summary>
     public async Task RebuildAsync(NpgsqlConnection session, CancellationToken cancellationToken)
     {
         foreach (var task in await TaskStateRows.ReplaceAsync(session, _tasks.Keys, cancellationToken))

@@ -5,12 +5,15 @@ using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 
-/// <summary>Extracts steps and marks from the stored events of one partition, at the offsets [from, to).</summary>
+/// <summary>
+/// Extracts task steps (status changes) and marks (times of work) from the stored events of one partition, at the
+/// offsets [from, to).
+/// </summary>
 sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
 {
     const string InRange = """log_id = $1 AND "offset" >= $2 AND "offset" < $3 AND event_type <= 4""";
 
-    /// <summary>A packed row has its marks in its columns, so PostgreSQL returns one row per person, task and day.</summary>
+    /// <summary>Reads the marks of packed rows from their columns, grouped by person, task and day.</summary>
     const string GroupsSql = $"""
         SELECT tenant, project_id, task_id, user_id, min(occurred_at), max(occurred_at),
             array_agg(begun_at) FILTER (WHERE begun_at IS NOT NULL), array_agg(occurred_at) FILTER (WHERE is_change)
@@ -18,7 +21,9 @@ sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
         GROUP BY task_id, user_id, project_id, tenant, date_bin('24 hours', occurred_at, 'epoch')
         """;
 
-    /// <summary>The task_status events, and the rows that aren't packed and may name a task.</summary>
+    /// <summary>
+    /// Selects the events that must be parsed: task_status events, and unpacked rows that may have a task id.
+    /// </summary>
     const string UnparsedSql = $"""
         SELECT {StoredEvents.Attributes}, value FROM unpacked_events e
         WHERE {InRange} AND CASE WHEN event_type = 2 THEN true WHEN is_packed THEN false
@@ -79,7 +84,7 @@ sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
                 || FollowedEvent.Of(stored, rules.Of(stored)) is not { } followed
             )
                 continue;
-            // Another person's event can assign a task to somebody who has been erased since.
+            // The event may assign the task to a user who was erased later.
             if (
                 followed.Assignee is { } assignee
                 && tombstones.Covers(row.Tenant, assignee, row.ReceivedAtUs, row.OccurredAtUs)

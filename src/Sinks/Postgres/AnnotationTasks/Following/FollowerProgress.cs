@@ -4,7 +4,7 @@ using Pipeline.Sinks.Postgres.Queues;
 namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 
 /// <summary>A partition with events that the task states don't include yet.</summary>
-/// <param name="End">The offset up to which it was stored at the time <paramref name="ListedAt"/>.</param>
+/// <param name="End">The partition's next offset as of <paramref name="ListedAt"/>.</param>
 sealed record PendingPartition(int LogId, long End, DateTime ListedAt);
 
 /// <summary>Reads and records the task follower's progress, in tables <c>followed_logs</c> and <c>followed</c>.</summary>
@@ -13,15 +13,15 @@ sealed class FollowerProgress(NpgsqlConnection session)
     const string Partitions = "offsets o LEFT JOIN followed_logs f USING (log_id)",
         Published = "coalesce(f.next_offset, o.first_offset)";
 
-    /// <summary>The random order spreads the processes over the partitions, and lets no partition starve.</summary>
+    /// <summary>The random order spreads the processes over the partitions, and prevents starvation.</summary>
     const string ListPending = $"""
         SELECT log_id, o.next_offset AS "end", now() AS listed_at FROM {Partitions}
         WHERE o.next_offset > {Published} ORDER BY random()
         """;
 
     /// <summary>
-    /// Followers of earlier releases set other <c>rules</c> or none, so they fail here instead of skipping the actions
-    /// and rows that they don't know.
+    /// Column <c>rules</c> is a version check. Followers of earlier releases write another value or none, so they fail
+    /// instead of skipping actions and rows that they don't support.
     /// </summary>
     const string SetReadOffset = """
         INSERT INTO followed_logs (log_id, next_offset, read_offset, rules) VALUES ($1, $2, $3, 3)
@@ -40,7 +40,9 @@ sealed class FollowerProgress(NpgsqlConnection session)
         WHERE f.log_id = ANY ($1) AND f.log_id = p.log_id AND f.next_offset < p.next_offset
         """;
 
-    /// <summary>The log time of the oldest unpublished event before the given offsets.</summary>
+    /// <summary>
+    /// Selects the Kafka timestamp of the oldest event between the published progress and the given offsets.
+    /// </summary>
     const string OldestUnpublished = $"""
         SELECT min(e.logged_at) FROM {Partitions}
             JOIN unnest($1::int[], $2::bigint[]) AS p (log_id, end_offset) USING (log_id)
@@ -86,11 +88,11 @@ sealed class FollowerProgress(NpgsqlConnection session)
             cancellationToken
         );
 
-    /// <summary>Records the log time up to which the task states are complete.</summary>
-    /// <param name="pending">As listed at the start of the pass.</param>
+    /// <summary>Records the Kafka timestamp up to which the task states are complete.</summary>
+    /// <param name="pending">The partitions that were pending at the start of the pass.</param>
     /// <param name="isBehind">
-    /// Whether the pass left events unread. Only then does the time move back: events that another process is just
-    /// working on are no backlog, even if their log times are old.
+    /// Whether the pass left events unread. Only then can the time move backward. Events that another process is
+    /// currently reading aren't a backlog, even if their timestamps are old.
     /// </param>
     public async Task PublishTimeAsync(
         List<PendingPartition> pending,

@@ -23,12 +23,14 @@ readonly record struct FollowPass(long Offsets, int Tasks, int Days, bool IsCaug
 /// </summary>
 /// <param name="session">An unpooled connection.</param>
 /// <param name="armed">Called at each failpoint. Null in production.</param>
-/// <param name="rangeOffsets">Offsets per transaction. An erasure waits for it, and batches wait behind the erasure.</param>
+/// <param name="rangeOffsets">
+/// The number of offsets per transaction. An erasure waits for that transaction, and blocks batches while it waits.
+/// </param>
 sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed = null, int rangeOffsets = 5000)
 {
     /// <summary>
-    /// Full ranges of events per pass, and also pages of task times. A longer pass rebuilds a task less often, but
-    /// publishes its progress later.
+    /// The most full event ranges, and the most pages of task times, in one pass. A longer pass rebuilds a task less
+    /// often, but publishes its progress later.
     /// </summary>
     const int PassLimit = 100;
 
@@ -42,8 +44,12 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
     readonly TaskTimeSweep _liveTimes = new(session, armed);
     readonly Tombstones _tombstones = new();
 
-    /// <summary>Opens the session for passes. Returns null while a process of an earlier release follows the tasks.</summary>
-    /// <remarks>A cached plan from when the tables were empty would read them whole during a large import.</remarks>
+    /// <summary>
+    /// Opens a session for the follower. Returns null while a follower of an earlier release is running.
+    /// </summary>
+    /// <remarks>
+    /// Plans aren't cached, because a plan made for empty tables would scan them during a large import.
+    /// </remarks>
     public static Task<NpgsqlConnection?> TryJoinAsync(WorkSessions sessions, CancellationToken cancellationToken) =>
         sessions.TryJoinAsync(
             "followed_tasks",
@@ -51,7 +57,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
             cancellationToken
         );
 
-    /// <param name="timesDelay">How long a changed day waits for its task times while events keep arriving.</param>
+    /// <param name="timesDelay">How long to defer recomputing a day's task times while events keep arriving.</param>
     /// <param name="replay">A revision that is about to be promoted, or null for the live revision.</param>
     public async Task<FollowPass> PassAsync(
         TimeSpan timesDelay,
@@ -79,7 +85,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
         return new FollowPass(offsets, tasks, days, IsCaughtUp: !isBehind && !hasMoreDays);
     }
 
-    /// <summary>Reads the partitions in turn, because the events of one task come from several of them.</summary>
+    /// <summary>Reads the partitions round-robin, because the events of one task can be in several of them.</summary>
     async Task<(long Offsets, bool IsBehind)> ReadAsync(
         List<PendingPartition> pending,
         int limit,
@@ -103,7 +109,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
         return (offsets, partitions.Count > 0);
     }
 
-    /// <returns>The number of offsets.</returns>
+    /// <returns>The number of offsets that were read.</returns>
     async Task<long> ReadRangeAsync(PendingPartition partition, CancellationToken cancellationToken)
     {
         if (await _progress.TryClaimAsync(partition.LogId, cancellationToken) is not { } from || from >= partition.End)

@@ -23,7 +23,7 @@ sealed partial class TaskFollowerWorker(
 
     static readonly TimeSpan JoinInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>A burst is stored at full speed for this long. After that, the tasks must not fall further behind.</summary>
+    /// <summary>How long the follower pauses so that a burst of events is stored at full speed.</summary>
     static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(20);
 
     NpgsqlConnection? _session;
@@ -64,7 +64,7 @@ sealed partial class TaskFollowerWorker(
         }
         catch
         {
-            // The next run does without a second follower, for which there may be no connection.
+            // Don't start a second follower in the next run, because the server may be out of connections.
             _isCaughtUp = true;
             await FinishAsync();
             throw;
@@ -86,8 +86,8 @@ sealed partial class TaskFollowerWorker(
     }
 
     /// <summary>
-    /// Runs a second follower while the first is behind. One can't keep up with a process that stores several batches at
-    /// a time.
+    /// Runs a second follower while the first is behind. A single follower can't keep up with a process that stores
+    /// several batches concurrently.
     /// </summary>
     async Task<FollowPass> AssistAsync(CancellationToken cancellationToken)
     {

@@ -22,7 +22,7 @@ static class TaskTableStatistics
         .. DeclaredTables.All.Where(t => t.Replay?.Sql == ReplayRule.CopyWithTask.Sql).Select(t => t.Name),
     ];
 
-    /// <param name="session">Outside a transaction. Its search_path must be the revision.</param>
+    /// <param name="session">A connection without an open transaction, whose search_path is the revision.</param>
     public static async Task RefreshAsync(NpgsqlConnection session, CancellationToken cancellationToken)
     {
         foreach (

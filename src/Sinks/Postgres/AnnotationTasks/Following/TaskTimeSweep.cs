@@ -8,7 +8,9 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 /// </summary>
 sealed class TaskTimeSweep(NpgsqlConnection session, Action<FollowPoint>? armed)
 {
-    /// <summary>Pages have fewer days where people work on many tasks a day, which keeps transactions short.</summary>
+    /// <summary>
+    /// The number of days per page adapts to reach about this many tasks, which keeps transactions short.
+    /// </summary>
     const int TasksPerPage = 2000;
 
     const string StoredOffsets = "SELECT coalesce(sum(next_offset), 0)::bigint FROM offsets";
@@ -17,7 +19,9 @@ sealed class TaskTimeSweep(NpgsqlConnection session, Action<FollowPoint>? armed)
     int _daysPerPage = 4;
     long _storedOffsets;
 
-    /// <param name="delay">How long a day waits, unless no event was stored since the last run.</param>
+    /// <param name="delay">
+    /// How long a day stays queued. It is ignored if no event was stored since the last run.
+    /// </param>
     public async Task<(int Days, bool HasMore)> RunAsync(
         TimeSpan delay,
         int pagesMax,

@@ -44,8 +44,8 @@ static class ChangedTaskDays
         };
 
     /// <summary>
-    /// The days that events of one day can change: their own, the one in which they began, and the next one, if the
-    /// person continues with the same task.
+    /// Returns the days that one day's events can affect: the day on which they may have started, their own day, and
+    /// the next day if the person may continue the same task then.
     /// </summary>
     public static DateTime[] AffectedBy(DateTime first, DateTime last) =>
         [first.AddMicroseconds(-CountingRules.ReachUs).Date, first.Date, (last + TaskTimeline.Lookback).Date];

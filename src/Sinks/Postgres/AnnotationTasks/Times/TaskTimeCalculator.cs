@@ -7,7 +7,7 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 /// <summary>Computes the time that people spent on each annotation task, from their marks and active slots.</summary>
 static class TaskTimeCalculator
 {
-    /// <summary>Days per call. Their marks and the histories of their tasks are in memory together.</summary>
+    /// <summary>The most days per call, because their marks and task histories are all held in memory.</summary>
     public const int DaysMax = 32;
 
     const long SlotUs = ActiveTime.SlotSeconds * 1_000_000L;
@@ -44,7 +44,7 @@ static class TaskTimeCalculator
         public AnnotationTaskKey KeyOf(string taskId) => new(person.Tenant, person.ProjectId, taskId);
     }
 
-    /// <param name="days">Distinct, and at most <see cref="DaysMax"/>.</param>
+    /// <param name="days">At most <see cref="DaysMax"/> distinct days.</param>
     public static async Task<List<TaskTime>> CalculateAsync(
         NpgsqlConnection session,
         IEnumerable<PersonDay> days,

@@ -7,19 +7,19 @@ using Pipeline.Sinks.Postgres.Events.Subjects;
 namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 
 /// <summary>
-/// Folds events into the rows of table <c>activity</c>: sums, counts, histograms, least and greatest only, so that the
-/// order of events and the way they were cut into batches never matters.
+/// Aggregates events into rows of table <c>activity</c>, in 15-minute buckets. It uses only sums, counts, histograms,
+/// minimums and maximums, so the result doesn't depend on the order of events or on batch boundaries.
 /// </summary>
 sealed class ActivityBuckets
 {
     public const long BucketUs = 15 * 60 * Rfc3339.MicrosecondsPerSecond;
     const double FpsMax = 1e6;
 
-    /// <summary>The time of all slots of a row: three buckets.</summary>
+    /// <summary>The time that a row's slots cover: its own bucket and the two before it.</summary>
     const long RowUs = BucketUs / SlotBits.SlotsPerBucket * SlotBits.Count;
 
     /// <summary>
-    /// No window begins earlier, so that slots before it would never be seen, and an erasure would not find them.
+    /// The earliest slot of any query window. Earlier slots aren't stored, because no query or erasure would find them.
     /// </summary>
     static readonly long FirstSlot = SlotUnion.SlotOf(TimeLimits.Beginning);
 
@@ -33,16 +33,19 @@ sealed class ActivityBuckets
         string AnnotationType
     )
     {
-        /// <summary>What objects and tasks contribute always has the default, whatever their events have.</summary>
+        /// <summary>
+        /// Counts that come from object and task states always use the default kind, regardless of their events.
+        /// </summary>
         public TimeKind TimeKind { get; init; }
 
         /// <summary>
-        /// User, time and type spread well; four texts hashed for each event cost more than the sums.
+        /// Hashes only the user, time and type. Hashing four more strings per event would cost more than the
+        /// aggregation.
         /// </summary>
         public override int GetHashCode() => HashCode.Combine(UserId, BucketUs, Type);
     }
 
-    /// <summary>A row. <see cref="ActivitySums"/> declares its sums.</summary>
+    /// <summary>The values of one row. <see cref="ActivitySums"/> declares its sums.</summary>
     internal sealed class Sums : ActivitySums
     {
         public static readonly (string Column, Func<Sums, Bins> Get)[] Histograms =
@@ -57,13 +60,17 @@ sealed class ActivityBuckets
         public long FirstUs = long.MaxValue,
             LastUs = long.MinValue;
 
-        /// <summary>Occupied 10-second slots. Every event that takes time occupies at least one.</summary>
+        /// <summary>
+        /// The occupied 10-second slots. Every event that counts as active time occupies at least one.
+        /// </summary>
         public SlotBits Slots;
 
-        /// <summary>Null unless an event states time. It doesn't depend on the outlier limit.</summary>
+        /// <summary>
+        /// The payable intervals that events state explicitly, or null. The outlier limit doesn't apply to them.
+        /// </summary>
         public List<StatedInterval>? StatedTimes;
 
-        /// <summary>Whether events came.</summary>
+        /// <summary>Whether the row counts an event or holds some of an event's slots.</summary>
         public bool IsOccupied;
 
         public Bins CompletionTimes,
@@ -72,13 +79,14 @@ sealed class ActivityBuckets
             SaveTimes,
             Fps;
 
-        /// <summary>Whether events came, or anything is left of what objects and tasks added and took away.</summary>
+        /// <summary>Whether the row has events, or a nonzero sum from changes to object and task states.</summary>
         public bool Exists => IsOccupied || HasAnySum();
 
         bool HasAnySum() => SumColumn.Activity.Any(c => c.Get(this) != 0);
 
         /// <summary>
-        /// Gives a row times of its bucket that has no event of its own. They change none that it may have.
+        /// Sets placeholder first and last times for a row without events of its own. The time of any event in the
+        /// bucket takes precedence over them.
         /// </summary>
         public void TimeWithin(long bucketUs) =>
             (FirstUs, LastUs) = (Math.Min(FirstUs, bucketUs + BucketUs - 1), Math.Max(LastUs, bucketUs));
@@ -132,10 +140,10 @@ sealed class ActivityBuckets
     }
 
     /// <summary>
-    /// From the last slot back. A row holds those of the half hour before its bucket too, so that an event of usual
-    /// length writes one row; earlier ones stand in rows of earlier buckets.
+    /// Marks a range of slots as occupied, from the last one backward. A row also holds the slots of the 30 minutes
+    /// before its bucket, so a typical event writes one row. Earlier slots go into the rows of earlier buckets.
     /// </summary>
-    /// <param name="key">Of the last one's bucket.</param>
+    /// <param name="key">The key of the row whose bucket contains the last slot.</param>
     void Occupy(Key key, Sums sums, long first, long last)
     {
         first = Math.Max(first, FirstSlot);
@@ -160,7 +168,7 @@ sealed class ActivityBuckets
         interval.AppendTo(sums.StatedTimes ??= []);
     }
 
-    /// <summary>Completions and deletions that name no object count each.</summary>
+    /// <summary>Counts a completion or deletion that has no object id. Each such event counts separately.</summary>
     static void CreditWithoutObject(Sums sums, EventRow row, int sign)
     {
         if (row.Type != EventType.Annotation || row.ObjectId is not null || !row.Success || !row.TakesTime)
@@ -172,8 +180,8 @@ sealed class ActivityBuckets
             : 0;
     }
 
-    /// <summary>Takes away what an event counts for as a completion or deletion of its own.</summary>
-    /// <remarks>The caller has loaded the stored credits of all time kinds under the default one.</remarks>
+    /// <summary>Subtracts a completion or deletion that was counted without an object id.</summary>
+    /// <remarks>The caller must have loaded the stored counts of all time kinds under the default kind.</remarks>
     public void UncreditWithoutObject(EventRow row) =>
         CreditWithoutObject(Of(KeyOf(row) with { TimeKind = default }), row, -1);
 
@@ -183,7 +191,7 @@ sealed class ActivityBuckets
             _buckets.Remove(key);
     }
 
-    /// <summary>Removes what stands for no event.</summary>
+    /// <summary>Removes the matching rows that have no events under any time kind.</summary>
     public void RemoveUnoccupied(Func<Key, bool> which)
     {
         var occupied = _buckets
@@ -224,7 +232,7 @@ sealed class ActivityBuckets
         }
     }
 
-    /// <summary>The bucket in which an object or a task is counted at this event.</summary>
+    /// <summary>Returns the row in which an object or task is counted for the given event.</summary>
     public Sums Of(SubjectKey subject, FirstEvent at, EventType type)
     {
         var sums = Of(
@@ -238,14 +246,13 @@ sealed class ActivityBuckets
                 at.AnnotationType
             )
         );
-        // The event itself is a row of the same user, project and bucket, so that these change nothing where rows are
-        // added up.
+        // The event is already counted under the same user, project and bucket, so these times don't affect queries.
         sums.FirstUs = Math.Min(sums.FirstUs, at.OccurredAtUs);
         sums.LastUs = Math.Max(sums.LastUs, at.OccurredAtUs);
         return sums;
     }
 
-    /// <summary>The bucket of a time.</summary>
+    /// <summary>Returns the start of the bucket that contains the time.</summary>
     public static long BucketOf(long us) => FloorTo(us, BucketUs);
 
     static Key KeyOf(EventRow row) =>
@@ -269,7 +276,7 @@ sealed class ActivityBuckets
     }
 
     /// <summary>
-    /// Those in which something counts, in the order of the table's index, so that neighbours are written together.
+    /// Returns the nonempty rows in the order of the table's index, so that adjacent rows are written together.
     /// </summary>
     public List<KeyValuePair<Key, Sums>> InKeyOrder()
     {

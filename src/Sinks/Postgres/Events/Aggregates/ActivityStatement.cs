@@ -5,15 +5,15 @@ using Pipeline.Sinks.Postgres.Events.Subjects;
 namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 
 /// <summary>
-/// Adds a batch's sums to table <c>activity</c>. What this session wrote last it adds to, by way of a temporary table;
-/// all else is a new row, which goes in by plain COPY: looking for each one whether it is there cost more than writing
-/// it. Readers add rows up, so that two of one key are as good as one.
+/// Adds a batch's sums to table <c>activity</c>. Rows that this session wrote recently are updated through a temporary
+/// table. All other rows are inserted with COPY, because checking whether a row exists costs more than writing it.
+/// Queries sum the rows, so several rows with the same key are harmless.
 /// </summary>
 static class ActivityStatement
 {
     /// <summary>
-    /// A row is remembered only if it is at most this much older than the batch's newest row of the same user and project.
-    /// A backlog has many older ones, which rarely get more events and would push out the rows that do.
+    /// A row is cached only if it is at most this much older than the batch's newest row for the same user and project.
+    /// A backlog has many older rows, which rarely get more events and would evict the rows that do.
     /// </summary>
     const long OpenUs = 4 * ActivityBuckets.BucketUs;
 
@@ -68,9 +68,9 @@ static class ActivityStatement
             ? $"{sum.Name} = a.{sum.Name} + b.{sum.Name}"
             : $"{sum.Name} = coalesce(a.{sum.Name} + b.{sum.Name}, a.{sum.Name}, b.{sum.Name})";
 
-    /// <summary>As the log's owner, which remembers what it wrote.</summary>
+    /// <summary>Inserts new rows and stages the updates of cached rows. The caller must own the partition.</summary>
     /// <param name="since">The batch's first offset.</param>
-    /// <returns>The statement that is left to run; null for none.</returns>
+    /// <returns>The update that the caller must run, or null if all rows are new.</returns>
     public static async Task<Merge?> WriteAsync(
         NpgsqlConnection session,
         CopyBuffer buffer,
@@ -105,7 +105,7 @@ static class ActivityStatement
         return known.Count == 0 ? null : new Merge(new NpgsqlBatchCommand(Update), known.Count);
     }
 
-    /// <summary>As an erasure: rows that no batch adds to.</summary>
+    /// <summary>Inserts rows that no batch will update, such as the corrections of an erasure.</summary>
     public static Task AppendAsync(
         NpgsqlConnection session,
         CopyBuffer buffer,

@@ -3,14 +3,14 @@ using Pipeline.Metrics;
 
 namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 
-/// <summary>The bins of one histogram's values in a batch, as <see cref="LogLinearHistogram"/> stores them.</summary>
+/// <summary>Collects a batch's values for one histogram, in the bins of <see cref="LogLinearHistogram"/>.</summary>
 struct Bins
 {
     List<ushort>? _bins;
 
     public void Add(long value) => (_bins ??= []).Add((ushort)LogLinearHistogram.BinOf(value));
 
-    /// <returns>Null over nothing.</returns>
+    /// <returns>The encoded (bin, count) pairs, or null if no value was added.</returns>
     public readonly byte[]? Entries()
     {
         if (_bins is null)

@@ -3,12 +3,12 @@ using Npgsql;
 namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 
 /// <summary>
-/// Notes who was seen in which project: table <c>members</c>. A session remembers whom it noted, so that most batches
-/// ask nothing.
+/// Records in table <c>members</c> which users were seen in which projects. Each session caches the members that it has
+/// inserted, so most batches need no statement.
 /// </summary>
 sealed class MemberStatement
 {
-    /// <summary>Bounded by starting anew.</summary>
+    /// <summary>The cache is cleared when it would exceed this size.</summary>
     const int KnownMax = 100_000;
 
     const string Sql = """
@@ -18,17 +18,17 @@ sealed class MemberStatement
 
     readonly record struct Member(string Tenant, string ProjectId, string UserId)
     {
-        /// <summary>The user alone spreads well.</summary>
+        /// <summary>Hashes only the user id, which is well distributed.</summary>
         public override int GetHashCode() => UserId.GetHashCode(StringComparison.Ordinal);
     }
 
-    /// <summary>Committed ones only: what was noted in a transaction that failed is noted again.</summary>
+    /// <summary>Holds only committed members, so that the members of a failed transaction are inserted again.</summary>
     readonly HashSet<Member> _known = [];
     readonly HashSet<Member> _noted = [];
 
     public void Begin() => _noted.Clear();
 
-    /// <returns>Null where all of them are known.</returns>
+    /// <returns>The insert command, or null if all members are cached.</returns>
     public NpgsqlBatchCommand? Insert(List<EventRow> rows)
     {
         foreach (var row in rows)

@@ -1,25 +1,28 @@
 namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 
 /// <summary>
-/// The rows of table <c>activity</c> that a session wrote last, each by the batch in which it began (<c>since</c>).
-/// Only the owner of a log writes the log's rows, so that what it remembers is there, unless an erasure took it since:
-/// then fewer rows are found than there should be, and the batch is tried again by a session that remembers nothing.
-/// What is forgotten goes on in a second row.
+/// A cache of the <c>activity</c> rows that a session wrote recently. It maps each key to the first offset of the batch
+/// that created the row (column <c>since</c>). After a key is evicted, its events go into a second row.
 /// </summary>
+/// <remarks>
+/// Only a partition's owner writes its rows, so a cached row exists unless an erasure has deleted it. In that case, the
+/// update affects too few rows, and the batch is retried in a new session with an empty cache.
+/// </remarks>
 /// <param name="youngMax">
-/// Users × projects × types × tools of a quarter of an hour on one log. Twice as many are remembered at most.
+/// The size of each of the cache's two generations. It should cover one partition's combinations of user, project,
+/// event type and tool in 15 minutes.
 /// </param>
 sealed class RecentRows(int youngMax = 4096)
 {
     Dictionary<ActivityBuckets.Key, long> _young = [],
         _old = [];
 
-    /// <summary>Of the transaction that is under way.</summary>
+    /// <summary>The entries to cache when the current transaction commits.</summary>
     readonly Dictionary<ActivityBuckets.Key, long> _noted = [];
 
     public void Begin() => _noted.Clear();
 
-    /// <returns>The batch in which the key's row began.</returns>
+    /// <returns>The first offset of the batch that created the row, or null if the key isn't cached.</returns>
     public long? Find(ActivityBuckets.Key key)
     {
         if (_young.TryGetValue(key, out var since))

@@ -2,20 +2,18 @@ using Pipeline.Contracts.Events;
 
 namespace Pipeline.Sinks.Postgres.Events.Ledger;
 
-/// <summary>
-/// What the ledger knew of an id before this batch: the digest of the bytes and the place of the row.
-/// </summary>
+/// <summary>The ledger entry of an id from an earlier batch: the event's digest and the position of its row.</summary>
 sealed record KnownEvent(byte[] Digest, int LogId, long Offset, DateTime LoggedAt)
 {
     /// <summary>
-    /// The stored bytes, read only where digests differ; null when retention or erasure removed the row.
+    /// The stored event, which is read only if the digests differ. Null if retention or an erasure removed the row.
     /// </summary>
     public byte[]? Value { get; set; }
 }
 
 /// <summary>
-/// Sorts the events of one batch into new, duplicate and conflicting. First is the first committed; within a batch, the
-/// lowest offset.
+/// Classifies the events of one batch as new, duplicate or conflicting. The first committed event with an id is the
+/// original. Within a batch, the event with the lowest offset is.
 /// </summary>
 sealed class Duplicates
 {
@@ -38,7 +36,7 @@ sealed class Duplicates
         Firsts = [.. _firsts.Values];
     }
 
-    /// <summary>The first event of each id in this batch, by offset.</summary>
+    /// <summary>The first event with each id in this batch, in offset order.</summary>
     public List<EventRow> Firsts { get; }
 
     public int KnownCount => _known.Count;
@@ -46,8 +44,8 @@ sealed class Duplicates
     public void MarkKnown(EventRow row, KnownEvent known) => _known.Add(row.Key, known);
 
     /// <summary>
-    /// Known events whose digest differs from an event of this batch: only their stored bytes tell a conflict from
-    /// other white space. Of an erased one nothing is left to compare with.
+    /// Returns the known events whose stored JSON must be read because the digests differ. The difference may be a
+    /// conflict, or only formatting. Erased and imported events aren't compared.
     /// </summary>
     public IEnumerable<KnownEvent> Undecided() =>
         Firsts

@@ -4,11 +4,13 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Sinks.Postgres.Events.Ledger;
 
 /// <summary>
-/// Enters a batch's ids in the ledger and finds out which of them were known. Most batches hold only new ids, so that a
-/// plain COPY is tried first: it looks each id up once, where <c>ON CONFLICT</c> looks twice and needs the ids in a
-/// table before. The first known id fails the COPY, the savepoint takes it back, and batches go the careful way until
-/// one of them was all new again.
+/// Inserts a batch's ids into the ledger, the table of event ids, and finds the ids that were already there.
 /// </summary>
+/// <remarks>
+/// Most batches have only new ids, so a plain COPY is tried first. It looks up each id once, whereas <c>ON CONFLICT</c>
+/// looks it up twice and needs a temporary table. A known id makes the COPY fail and roll back to a savepoint. Batches
+/// then use <c>ON CONFLICT</c> until a batch has only new ids again.
+/// </remarks>
 sealed class EventLedger
 {
     const string CopyNew =
@@ -36,10 +38,7 @@ sealed class EventLedger
 
     bool _expectNew = true;
 
-    /// <summary>
-    /// After it, the ids of the batch are in the ledger and <paramref name="duplicates"/> knows those that were there
-    /// before.
-    /// </summary>
+    /// <summary>Inserts the batch's new ids, and reports the known ids to <paramref name="duplicates"/>.</summary>
     public async Task EnterAsync(
         NpgsqlTransaction transaction,
         CopyBuffer buffer,
@@ -66,7 +65,7 @@ sealed class EventLedger
             await empty.ExecuteNonQueryAsync(stop);
         }
         else
-            // Ids already known: only now, a statement later, is the row visible that the insert waited for.
+            // This needs a separate statement, because the insert can't see rows that committed while it waited.
             await CompareKnownAsync(session, duplicates, stop);
         if (fresh + duplicates.KnownCount != duplicates.Firsts.Count)
             throw new FencedException(
@@ -86,8 +85,7 @@ sealed class EventLedger
         await transaction.SaveAsync(savepoint, stop);
         try
         {
-            // In key order, like the careful way, so that writers who meet the same ids never wait for each other in a
-            // circle.
+            // Insert in key order, as the ON CONFLICT path does, so that writers with the same ids can't deadlock.
             await CopyAsync(transaction.Connection!, buffer, CopyNew, fence, InKeyOrder(rows), stop);
             return true;
         }
@@ -100,7 +98,7 @@ sealed class EventLedger
 
     static EventRow[] InKeyOrder(List<EventRow> rows)
     {
-        // The ids apart: rows are looked at once and not at each comparison.
+        // Sort by a separate array of ids, so that comparisons don't have to dereference the rows.
         var (ids, ordered) = (new Guid[rows.Count], rows.ToArray());
         for (var i = 0; i < ids.Length; i++)
             ids[i] = ordered[i].EventId;

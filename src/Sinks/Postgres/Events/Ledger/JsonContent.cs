@@ -5,9 +5,9 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Sinks.Postgres.Events.Ledger;
 
 /// <summary>
-/// Whether two events say the same: equal JSON values, whatever the white space, key order, escapes or way to write a
-/// number, and whatever the notation of a time, an id, or another field that the contract reads in several forms. A
-/// field of the contract that is null is absent.
+/// Compares two events by their JSON values. It ignores white space, key order, escaping and number format, and the
+/// notation of timestamps, ids and other fields that accept several forms. A null field of the event contract equals a
+/// missing field.
 /// </summary>
 static class JsonContent
 {
@@ -34,13 +34,15 @@ static class JsonContent
         }
         catch (ArgumentOutOfRangeException)
         {
-            // An exponent of more than 32 bits (the number is 0 as a float) is not compared. The later event is kept as
-            // a dead letter.
+            // DeepEquals can't compare a number whose exponent exceeds 32 bits. Treat the events as different, so that
+            // the later one is kept as a dead letter.
             return false;
         }
     }
 
-    /// <summary>The event without its time and its id, which were compared, and without what is absent.</summary>
+    /// <summary>
+    /// Removes the timestamp and the id, which are compared separately, and optional fields that are null.
+    /// </summary>
     static ReadOnlyMemory<byte> Plain(in ParsedEvent parsed, byte[] value)
     {
         using var json = JsonDocument.Parse(parsed.Rewritten ?? value, Options);

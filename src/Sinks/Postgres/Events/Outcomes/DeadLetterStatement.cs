@@ -5,7 +5,10 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 
-/// <summary>Rows of a <c>dead_letters</c> table. Repeated for the same coordinates it changes nothing.</summary>
+/// <summary>
+/// Builds the inserts into a <c>dead_letters</c> table. A second insert for the same consumer, partition and offset
+/// adds no row.
+/// </summary>
 static class DeadLetterStatement
 {
     const string Sql = """
@@ -16,8 +19,8 @@ static class DeadLetterStatement
         """;
 
     /// <summary>
-    /// The dead letter that a redriven record was made from gets the attempt. Its reason and its bytes stay, because the
-    /// record that failed now may have been patched.
+    /// Records a failed redrive as another attempt of the original dead letter. The original keeps its reason and
+    /// bytes, because the redriven record may have been patched.
     /// </summary>
     const string Again = $$"""
         WITH again AS (
@@ -36,8 +39,8 @@ static class DeadLetterStatement
     static readonly string RedrivenOfControl = Text("control.dead_letters", "", UnlessAgain, Again);
 
     /// <summary>
-    /// One that came from RabbitMQ: published already, and not written where its place has a dead letter in the
-    /// revision.
+    /// Inserts a dead letter that was received from RabbitMQ, and marks it as already published. Does nothing if the
+    /// live revision has a dead letter for the same offset.
     /// </summary>
     static readonly string OfReceived = Text(
         "control.dead_letters",
@@ -126,8 +129,8 @@ static class DeadLetterStatement
             .Replace("{2}", values, StringComparison.Ordinal);
 
     /// <summary>
-    /// PostgreSQL's text holds no U+0000 and UTF-8 no half surrogate: a text with one is shown without it, so that no
-    /// text can keep a dead letter from being written. Values of headers and records are bytes and kept as they are.
+    /// Removes U+0000 and replaces unpaired surrogates. PostgreSQL can't store them as text, so they would make the
+    /// insert fail. Record and header values don't need this, because they are stored as bytes.
     /// </summary>
     public static string Printable(string text) =>
         System.Text.Encoding.UTF8.GetString(

@@ -4,8 +4,7 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 
 /// <summary>
-/// Counts what became of every offset of a batch. The sum of the counts is the number of offsets passed, whatever the
-/// batch held.
+/// Counts the outcome of every offset in a batch. The counts always add up to the batch's number of offsets.
 /// </summary>
 static class OutcomeStatement
 {
@@ -25,7 +24,7 @@ static class OutcomeStatement
         var counts = new SortedDictionary<(string Tenant, string Outcome), long>();
         void Count(string tenant, string outcome, long n) =>
             counts[(tenant, outcome)] = counts.GetValueOrDefault((tenant, outcome)) + n;
-        // Neighbours are of one tenant nearly always: the dictionary is asked once for all of them.
+        // Consecutive rows nearly always have the same tenant, so update the dictionary once per run of rows.
         void CountRows(List<EventRow> rows, string outcome)
         {
             for (int first = 0, next; first < rows.Count; first = next)

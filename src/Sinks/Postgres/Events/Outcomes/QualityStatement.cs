@@ -6,7 +6,8 @@ using Pipeline.Sinks.Postgres.Events.Aggregates;
 namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 
 /// <summary>
-/// Counts by the time of receipt what became of the events of a batch, and how well they came: table <c>quality</c>.
+/// Adds a batch's data quality counts to table <c>quality</c>, by time of receipt: outcomes, late events, clock
+/// corrections, duration outliers and delivery times.
 /// </summary>
 static class QualityStatement
 {
@@ -32,7 +33,7 @@ static class QualityStatement
         public Bins Deliveries;
     }
 
-    /// <returns>Null where the batch held no record.</returns>
+    /// <returns>The command, or null if there is nothing to count.</returns>
     public static NpgsqlBatchCommand? Upsert(
         Fence fence,
         ResolvedEvents resolved,
@@ -44,7 +45,8 @@ static class QualityStatement
         var (bucketUs, last, sums) = (long.MinValue, default(EventRow), default(Counts));
         foreach (var row in resolved.New)
         {
-            // Neighbours often are of one project and quarter of an hour; the texts of a batch are one string each.
+            // Consecutive rows often share a project and bucket, which saves a lookup. Comparing references is enough,
+            // because a batch reuses the instances of equal strings.
             var us = ActivityBuckets.FloorTo(row.ReceivedAtUs, ActivityBuckets.BucketUs);
             if (
                 us != bucketUs

@@ -6,12 +6,15 @@ using Pipeline.Sinks.Postgres.Events.Aggregates;
 namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 
 /// <summary>
-/// Counts what of new events was read otherwise than it was written: tables <c>readings</c> and <c>unknown_words</c>.
-/// Most batches have none of it.
+/// Counts the parser's notes on new events, such as normalized fields and unrecognized values, in tables
+/// <c>readings</c> and <c>unknown_words</c>. Most batches have no notes.
 /// </summary>
 static class ReadingStatements
 {
-    /// <summary>Of a project, a day and a log; and of a project and a day where they are read.</summary>
+    /// <summary>
+    /// The most unknown words that are stored per project, day and partition. Queries apply the same limit per project
+    /// and day.
+    /// </summary>
     internal const string WordsMaxText = "50";
 
     const long DayUs = 24 * 3600 * Rfc3339.MicrosecondsPerSecond;
@@ -94,7 +97,7 @@ static class ReadingStatements
 
     static string[] Texts(Dictionary<Key, long> counts, Func<Key, string> text) => [.. counts.Keys.Select(text)];
 
-    /// <summary>How many words of the same project and day stand before each.</summary>
+    /// <summary>Returns each word's zero-based index among the words of the same project and day.</summary>
     static int[] Places(IEnumerable<Key> words)
     {
         var seen = new Dictionary<(long, string, string), int>();

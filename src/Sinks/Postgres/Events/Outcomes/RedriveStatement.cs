@@ -4,12 +4,12 @@ using Pipeline.Contracts;
 namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 
 /// <summary>
-/// Closes the dead letters whose events came back and were taken. One that an operator discarded meanwhile, or before,
-/// is not called discarded any more.
+/// Closes the dead letters whose redriven events were processed. This also clears the <c>discarded</c> flag if an
+/// operator had set it.
 /// </summary>
 static class RedriveStatement
 {
-    /// <summary>What a redrive may still change: a dead letter that no redrive has settled.</summary>
+    /// <summary>An SQL condition for the dead letters that no redrive has closed yet.</summary>
     public const string Unsettled = "(d.closed_at IS NULL OR d.discarded)";
 
     const string Sql = $$"""
@@ -20,7 +20,7 @@ static class RedriveStatement
     public static readonly string OfRevision = Sql.Replace("{0}", "dead_letters", StringComparison.Ordinal);
     public static readonly string OfControl = Sql.Replace("{0}", "control.dead_letters", StringComparison.Ordinal);
 
-    /// <returns>Null where none of these events was a dead letter.</returns>
+    /// <returns>The command, or null if none of the events was redriven.</returns>
     public static NpgsqlBatchCommand? Settle(string consumer, ResolvedEvents resolved)
     {
         List<RedriveHeader> redriven = [];

@@ -36,12 +36,13 @@ ref struct EventPacker
         _packed = packed;
     }
 
-    /// <param name="buffer">Of <see cref="BufferBytes"/>.</param>
+    /// <param name="buffer">The destination, with a length of <see cref="BufferBytes"/>.</param>
     /// <returns>The length of the packed event, or 0 if it must be stored as it is.</returns>
     public static int Pack(EventRow row, Span<byte> buffer)
     {
         var value = row.Value.AsSpan();
-        // An erasure searches for assignees in column value, and rewrites it. A text column takes only UTF-8 without NUL.
+        // Events with an assignee stay unpacked, because an erasure searches and rewrites them in SQL. Packed events
+        // are stored as text, so they must be valid UTF-8 without NUL.
         if (
             value.Length > ValueBytesMax
             || Assignees.MayBeIn(row.Value)

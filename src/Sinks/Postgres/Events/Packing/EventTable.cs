@@ -6,8 +6,9 @@ namespace Pipeline.Sinks.Postgres.Events.Packing;
 static class EventTable
 {
     /// <summary>
-    /// An SQL condition. The subscribers of a publication read the table, and not the view that unpacks it. A database
-    /// with another encoding can't store every event as text.
+    /// An SQL condition that is true if events may be packed. Packing is off with logical replication, because
+    /// subscribers read the table and not the view that unpacks it. It also needs a UTF-8 database to store events as
+    /// text.
     /// </summary>
     public const string MayPack = "getdatabaseencoding() = 'UTF8' AND NOT EXISTS (SELECT FROM pg_publication)";
 
@@ -19,7 +20,7 @@ static class EventTable
 
     const short Columns = 19;
 
-    /// <param name="halfway">A failpoint. Null in production.</param>
+    /// <param name="halfway">A failpoint that is called after half of the rows. Null in production.</param>
     public static async Task CopyAsync(
         NpgsqlConnection session,
         CopyBuffer buffer,

@@ -3,8 +3,8 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>
-/// The first of the events that decide about an object or a task: where it is counted. First is the least by time, user
-/// (UTF-8 bytes) and event id, so that it does not depend on who came to the store first.
+/// The earliest event of one kind for an object or task. It determines the user and bucket under which the object or
+/// task is counted. Events are ordered by time, user id (as UTF-8) and event id, so their arrival order doesn't matter.
 /// </summary>
 sealed record FirstEvent(
     long OccurredAtUs,
@@ -31,14 +31,14 @@ sealed record FirstEvent(
 }
 
 /// <summary>
-/// The order of texts by the bytes of their UTF-8, which is PostgreSQL's <c>COLLATE "C"</c>. UTF-16's order differs
-/// above the surrogates.
+/// Compares strings by their UTF-8 bytes, like PostgreSQL's <c>COLLATE "C"</c>. Ordinal UTF-16 order differs from that
+/// for characters above the surrogate range.
 /// </summary>
 static class Utf8Order
 {
     public static int Compare(string a, string b)
     {
-        // Users and projects of a batch are one string each.
+        // Within a batch, equal user and project ids are usually the same instance.
         if (ReferenceEquals(a, b))
             return 0;
         var same = a.AsSpan().CommonPrefixLength(b);

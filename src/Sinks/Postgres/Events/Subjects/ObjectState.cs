@@ -4,8 +4,8 @@ using Pipeline.Sinks.Postgres.Events.Aggregates;
 namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>
-/// What the metrics need to know of one object: the first event of each kind that counts once, and its last change.
-/// Events may come in any order; the state after them is the same.
+/// The state of one annotated object for the metrics: its first create, complete, delete and save events, and the time
+/// of its last change. The state doesn't depend on the order in which events arrive.
 /// </summary>
 sealed class ObjectState
 {
@@ -14,24 +14,24 @@ sealed class ObjectState
     public FirstEvent? Deleted { get; set; }
     public FirstEvent? Saved { get; set; }
 
-    /// <summary>The latest update, modify or delete, whoever sent it and however it ended.</summary>
+    /// <summary>The time of the latest update, modify or delete by any user, whether or not it succeeded.</summary>
     public long? ChangedUs { get; set; }
 
     /// <summary>
-    /// Whether it stands in <c>net_annotations</c> by the rules of before: added by a create alone, and deleted whether
-    /// it was added or not.
+    /// Whether the object is counted in <c>net_annotations</c> by the legacy rules. Under those rules, only a create
+    /// adds an object, and a delete subtracts it even if it was never added.
     /// </summary>
     public bool CountsAsBefore { get; set; }
 
     public bool IsEmpty =>
         Created is null && Completed is null && Deleted is null && Saved is null && ChangedUs is null;
 
-    /// <summary>Whether this event says anything about its object.</summary>
+    /// <summary>Returns whether the event affects the state of its object.</summary>
     public static bool Concerns(EventRow row) =>
         row.ObjectId is not null
         && (
             IsChange(row.Action)
-            // What no person made is nobody's work; that it was deleted counts against whoever made it.
+            // A system user's create, complete or save isn't counted as work, but its changes and deletes still apply.
             || (
                 row.Success
                 && row.TakesTime
@@ -44,7 +44,7 @@ sealed class ObjectState
 
     public void Add(EventRow row)
     {
-        // What it counted for was taken away by the rules it stood by; it is added by today's.
+        // The caller has subtracted the old counts. The new counts use the current rules.
         CountsAsBefore = false;
         if (IsChange(row.Action))
             ChangedUs = Math.Max(ChangedUs ?? long.MinValue, row.OccurredAtUs);
@@ -69,7 +69,7 @@ sealed class ObjectState
     }
 
     /// <summary>
-    /// Adds to the buckets what this object counts for (<paramref name="sign"/> 1), or takes it away again (−1).
+    /// Adds this state's counts to the buckets if <paramref name="sign"/> is 1, or subtracts them if it is -1.
     /// </summary>
     public void Credit(SubjectKey key, ActivityBuckets buckets, int sign)
     {
@@ -96,12 +96,12 @@ sealed class ObjectState
     }
 }
 
-/// <summary>What the metrics need to know of one task, or of one submission id of a task.</summary>
+/// <summary>The state of one annotation task for the metrics. Each submission id of a task has its own state.</summary>
 sealed class TaskSubjectState
 {
     public FirstEvent? Submitted { get; set; }
 
-    /// <summary>The first submit or complete.</summary>
+    /// <summary>The first submit or complete, at which the task counts as a finished item.</summary>
     public FirstEvent? Item { get; set; }
 
     public int Submits { get; set; }
@@ -113,7 +113,9 @@ sealed class TaskSubjectState
     public static bool Concerns(EventRow row) =>
         row.TaskId is not null && row.Action is EventAction.Submit or EventAction.Complete or EventAction.Modify;
 
-    /// <summary>Ids contain no control characters. View <c>tasks</c> splits the two ids again.</summary>
+    /// <summary>
+    /// Joins the task id and submission id with U+0001, which no id contains. View <c>tasks</c> splits them again.
+    /// </summary>
     public static SubjectKey KeyOf(EventRow row) =>
         new(
             row.Tenant,

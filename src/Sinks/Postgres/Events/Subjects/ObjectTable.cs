@@ -5,17 +5,19 @@ using Pipeline.Sinks.Postgres.Events.Aggregates;
 namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>
-/// Firsts are of the composite type <c>control.first_event</c>: most objects lack most of them, and a null of one
-/// column costs less than nulls of six.
+/// Maps <see cref="ObjectState"/> to table <c>objects</c>. Each first event is one column of the composite type
+/// <c>control.first_event</c>, because most are null, and one null column is cheaper than six.
 /// </summary>
 sealed class ObjectTable : SubjectTable<ObjectState>
 {
     const string StateColumns = "created, completed, deleted, saved, changed_at, rules";
 
-    /// <summary>By which an object counts; null stands for those of before.</summary>
+    /// <summary>
+    /// The value of column <c>rules</c>. It is null for objects that are counted by the legacy rules.
+    /// </summary>
     const short RulesToday = 2;
 
-    /// <summary>Numbers of PostgreSQL's types.</summary>
+    /// <summary>The OIDs of PostgreSQL's built-in types.</summary>
     const int Timestamptz = 1184,
         Text = 25,
         Uuid = 2950,
@@ -23,7 +25,7 @@ sealed class ObjectTable : SubjectTable<ObjectState>
 
     const int FirstFields = 6;
 
-    /// <summary>Says of these keys that they count by today's rules.</summary>
+    /// <summary>Marks the objects with the keys in $1 as counted by the current rules.</summary>
     public static readonly string MarkRecounted = $"UPDATE objects SET rules = {RulesToday} WHERE key = ANY ($1)";
 
     public static readonly ObjectTable Instance = new();

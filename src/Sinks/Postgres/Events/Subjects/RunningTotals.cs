@@ -5,25 +5,29 @@ using Pipeline.Contracts.Ids;
 namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>
-/// Some tools tell how long an object has taken since it was begun, and not how long this change took. What that grew by
-/// is the event's duration. In whichever order the events come, what counts adds up to the greatest total.
-/// A system user's total is the time that an imported object brought along. It counts for nobody and replaces the stored
-/// total, even a higher one, because an import can reuse the id of a deleted object.
+/// Converts running totals to durations. Some tools report the total time spent on an object instead of the time for
+/// one change. An event's duration is the increase of that total, so in any order the durations add up to the highest
+/// total.
 /// </summary>
+/// <remarks>
+/// A system user's total is the time that an object already had when it was imported. It isn't credited to anyone. It
+/// replaces the stored total, even a higher one, because an import can reuse the id of a deleted object.
+/// </remarks>
 static class RunningTotals
 {
     const string Enter =
         "INSERT INTO running_totals (key, total_us) SELECT k, 0 FROM unnest($1::uuid[]) AS k ORDER BY k ON CONFLICT DO NOTHING";
 
-    /// <summary>A statement later: only now is the row visible that the insert waited for.</summary>
+    /// <summary>A separate statement, because the insert can't see rows that committed while it waited.</summary>
     const string Lock = "SELECT key, total_us FROM running_totals WHERE key = ANY ($1) ORDER BY key FOR UPDATE";
 
     const string Update =
         "UPDATE running_totals t SET total_us = n.total_us FROM unnest($1::uuid[], $2::bigint[]) AS n (key, total_us) WHERE t.key = n.key AND t.total_us <> n.total_us";
 
     /// <summary>
-    /// Gives each new event with a total its duration. What a tombstone covers counts for nobody, and later events begin
-    /// behind it. Totals are locked in key order, after the ids and before objects and tasks, by every writer.
+    /// Sets the duration of each new event that has a running total. Erased events also raise the total, so that their
+    /// time isn't credited to later events. Every writer locks totals in key order, after event ids and before objects
+    /// and tasks.
     /// </summary>
     public static async Task GrowAsync(NpgsqlConnection session, ResolvedEvents resolved, CancellationToken stop)
     {

@@ -4,16 +4,16 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>
-/// An object or a task. Its row is found by the hash alone: one comparison of 16 bytes where the three texts would be
-/// three.
+/// Identifies a subject, which is an annotated object or an annotation task. Rows are looked up by the hash, so a
+/// lookup compares 16 bytes instead of three strings.
 /// </summary>
 readonly record struct SubjectKey(string Tenant, string ProjectId, string Id) : IComparable<SubjectKey>
 {
     const int StackBytes = 512;
 
     /// <summary>
-    /// The first 16 bytes of SHA-256 over the texts, a zero byte between them. Not a quicker hash: whoever could make
-    /// two alike would count in another tenant's objects.
+    /// The first 16 bytes of the SHA-256 of the three strings, separated by zero bytes. The hash must be cryptographic,
+    /// because a forged collision would let a sender change another tenant's objects.
     /// </summary>
     public Guid Hash { get; } = HashOf(Tenant, ProjectId, Id);
 
@@ -21,7 +21,7 @@ readonly record struct SubjectKey(string Tenant, string ProjectId, string Id) : 
 
     public override int GetHashCode() => Hash.GetHashCode();
 
-    /// <summary>The order in which every writer locks them.</summary>
+    /// <summary>Defines the order in which all writers lock subjects.</summary>
     public int CompareTo(SubjectKey other) => Hash.CompareTo(other.Hash);
 
     static Guid HashOf(string tenant, string projectId, string id)

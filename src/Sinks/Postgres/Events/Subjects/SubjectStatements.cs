@@ -3,10 +3,10 @@ using Pipeline.Sinks.Postgres.Events.Aggregates;
 
 namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
-/// <summary>The statements on states of objects and tasks, which are the only rows that several logs write.</summary>
+/// <summary>Reads and writes the states of objects and tasks. Several partitions can update the same state.</summary>
 static class SubjectStatements
 {
-    /// <summary>The states that are known of these, locked in key order.</summary>
+    /// <summary>Reads the stored states with these keys, and locks them in key order.</summary>
     public static Task<Dictionary<SubjectKey, TState>> ReadAsync<TState>(
         SubjectTable<TState> table,
         NpgsqlConnection session,
@@ -15,7 +15,7 @@ static class SubjectStatements
     )
         where TState : class => ReadAsync(table, session, table.Lock, Hashes(keys), stop);
 
-    /// <summary>As they are now, for whoever does not change them.</summary>
+    /// <summary>Reads the stored states without locking them.</summary>
     public static Task<Dictionary<SubjectKey, TState>> FindAsync<TState>(
         SubjectTable<TState> table,
         NpgsqlConnection session,
@@ -44,7 +44,7 @@ static class SubjectStatements
         return known;
     }
 
-    /// <summary>As an array for $1.</summary>
+    /// <summary>Returns the keys' hashes as an array parameter.</summary>
     public static Guid[] Hashes(ICollection<SubjectKey> keys) => [.. keys.Select(k => k.Hash)];
 
     public static async Task CopyAsync<TState>(
@@ -72,19 +72,21 @@ static class SubjectStatements
     }
 }
 
-/// <summary>How one kind of state is read, changed and written.</summary>
+/// <summary>Defines how the states of one kind of subject, objects or tasks, are read, updated and written.</summary>
 abstract class SubjectTable<TState>
     where TState : class
 {
-    /// <summary>Selects the states of these keys, their texts as the first three columns.</summary>
+    /// <summary>
+    /// SQL that selects the states with the keys in $1. The first columns are the tenant, project and id.
+    /// </summary>
     public abstract string Select { get; }
 
-    /// <summary>The same, and locks them in key order.</summary>
+    /// <summary>Like <see cref="Select"/>, but also locks the rows in key order.</summary>
     public string Lock => field ??= $"{Select} ORDER BY key FOR UPDATE";
     public abstract string CopyNew { get; }
     public abstract string CopyKnown { get; }
 
-    /// <summary>Known states from the temporary table into the table.</summary>
+    /// <summary>SQL that updates the stored states from the temporary table.</summary>
     public abstract string Update { get; }
     public abstract short Columns { get; }
     public abstract TState New();
@@ -92,14 +94,14 @@ abstract class SubjectTable<TState>
     public abstract void Write(TState state, CopyBuffer buffer);
 
     /// <summary>
-    /// Whether the event says anything about an object or a task of this kind; only then has it a key.
+    /// Returns whether the event affects a state in this table. Call <see cref="KeyOf"/> only if it does.
     /// </summary>
     public abstract bool Concerns(EventRow row);
     public abstract SubjectKey KeyOf(EventRow row);
     public abstract void Add(TState state, EventRow row);
     public abstract bool IsEmpty(TState state);
 
-    /// <summary>Deletes the states of these keys.</summary>
+    /// <summary>SQL that deletes the states with the keys in $1.</summary>
     public abstract string Delete { get; }
     public abstract void Credit(TState state, SubjectKey key, ActivityBuckets buckets, int sign);
 

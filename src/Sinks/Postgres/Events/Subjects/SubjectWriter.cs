@@ -4,26 +4,30 @@ using Pipeline.Sinks.Postgres.Events.Aggregates;
 namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>
-/// Brings the states of a batch's objects, or of its tasks, up to date, and adds what that changes in the counts to the
-/// batch's activity. Rows that are known are locked in key order, changed here, and written back. A large batch of a
-/// consumer that carries only new ones tries a plain COPY first, as the ledger does: the first known one fails it, the
-/// savepoint takes it back, and batches go the careful way until a large one was all new again.
+/// Updates the states of a batch's objects or tasks, and adds the resulting changes in counts to the batch's activity.
+/// Existing rows are locked, changed in memory and written back.
 /// </summary>
 /// <remarks>
-/// Writers enter and lock in key order and hold nothing of the table before, so that none waits for another in a
-/// circle: whoever has come as far as writing known states back waits for nobody's objects or tasks any more.
+/// A large batch first tries a plain COPY, as the ledger does. An existing key makes the COPY fail and roll back to a
+/// savepoint. Batches then look up their keys first, until a large batch has only new keys again.
+/// To avoid deadlocks, writers start without locks in the table, and lock and insert in key order. Writing the states
+/// back needs no further locks.
 /// </remarks>
 sealed class SubjectWriter<TState>(SubjectTable<TState> table)
     where TState : class
 {
-    /// <summary>Below, looking first costs little, and a failed COPY is an error in PostgreSQL's log.</summary>
+    /// <summary>
+    /// Smaller batches always look up their keys first. That is cheap, and PostgreSQL logs each failed COPY as an
+    /// error.
+    /// </summary>
     const int AllNewMin = 500;
 
     bool _expectNew = true;
 
-    /// <returns>The statement that is left to run; null for none.</returns>
+    /// <returns>The update that the caller must run, or null if no stored state is affected.</returns>
     /// <exception cref="FencedException">
-    /// Another partition inserted one of a small batch's objects or tasks at this moment. The next attempt finds it.
+    /// The batch is small, and another partition inserted one of its objects or tasks concurrently. The retry will find
+    /// that row.
     /// </exception>
     public async Task<Merge?> ApplyAsync(
         NpgsqlTransaction transaction,
@@ -51,12 +55,12 @@ sealed class SubjectWriter<TState>(SubjectTable<TState> table)
         return new Merge(new NpgsqlBatchCommand(table.Update), known.Count);
     }
 
-    /// <summary>Locks the states that are known, and inserts the others.</summary>
+    /// <summary>Locks the states that exist, and inserts the others.</summary>
     /// <param name="mayRetry">
-    /// Whether a conflict repeats only this step. That takes a savepoint, which costs a transaction id, so a small batch
-    /// is repeated whole instead.
+    /// Whether to retry only this step after a conflict. That needs a savepoint, which uses up a transaction id, so a
+    /// small batch retries its whole transaction instead.
     /// </param>
-    /// <returns>The known states, as they are stored.</returns>
+    /// <returns>The existing states, as they are stored.</returns>
     async Task<Dictionary<SubjectKey, TState>> EnterAsync(
         NpgsqlTransaction transaction,
         CopyBuffer buffer,
@@ -102,7 +106,7 @@ sealed class SubjectWriter<TState>(SubjectTable<TState> table)
         foreach (var row in rows)
             if (table.Concerns(row))
                 events.Add((table.KeyOf(row), row));
-        // The hashes apart: sixteen bytes are moved instead of all that belongs to them.
+        // Sort only the 16-byte hashes and their indexes, which moves less memory than sorting whole entries.
         var (hashes, places) = (new Guid[events.Count], new int[events.Count]);
         for (var i = 0; i < places.Length; i++)
             (hashes[i], places[i]) = (events[i].Key.Hash, i);
@@ -110,7 +114,9 @@ sealed class SubjectWriter<TState>(SubjectTable<TState> table)
         return Array.ConvertAll(places, i => events[i]);
     }
 
-    /// <summary>One state a key, in key order: the known one, or a new one, with what the batch says of it.</summary>
+    /// <summary>
+    /// Applies the events to the existing or new states, and returns one state per key, in key order.
+    /// </summary>
     List<(SubjectKey Key, TState State)> Fold(
         (SubjectKey Key, EventRow Row)[] events,
         Dictionary<SubjectKey, TState> known
@@ -127,5 +133,5 @@ sealed class SubjectWriter<TState>(SubjectTable<TState> table)
     }
 }
 
-/// <summary>A statement that brings a temporary table into its table, and how many rows it must find there.</summary>
+/// <summary>An UPDATE from a temporary table, and the number of rows that it must affect.</summary>
 sealed record Merge(NpgsqlBatchCommand Command, int Rows);
