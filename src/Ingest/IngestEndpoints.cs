@@ -30,7 +30,7 @@ using Pipeline.Reporting.Team;
 
 namespace Pipeline.Ingest;
 
-/// <summary>Everything that the host serves, and which scope it needs.</summary>
+/// <summary>Maps all of the host's routes, each with the scope that it requires.</summary>
 static class IngestEndpoints
 {
     public static void MapIngest(this WebApplication app)
@@ -39,7 +39,7 @@ static class IngestEndpoints
             app.Services.GetRequiredService<IngestOptions>(),
             app.Services.GetRequiredService<AuthOptions>()
         );
-        // Counters exist from the start.
+        // Publish the counters as 0 before the first request.
         app.Services.GetRequiredService<IngestMetrics>().Begin();
         app.Services.GetRequiredService<KafkaState>().Begin();
         Problem.Map(app);
@@ -61,7 +61,7 @@ static class IngestEndpoints
         app.MapApiDocs();
         app.MapConsole(CompanySignIn.From(auth));
         app.MapTracker();
-        // Its visitors have no key.
+        // The demo page sends no API key, so it works only without authentication.
         if (options.Demo && !auth.IsOn)
             app.MapDemo();
         var api = app.MapGroup("/api/v1").UseTeamZone();
@@ -83,7 +83,7 @@ static class IngestEndpoints
             MapOperations(api, strict, auth);
     }
 
-    /// <summary>Without keys, these need the operations API.</summary>
+    /// <summary>Maps the routes for team leads. Without API keys, they require the operations API to be on.</summary>
     static void MapLeadRoutes(RouteGroupBuilder strict, IServiceProvider services)
     {
         var audited = strict.MapAuditedGroup("");

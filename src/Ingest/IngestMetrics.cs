@@ -10,7 +10,7 @@ using Pipeline.Sinks.IngestCounts;
 
 namespace Pipeline.Ingest;
 
-/// <summary>Everything that Ingest counts.</summary>
+/// <summary>Records metrics about received batches and events.</summary>
 sealed class IngestMetrics
 {
     public const string MeterName = "Pipeline.Ingest";
@@ -136,7 +136,7 @@ sealed class IngestMetrics
         );
     }
 
-    /// <summary>A counter that begins with its first batch would hide it from whoever asks for increases.</summary>
+    /// <summary>Publishes the counters as 0, so that <c>increase()</c> sees their first increment.</summary>
     public void Begin()
     {
         foreach (var verdict in (string[])["accepted", "retry", "rejected"])
@@ -168,11 +168,11 @@ sealed class IngestMetrics
         Add("accepted", accepted);
         Add("retry", retry);
         Add("rejected", batch.Count - accepted - retry);
-        // A batch that comes again brings its number again.
+        // If any event must be retried, the client resends the batch with the same count, so skip it here.
         if (retry == 0 && batch.ClientDropped > 0)
             _counts.AddDropped(
                 tenant,
-                // Some clients give every batch one id.
+                // Some clients use the same id for every batch, so only a UUID is trusted to be unique.
                 Guid.TryParse(batch.BatchId, out var id)
                     ? id
                     : EventIdentity.FromBatch(batch.BatchId!, 0, batch.OutgoingDigest ?? batch.Body),

@@ -5,7 +5,7 @@ using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Ingest;
 
-/// <summary>How Ingest produces. Section <c>Pipeline:Kafka</c>.</summary>
+/// <summary>The settings of Ingest's Kafka clients. Section <c>Pipeline:Kafka</c>.</summary>
 sealed class KafkaOptions : IValidatableObject
 {
     public const string Section = "Pipeline:Kafka";
@@ -50,7 +50,7 @@ sealed class KafkaOptions : IValidatableObject
     /// </summary>
     public Dictionary<string, string> Client { get; set; } = [];
 
-    /// <summary>For questions alone: it makes no topic by naming it.</summary>
+    /// <summary>Creates the configuration of a read-only client, which never auto-creates a topic.</summary>
     public AdminClientConfig Admin() =>
         new AdminClientConfig(ClientSettings.Asking(Client))
         {
@@ -64,13 +64,13 @@ sealed class KafkaOptions : IValidatableObject
         {
             BootstrapServers = BootstrapServers,
             ClientId = "pipeline-ingest",
-            // A topic that the broker makes by itself has its defaults for good, one replica among them; the processors
-            // make a safe one.
+            // An auto-created topic would keep the broker's defaults, such as a single replica. The processors create
+            // the topic with safe settings.
             AllowAutoCreateTopics =
                 ClientSettings.Named(Client).TryGetValue("allow.auto.create.topics", out var allowed)
                 && bool.TryParse(allowed, out var isAllowed)
                 && isAllowed,
-            // acks=all and no duplicates by the client's own retries: what "accepted" promises.
+            // "Accepted" means that all in-sync replicas have the event, and that producer retries added no duplicate.
             EnableIdempotence = true,
             Acks = Acks.All,
             CompressionType = CompressionType.Lz4,
@@ -79,8 +79,7 @@ sealed class KafkaOptions : IValidatableObject
             MessageTimeoutMs = (int)DeliveryTimeout.TotalMilliseconds,
             QueueBufferingMaxKbytes = (int)(inFlightBytesMax / 1024),
             QueueBufferingMaxMessages = 1_000_000,
-            // The partitioner of Java's client, so that producers in other languages put a user into the same
-            // partition.
+            // Use the Java client's partitioner, so that other producers map a user to the same partition.
             Partitioner = Partitioner.Murmur2Random,
             DeliveryReportFields = "key",
             SocketNagleDisable = true,

@@ -4,7 +4,7 @@ using Pipeline.Hosting.Http;
 
 namespace Pipeline.Ingest.Backlog;
 
-/// <summary>Refuses a batch before its body costs anything while no partition takes events.</summary>
+/// <summary>Rejects a batch without reading its body if the backlog of every partition is full.</summary>
 sealed class BacklogFilter(TopicBacklog backlog, IngestMetrics metrics, IOptions<IngestOptions> options)
     : IEndpointFilter
 {

@@ -3,13 +3,15 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Ingest.Backlog;
 
-/// <summary>Compares what the log holds with what events-postgres has stored of it. One caller.</summary>
+/// <summary>
+/// Measures the backlog by comparing the topic's offsets with those that events-postgres has stored. Not thread-safe.
+/// </summary>
 sealed class BacklogLook(StoredOffsetReader stored, TopicBacklog backlog, TimeProvider clock, ILogger<BacklogLook> log)
 {
     static readonly TimeSpan BoundAge = TimeSpan.FromMinutes(1),
         StoreByAge = TimeSpan.FromSeconds(10);
 
-    /// <summary>For PostgreSQL. Its last known place counts until it answers again.</summary>
+    /// <summary>While PostgreSQL doesn't respond, the probe uses the last known stored offsets.</summary>
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     readonly UnreadAge _age = new(clock);
@@ -20,23 +22,23 @@ sealed class BacklogLook(StoredOffsetReader stored, TopicBacklog backlog, TimePr
         _ageAt;
     bool _refuses;
 
-    /// <exception cref="KafkaException">The broker does not answer.</exception>
+    /// <exception cref="KafkaException">The broker doesn't respond.</exception>
     public async Task LookAsync(TopicLog topic, CancellationToken stop)
     {
         var described = await topic.DescribeAsync();
         backlog.TopicId = described.Id;
         if (IsDue(_boundAt, BoundAge))
             await ReadBoundAsync(topic);
-        // 1. How far it is stored, asked first: what is stored meanwhile counts as unread once more.
+        // 1. Start reading the stored offsets. Records that are stored later count as backlog until the next read.
         _reading ??= ReadPlacesAsync(described.Id, stop);
-        // 2. What the log holds.
+        // 2. Read the start and end offset of each partition from Kafka.
         var held = await topic.HeldAsync(described.Partitions);
         if (_reading.IsCompleted)
         {
             _places = await _reading ?? _places;
             _reading = null;
         }
-        // Of a log that is new here nothing is known: only then PostgreSQL is waited for.
+        // Wait for PostgreSQL only if the topic id is new, because there are no earlier offsets to fall back on.
         if (_places.TopicId != described.Id)
             _places = await ReadPlacesAsync(described.Id, stop) ?? await CommittedPlacesAsync(topic, described);
         backlog.Logs = new SeenLogs(
@@ -44,7 +46,7 @@ sealed class BacklogLook(StoredOffsetReader stored, TopicBacklog backlog, TimePr
             clock.GetUtcNow(),
             [.. held.OrderBy(h => h.Key).Select(h => Seen(h.Key, h.Value))]
         );
-        // 3. Both, to whoever produces.
+        // 3. Update the capacity that the producers check.
         Publish(described, held);
         if (!IsDue(_ageAt, StoreByAge))
             return;
@@ -99,7 +101,7 @@ sealed class BacklogLook(StoredOffsetReader stored, TopicBacklog backlog, TimePr
             || (room.TopicId, room.Partitions, room.KeptBytes) != (described.Id, described.Partitions, bytes)
         )
             room = new TopicRoom(described.Id, described.Partitions, bytes, backlog.Bound.InMemory, clock);
-        // Before they open again.
+        // Count the closed partitions first, because the update may reopen them.
         var closed = room.ClosedPartitions;
         if (closed > 0 && !_refuses)
             log.PartitionsClosed(closed, room.Partitions, room.UnreadBytes, bytes);
@@ -110,7 +112,7 @@ sealed class BacklogLook(StoredOffsetReader stored, TopicBacklog backlog, TimePr
         backlog.Room = room;
     }
 
-    /// <returns>Null where PostgreSQL does not say.</returns>
+    /// <returns>Null if the query fails or times out.</returns>
     async Task<Places?> ReadPlacesAsync(string topicId, CancellationToken stop)
     {
         try
@@ -126,8 +128,8 @@ sealed class BacklogLook(StoredOffsetReader stored, TopicBacklog backlog, TimePr
     }
 
     /// <summary>
-    /// A host that starts while PostgreSQL is away goes by what Kafka was told. Where nobody told it, all of the log
-    /// counts as unread.
+    /// Reads the consumer group's committed offsets from Kafka, as a fallback for a host that starts while PostgreSQL
+    /// is unavailable. Without committed offsets, the whole topic counts as backlog.
     /// </summary>
     static async Task<Places> CommittedPlacesAsync(TopicLog topic, DescribedTopic described)
     {

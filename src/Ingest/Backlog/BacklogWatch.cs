@@ -7,10 +7,13 @@ using Pipeline.Hosting.Workers;
 namespace Pipeline.Ingest.Backlog;
 
 /// <summary>
-/// Polls how much of the topic events-postgres has not stored yet. It polls often when the topic has a size limit:
-/// <see cref="TopicRoom"/> counts this process's events at once, but not those of other producers or what was stored.
+/// Polls how much of the topic events-postgres has not stored yet. It polls often if the topic has a size limit,
+/// because <see cref="TopicRoom"/> relies on it to track other producers and the consumer's progress.
 /// </summary>
-/// <remarks>It stops with the last requests, not after them: a request to a dead broker takes seconds.</remarks>
+/// <remarks>
+/// It stops while the last HTTP requests are still draining, because a call to an unavailable broker takes seconds and
+/// would delay the shutdown.
+/// </remarks>
 sealed class BacklogWatch(
     BacklogLook look,
     TopicBacklog backlog,

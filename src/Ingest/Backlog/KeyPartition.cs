@@ -3,8 +3,7 @@ using System.Buffers.Binary;
 namespace Pipeline.Ingest.Backlog;
 
 /// <summary>
-/// Which partition a key goes to: murmur2 as in Kafka's Java client, which is what <c>murmur2_random</c> of
-/// librdkafka does.
+/// Maps a key to its partition with murmur2, like Kafka's Java client and librdkafka's <c>murmur2_random</c>.
 /// </summary>
 static class KeyPartition
 {

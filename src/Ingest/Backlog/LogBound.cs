@@ -4,12 +4,12 @@ using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Ingest.Backlog;
 
-/// <summary>How long a topic keeps what nobody has read yet.</summary>
-/// <param name="Bytes">A partition keeps at least so many; null where size ends nothing.</param>
-/// <param name="TimeMs">A record is kept at least so long; null where age ends nothing.</param>
-/// <param name="InMemory">The embedded broker: everything ends with its process.</param>
-/// <param name="IsCompacted">Kafka removes older records of a key, whoever has read them.</param>
-/// <param name="Unsaid">Why nothing is known; null where the broker said it.</param>
+/// <summary>The retention settings of a topic, which limit how large and how old its backlog may get.</summary>
+/// <param name="Bytes">The minimum number of bytes that a partition retains, or null without a size limit.</param>
+/// <param name="TimeMs">The minimum time that a record is retained, or null without a time limit.</param>
+/// <param name="InMemory">True for the embedded broker, which loses all records when its process exits.</param>
+/// <param name="IsCompacted">Whether Kafka removes a key's older records, even if they haven't been consumed.</param>
+/// <param name="Unsaid">The broker's error if the topic's configuration couldn't be read, otherwise null.</param>
 sealed record LogBound(
     long? Bytes,
     long? TimeMs,
@@ -21,9 +21,8 @@ sealed record LogBound(
     public static readonly LogBound None = new(null, null);
 
     /// <summary>
-    /// librdkafka's mock cluster (<c>rdkafka_mock.c</c>, <c>max_size</c>). It also keeps 100,000 message sets at
-    /// most, but a set has
-    /// 61 bytes and more, so that the size is always met first.
+    /// The limit of librdkafka's mock cluster (<c>max_size</c> in <c>rdkafka_mock.c</c>). The cluster also has a limit
+    /// of 100,000 record batches, but a batch takes at least 61 bytes, so the size limit is always reached first.
     /// </summary>
     public static readonly LogBound Embedded = new(5 * 1024 * 1024, null, InMemory: true);
 
@@ -32,7 +31,7 @@ sealed record LogBound(
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>Why accepted events may be lost all the same; null for no reason.</summary>
+    /// <summary>The reason why accepted events may be lost despite back-pressure, or null.</summary>
     public string? Warning =>
         IsCompacted
             ? "its cleanup.policy is compact, so Kafka deletes a user's older events even if they are not stored yet. Set it to delete once the processors have caught up"
@@ -41,13 +40,13 @@ sealed record LogBound(
         : null;
 
     /// <summary>
-    /// Asks the broker. One that does not say, for want of the right or of the topic, bounds nothing that we know of.
+    /// Reads the topic's retention settings from the broker. If the topic doesn't exist or access is denied, the result
+    /// has no limits and <see cref="Unsaid"/> is set.
     /// </summary>
-    /// <exception cref="KafkaException">The broker does not answer.</exception>
+    /// <exception cref="KafkaException">The broker doesn't respond.</exception>
     public static async Task<LogBound> ReadAsync(SharedClient<IAdminClient> admin, string topic)
     {
-        // The embedded broker does not know the other question, and the client says so only for a broker that it is
-        // connected to.
+        // The embedded broker doesn't support DescribeConfigs, and the client reports that only after it has connected.
         if (await admin.Use(client => client.IsEmbeddedBrokerAsync(Timeout)))
             return Embedded;
         try
@@ -65,7 +64,8 @@ sealed record LogBound(
     }
 
     /// <summary>
-    /// Kafka deletes whole segments, and only while at least <c>retention.bytes</c> stay; the active one never.
+    /// Parses a topic's configuration. <c>retention.bytes</c> is a minimum, because Kafka deletes a segment only if
+    /// that many bytes remain, and never deletes the active segment.
     /// </summary>
     internal static LogBound Of(IReadOnlyDictionary<string, string> settings)
     {

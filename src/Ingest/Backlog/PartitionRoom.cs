@@ -4,36 +4,36 @@ enum Room
 {
     Taken,
 
-    /// <summary>
-    /// Much is on its way to the broker: there is room again when it has acknowledged that, in milliseconds.
-    /// </summary>
+    /// <summary>Too many bytes are in flight. The broker usually acknowledges them within milliseconds.</summary>
     Busy,
 
-    /// <summary>The log holds no more that is unread.</summary>
+    /// <summary>The partition's backlog has reached its limit.</summary>
     Full,
 }
 
 /// <summary>
-/// How much more a partition's log can take before it loses what events-postgres has not stored. Own records count
-/// uncompressed and with all that may surround them, so never with less than they take in the log.
+/// Tracks how much more a partition can hold before Kafka deletes records that events-postgres has not stored. This
+/// process's records are counted uncompressed and with their maximum overhead, so their size is never underestimated.
 /// </summary>
-/// <param name="keptBytes">What the log keeps at least.</param>
-/// <param name="keepsNoMore">Whether that is also the most it keeps, as the embedded broker does.</param>
+/// <param name="keptBytes">The minimum number of bytes that the partition retains.</param>
+/// <param name="keepsNoMore">Whether that is also the maximum, as on the embedded broker.</param>
 sealed class PartitionRoom(long keptBytes, bool keepsNoMore)
 {
     /// <summary>
-    /// What a record of others counts at least, where the log does not show that its records are smaller.
+    /// The minimum size assumed for another producer's record, unless the partition's record count shows that its
+    /// records are smaller.
     /// </summary>
     const int OthersBytesMin = 1024;
 
     /// <summary>
-    /// A quarter stays free for what this process cannot see: records of others that are on their way, and the rest
-    /// of a message set.
+    /// A quarter of the partition stays free for bytes that this process can't see: other producers' records in flight,
+    /// and the remainder of a record batch.
     /// </summary>
     readonly long _unreadMax = keptBytes / 4 * 3;
 
     /// <summary>
-    /// What others cannot see of this process. Four of a kind fit into the quarter that stays free.
+    /// Other processes can't see this process's bytes in flight. With this limit, the free quarter is enough for four
+    /// processes.
     /// </summary>
     readonly long _inFlightMax = keptBytes / 16;
 
@@ -47,13 +47,14 @@ sealed class PartitionRoom(long keptBytes, bool keepsNoMore)
         _ownBytes;
 
     /// <summary>
-    /// What a record of the log has on average if the log is full, which is the most that it can have; as it was at
-    /// the last look.
+    /// The retention size divided by the number of records at the last update. It is used as the upper bound of the
+    /// average record size.
     /// </summary>
     long _averageMax = long.MaxValue;
     bool _isFull;
     bool _isClosed;
 
+    /// <summary>Whether new records are rejected until the backlog has shrunk.</summary>
     public bool IsClosed
     {
         get
@@ -72,13 +73,13 @@ sealed class PartitionRoom(long keptBytes, bool keepsNoMore)
         }
     }
 
-    /// <summary>Reserves the room of a record that is about to be produced.</summary>
+    /// <summary>Reserves capacity for a record that is about to be produced.</summary>
     public Room TryTake(int bytes)
     {
         lock (_sync)
         {
             var taken = Unread + _inFlight;
-            // An empty log takes any record: one that is larger than the bound could else never be sent.
+            // An empty backlog accepts any record. Otherwise a record that exceeds the limit could never be sent.
             _isClosed |= taken > 0 && taken + bytes > _unreadMax;
             if (_isClosed)
                 return Room.Full;
@@ -89,14 +90,17 @@ sealed class PartitionRoom(long keptBytes, bool keepsNoMore)
         }
     }
 
-    /// <summary>The record is no longer on its way, wherever it came to.</summary>
+    /// <summary>Releases the reservation of a record that is no longer in flight, delivered or not.</summary>
     public void GiveBack(int bytes)
     {
         lock (_sync)
             _inFlight -= bytes;
     }
 
-    /// <summary>The record lies in this log now; so does whatever others appended before it.</summary>
+    /// <summary>
+    /// Adds an acknowledged record to the backlog. Its offset also reveals how many records other producers have
+    /// appended.
+    /// </summary>
     public void Append(long offset, int bytes)
     {
         lock (_sync)
@@ -104,17 +108,17 @@ sealed class PartitionRoom(long keptBytes, bool keepsNoMore)
             _end = Math.Max(_end, offset + 1);
             _ownRecords++;
             _ownBytes += bytes;
-            // It may have been stored before its report was heard.
+            // The consumer may have stored the record before its delivery report arrived.
             if (offset >= _next)
                 _own.Add(offset, bytes);
         }
     }
 
     /// <summary>
-    /// Takes in what the log holds and how far it is stored. A closed partition opens when half of the room is free
-    /// again.
+    /// Updates the backlog from the latest offsets. A closed partition reopens when its backlog has dropped to half of
+    /// the limit.
     /// </summary>
-    /// <param name="next">The first offset that is not stored; null where nobody knows.</param>
+    /// <param name="next">The first offset that is not stored, or null if it is unknown.</param>
     public void Look(HeldOffsets held, long? next)
     {
         lock (_sync)
@@ -124,7 +128,7 @@ sealed class PartitionRoom(long keptBytes, bool keepsNoMore)
                 (_end, _own) = (held.End, new UnreadRecords());
             _endAtLastLook = _end = Math.Max(_end, held.End);
             _averageMax = keptBytes / Math.Max(1, held.End - held.Start);
-            // A log that keeps no more than its bound and has dropped records.
+            // With a hard limit, a partition that has deleted records must be full.
             _isFull = keepsNoMore && held.Start > 0;
             _next = Math.Max(held.Start, next ?? 0);
             _own.Pass(_next);
@@ -135,8 +139,8 @@ sealed class PartitionRoom(long keptBytes, bool keepsNoMore)
     long Unread => _own.Bytes + (Math.Max(0, _end - _next - _own.Records) * OthersBytes);
 
     /// <summary>
-    /// The size of a record that this process did not send: like its own, but no more than lets the log hold what it
-    /// holds.
+    /// The estimated size of another producer's record. It is based on the average size of this process's records, and
+    /// capped so that the partition's records fit into its retention size.
     /// </summary>
     long OthersBytes =>
         _isFull ? _averageMax : Math.Min(_averageMax, Math.Max(OthersBytesMin, _ownBytes / Math.Max(1, _ownRecords)));

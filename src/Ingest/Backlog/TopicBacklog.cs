@@ -3,8 +3,8 @@ using System.Diagnostics.Metrics;
 namespace Pipeline.Ingest.Backlog;
 
 /// <summary>
-/// What is in the events topic and not in PostgreSQL yet, against what the log keeps: whether an event that is
-/// accepted now will be read. Written by <see cref="BacklogWatch"/> alone.
+/// The latest measurements of the events topic's retention and of its backlog, the events that are not in PostgreSQL
+/// yet. They decide whether new events can be accepted safely. Only <see cref="BacklogWatch"/> updates them.
 /// </summary>
 sealed class TopicBacklog
 {
@@ -40,7 +40,7 @@ sealed class TopicBacklog
         );
         meter.CreateObservableGauge(
             "pipeline_ingest_oldest_unstored_seconds",
-            // Nothing while nobody knows: an alert listens for that.
+            // Report no value while the backlog is unknown, because an alert checks for the absent metric.
             () =>
                 Unstored is { } u
                     ? [new(u.Oldest is { } oldest ? Math.Max(0, (clock.GetUtcNow() - oldest).TotalSeconds) : 0)]
@@ -60,13 +60,15 @@ sealed class TopicBacklog
     /// <summary>Records appended per second, over about 10 seconds. Null until it is measured.</summary>
     public double? RatePerS { get; set; }
 
-    /// <summary>Each partition of the topic, as last seen; null until a broker answered.</summary>
+    /// <summary>The last known offsets of each partition. Null until a broker has responded.</summary>
     public SeenLogs? Logs { get; set; }
 
-    /// <summary>How long the topic keeps what nobody has read; null until a broker said so.</summary>
+    /// <summary>The topic's retention settings. Null until a broker has responded.</summary>
     public LogBound? Bound { get; set; }
 
-    /// <summary>To be asked before producing; null where size ends nothing.</summary>
+    /// <summary>
+    /// The capacity that producers must reserve for each record. Null if the topic has no size limit.
+    /// </summary>
     public TopicRoom? Room
     {
         get => _room;
@@ -74,14 +76,12 @@ sealed class TopicBacklog
     }
 
     /// <summary>
-    /// By when PostgreSQL has to take events again, so that none expires by its age; null where all are stored or
-    /// none does.
+    /// The time by which events-postgres must resume so that no event expires. Null if there is no backlog or the topic
+    /// has no time limit.
     /// </summary>
     public DateTimeOffset? StoreBy { get; set; }
 
-    /// <summary>
-    /// For people, in <c>/health</c>; null until a broker said how long the topic keeps what it holds.
-    /// </summary>
+    /// <summary>The summary that <c>/health</c> shows. Null until the retention settings have been read.</summary>
     public BacklogState? State =>
         Bound is not { } bound
             ? null
@@ -95,16 +95,16 @@ sealed class TopicBacklog
                 OpenTransactions
             );
 
-    /// <summary>Whether the first look has ended, with or without an answer.</summary>
+    /// <summary>Whether the first probe has finished, successfully or not.</summary>
     public bool IsLookedAt => _looked.Task.IsCompleted;
 
-    /// <summary>The first look has ended, with or without an answer.</summary>
     public void NoteLook() => _looked.TrySetResult();
 
     /// <summary>
-    /// Whether it is known what the log keeps, so that <see cref="Room"/> can be asked. Only the first requests of a
-    /// process wait: for its first look.
+    /// Waits for the first probe, before which <see cref="Room"/> is unknown. Only the first requests after startup
+    /// have to wait.
     /// </summary>
+    /// <returns>False if the wait timed out.</returns>
     public ValueTask<bool> IsKnownAsync(TimeSpan within) => _looked.Task.IsCompleted ? new(true) : WaitAsync(within);
 
     async ValueTask<bool> WaitAsync(TimeSpan within)
@@ -117,25 +117,26 @@ sealed class TopicBacklog
         _room is { } room ? [new Measurement<long>(value(room))] : [];
 }
 
-/// <param name="At">When they were looked at.</param>
+/// <summary>The offsets and the lag of each partition of a topic.</summary>
+/// <param name="At">The time of the measurement.</param>
 sealed record SeenLogs(string Topic, DateTimeOffset At, IReadOnlyList<SeenLog> Partitions);
 
+/// <summary>The offsets and the lag of one partition.</summary>
 /// <param name="Start">The first offset that Kafka still holds.</param>
-/// <param name="Stored">The first offset that events-postgres has not stored; null where it has not begun.</param>
+/// <param name="Stored">The first offset that events-postgres has not stored, or null if it hasn't started.</param>
 /// <param name="End">One past the last offset.</param>
-/// <param name="Lag">Offsets that are still to be stored.</param>
+/// <param name="Lag">The number of offsets that are not stored yet.</param>
 sealed record SeenLog(int Partition, long Start, long? Stored, long End, long Lag);
 
-/// <param name="Oldest">Null where none is older than the look before.</param>
+/// <param name="Oldest">The time of the oldest unstored event. Null if none predates the previous measurement.</param>
 sealed record Unstored(long Events, DateTimeOffset? Oldest);
 
-/// <param name="KeptBytes">What the log of a partition keeps at least; null where size ends nothing.</param>
-/// <param name="UnreadBytes">What events-postgres has not stored, of the partition that has most; null
-/// likewise.</param>
-/// <param name="ClosedPartitions">Partitions whose events are refused until more is stored.</param>
-/// <param name="StoreBy">By when PostgreSQL has to take events again, so that none expires by its age.</param>
-/// <param name="Kept">How long an accepted event that is not stored yet is safe.</param>
-/// <param name="Warning">Why it may be lost all the same.</param>
+/// <param name="KeptBytes">The retention size of a partition, or null without a size limit.</param>
+/// <param name="UnreadBytes">The largest backlog of any partition, or null without a size limit.</param>
+/// <param name="ClosedPartitions">The number of partitions that reject events until their backlog shrinks.</param>
+/// <param name="StoreBy">The time by which events-postgres must resume so that no event expires.</param>
+/// <param name="Kept">Describes whether the broker keeps events in memory or on disk.</param>
+/// <param name="Warning">The reason why accepted events may be lost despite back-pressure, or null.</param>
 sealed record BacklogState(
     long? KeptBytes,
     long? UnreadBytes,

@@ -5,12 +5,12 @@ using Pipeline.Hosting.Kafka.Watchdog;
 
 namespace Pipeline.Ingest.Backlog;
 
-/// <param name="Id">Another one after the topic was deleted and made anew.</param>
+/// <param name="Id">Kafka's topic id, which changes if the topic is deleted and recreated.</param>
 sealed record DescribedTopic(string Id, int Partitions);
 
 /// <summary>
-/// Reads the state of the events topic. It uses an admin client, because the producer's can be replaced while a request
-/// is pending. Not thread-safe.
+/// Reads the state of the events topic. It uses an admin client, because the producer's client can be replaced while a
+/// request is pending. Not thread-safe.
 /// </summary>
 /// <param name="shared">The host's admin client, which is recreated if it is stuck.</param>
 sealed class TopicLog(KafkaOptions options, TimeProvider clock, SharedClient<IAdminClient>? shared = null) : IDisposable
@@ -26,8 +26,8 @@ sealed class TopicLog(KafkaOptions options, TimeProvider clock, SharedClient<IAd
 
     SharedClient<IAdminClient> Admin => shared ?? (_admin ??= new(ClusterProbe.CreateAdmin(options.Admin())));
 
-    /// <summary>Which log it is now, within a second.</summary>
-    /// <exception cref="KafkaException">The cluster does not say, or does not know the topic.</exception>
+    /// <summary>Returns the topic's id and partition count. The result is cached for one second.</summary>
+    /// <exception cref="KafkaException">The cluster doesn't respond, or the topic doesn't exist.</exception>
     public async Task<DescribedTopic> DescribeAsync()
     {
         if (_described is not null && _describedAt is { } at && clock.GetElapsedTime(at) < DescribedFor)
@@ -37,9 +37,8 @@ sealed class TopicLog(KafkaOptions options, TimeProvider clock, SharedClient<IAd
         ];
         if (metadata.Error.IsError)
             throw new KafkaException(metadata.Error);
-        // Confluent.Kafka cannot read the description of a partition without a replica in sync, and ends its client.
-        // Nobody makes a topic
-        // anew in that state: it is what it was.
+        // Describing a partition without an in-sync replica crashes Confluent.Kafka's admin client. A topic is unlikely
+        // to be recreated in that state, so keep the previous description.
         if (metadata.Partitions.Exists(p => p.InSyncReplicas is not { Length: > 0 }))
         {
             if (_described is null)
@@ -50,7 +49,7 @@ sealed class TopicLog(KafkaOptions options, TimeProvider clock, SharedClient<IAd
         else
         {
             var asked = new DescribeTopicsOptions { RequestTimeout = Timeout };
-            // A client that ends over such a partition all the same never answers.
+            // If the client crashes despite the check above, the call never completes, so it needs its own timeout.
             var answer = await Admin
                 .Use(client => client.DescribeTopicsAsync(TopicCollection.OfTopicNames([Topic]), asked))
                 .WaitAsync(Timeout * 2, clock);
@@ -69,7 +68,7 @@ sealed class TopicLog(KafkaOptions options, TimeProvider clock, SharedClient<IAd
     public Task<Dictionary<int, HeldOffsets>> HeldAsync(int partitions) =>
         TopicQuestions.HeldAsync(Admin, Topic, partitions);
 
-    /// <summary>The end of each partition for a consumer that reads only committed records.</summary>
+    /// <summary>Returns the end offset of each partition for a consumer that reads only committed records.</summary>
     public Task<Dictionary<int, long>> StableEndsAsync(IEnumerable<int> partitions) =>
         TopicQuestions.AskAsync(Admin, Topic, partitions, OffsetSpec.Latest(), IsolationLevel.ReadCommitted);
 
@@ -94,13 +93,14 @@ sealed class TopicLog(KafkaOptions options, TimeProvider clock, SharedClient<IAd
     }
 
     /// <summary>
-    /// After a failure the next question brings newer metadata first: the client would ask a partition's former leader
-    /// again and again. One that ended by itself is replaced, and not disposed: what it had is freed already.
+    /// Recovers from a failed request. The next request refreshes the metadata, because the client would otherwise keep
+    /// contacting a partition's previous leader. A crashed client is replaced without being disposed, because its
+    /// resources are already freed.
     /// </summary>
     public void Recover(Exception failure)
     {
         _describedAt = null;
-        // Until then a living client would have said that nobody answers.
+        // A working client reports its own timeout sooner, so either exception means that the client has crashed.
         if (failure is ObjectDisposedException or TimeoutException)
             Admin.Replace(ClusterProbe.CreateAdmin(options.Admin()), close: _ => { });
     }

@@ -4,16 +4,16 @@ using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Ingest.Backlog;
 
-/// <summary>What a topic's partitions hold, asked of their leaders.</summary>
+/// <summary>Queries the brokers for the offsets of a topic's partitions.</summary>
 static class TopicQuestions
 {
-    /// <summary>The consumer group of events-postgres, as the processors name it where nothing else is set.</summary>
+    /// <summary>The default name of the consumer group of events-postgres.</summary>
     const string StoringGroup = "pipeline.events-postgres";
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>Partitions whose leader does not answer are missing.</summary>
-    /// <exception cref="KafkaException">No broker answers.</exception>
+    /// <summary>Returns the start and end offset of each partition whose leader responds.</summary>
+    /// <exception cref="KafkaException">No broker responds.</exception>
     public static async Task<Dictionary<int, HeldOffsets>> HeldAsync(
         SharedClient<IAdminClient> admin,
         string topic,
@@ -21,15 +21,15 @@ static class TopicQuestions
     )
     {
         var every = Enumerable.Range(0, partitions).ToList();
-        // The starts first: a log that goes on in between then looks longer, and not shorter, than it is.
+        // Read the start offsets first, so that a change between the two requests can only overstate a range.
         var starts = await AskAsync(admin, topic, every, OffsetSpec.Earliest());
         var ends = await AskAsync(admin, topic, every, OffsetSpec.Latest());
         return starts.Keys.Intersect(ends.Keys).ToDictionary(p => p, p => new HeldOffsets(starts[p], ends[p]));
     }
 
     /// <summary>
-    /// A consumer that joins nothing, for questions about the group of events-postgres. Where a group's coordinator has
-    /// just moved, as in a new cluster, the answer to an admin client ends the process (librdkafka 2.16,
+    /// Creates a consumer that reads the committed offsets of events-postgres without joining its group. An admin
+    /// client would crash the process if the group's coordinator has just moved, as in a new cluster (librdkafka 2.16,
     /// confluent-kafka-javascript issue 374).
     /// </summary>
     public static IConsumer<Ignore, Ignore> GroupReader(ClientConfig client) =>
@@ -40,18 +40,18 @@ static class TopicQuestions
             .Build();
 
     /// <summary>
-    /// How far events-postgres says in Kafka that it is: committed after PostgreSQL's transaction and never ahead of
-    /// it.
+    /// Returns the offsets that events-postgres has committed to Kafka. They are committed after the PostgreSQL
+    /// transaction, so they are never ahead of the stored offsets.
     /// </summary>
-    /// <exception cref="KafkaException">The broker does not answer, or does not let us read the group.</exception>
+    /// <exception cref="KafkaException">The broker doesn't respond, or denies access to the group.</exception>
     public static Dictionary<int, long> Committed(IConsumer<Ignore, Ignore> group, string topic, int partitions) =>
         group
             .Committed(Enumerable.Range(0, partitions).Select(p => new TopicPartition(topic, p)), Timeout)
             .Where(p => p.Offset.Value >= 0)
             .ToDictionary(p => p.Partition.Value, p => p.Offset.Value);
 
-    /// <summary>When the oldest of these records was appended, to the second before.</summary>
-    /// <param name="unread">An offset for each partition of which there is one.</param>
+    /// <summary>Returns the timestamp of the oldest of the given records, rounded down to the second.</summary>
+    /// <param name="unread">The offset of each record, by partition.</param>
     public static async Task<DateTimeOffset> OldestAsync(
         SharedClient<IAdminClient> admin,
         string topic,
@@ -59,14 +59,13 @@ static class TopicQuestions
         DateTimeOffset now
     )
     {
-        // The broker finds the first offset of a time and not the time of an offset, so that the time is searched
-        // for.
+        // The broker can look up an offset by time but not a time by offset, so use a binary search.
         var (before, after) = (0L, now.ToUnixTimeSeconds() + 1);
         while (after - before > 1)
         {
             var middle = before + ((after - before) / 2);
             var first = await AskAsync(admin, topic, unread.Keys, OffsetSpec.ForTimestamp(middle * 1000));
-            // Less than 0: nothing is of that time or later.
+            // A negative offset means that the partition has no record at or after that time.
             if (first.All(f => f.Value >= 0 && f.Value <= unread[f.Key]))
                 before = middle;
             else

@@ -1,16 +1,17 @@
 namespace Pipeline.Ingest.Backlog;
 
-/// <summary>The partitions of one incarnation of a topic whose log is bounded by size.</summary>
+/// <summary>
+/// Tracks the free capacity of each partition of a topic with a size limit. An instance applies to one topic id.
+/// </summary>
 /// <param name="keepsNoMore">See <see cref="PartitionRoom"/>.</param>
 sealed class TopicRoom(string topicId, int partitions, long keptBytes, bool keepsNoMore, TimeProvider clock)
 {
     /// <summary>
-    /// A message set's head (61 bytes, as if it held this record alone), a record's own fields, and the names of its
-    /// headers.
+    /// Covers a whole record batch header (61 bytes), the record's own fields and the names of its headers.
     /// </summary>
     const int RecordOverheadBytes = 192;
 
-    /// <summary>The broker acknowledges in milliseconds what is on its way.</summary>
+    /// <summary>The delay is short because the broker usually acknowledges records within milliseconds.</summary>
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
     readonly PartitionRoom[] _partitions =
@@ -25,20 +26,17 @@ sealed class TopicRoom(string topicId, int partitions, long keptBytes, bool keep
 
     public int Partitions => partitions;
 
-    /// <summary>Whether no partition takes anything, as it was at the last look.</summary>
+    /// <summary>Whether every partition was closed at the last update.</summary>
     public bool IsFull => _isFull;
 
     public int ClosedPartitions => _partitions.Count(p => p.IsClosed);
 
-    /// <summary>Of the partition that has most of them.</summary>
+    /// <summary>The largest backlog of any partition.</summary>
     public long UnreadBytes => _partitions.Max(p => p.UnreadBytes);
 
-    /// <summary>
-    /// Reserves the room of a record. Waits while too much is on its way to the partition that its key goes to.
-    /// </summary>
-    /// <param name="valueBytes">Of its value and its headers' values.</param>
-    /// <param name="within">How long to wait.</param>
-    /// <param name="partition">Where it goes whatever its key; null where the key decides.</param>
+    /// <summary>Reserves capacity for a record. Waits while its partition has too many bytes in flight.</summary>
+    /// <param name="valueBytes">The size of the record's value and header values.</param>
+    /// <param name="partition">The target partition, or null to choose it by key.</param>
     public ValueTask<RoomTicket> TakeAsync(
         ReadOnlySpan<byte> key,
         int valueBytes,
@@ -55,10 +53,11 @@ sealed class TopicRoom(string topicId, int partitions, long keptBytes, bool keep
         return room == Room.Busy ? WaitAsync(ticket, within, stop) : new(room == Room.Taken ? ticket : RoomTicket.None);
     }
 
-    /// <summary>Ends a reservation.</summary>
-    /// <param name="partition">Where the record was appended, which is elsewhere after the topic got more
-    /// partitions.</param>
-    /// <param name="offset">Its place there; less than 0 where it is not known to be in the log.</param>
+    /// <summary>Releases a reservation and, if the record was delivered, adds it to the backlog.</summary>
+    /// <param name="partition">
+    /// The record's actual partition. It can differ from the reserved one after partitions were added to the topic.
+    /// </param>
+    /// <param name="offset">The record's offset. Negative if its delivery is not confirmed.</param>
     public void Settle(RoomTicket ticket, int partition, long offset)
     {
         _partitions[ticket.Partition].GiveBack(ticket.Bytes);
@@ -66,9 +65,8 @@ sealed class TopicRoom(string topicId, int partitions, long keptBytes, bool keep
             _partitions[partition].Append(offset, ticket.Bytes);
     }
 
-    /// <param name="held">By partition; one that the broker said nothing about is left as it was.</param>
-    /// <param name="next">The first offset that events-postgres has not stored, by partition; those that it has not
-    /// begun are missing.</param>
+    /// <param name="held">The offset range of each partition. A missing partition keeps its state.</param>
+    /// <param name="next">The first unstored offset of each partition that events-postgres has started.</param>
     public void Look(IReadOnlyDictionary<int, HeldOffsets> held, IReadOnlyDictionary<int, long> next)
     {
         foreach (var (partition, offsets) in held)
@@ -95,12 +93,12 @@ sealed class TopicRoom(string topicId, int partitions, long keptBytes, bool keep
     }
 }
 
-/// <summary>A record's reservation.</summary>
+/// <summary>The bytes that are reserved in a partition for one record.</summary>
 readonly record struct RoomTicket(int Partition, int Bytes)
 {
     public static readonly RoomTicket None = default;
 
-    /// <summary>The broker did not acknowledge in time what is on its way.</summary>
+    /// <summary>Nothing was reserved, because the broker didn't acknowledge earlier records in time.</summary>
     public static readonly RoomTicket Late = new(-1, 0);
 
     public bool IsTaken => Bytes > 0;

@@ -1,9 +1,11 @@
 namespace Pipeline.Ingest.Backlog;
 
-/// <summary>How old events are that are not stored, and by when they have to be where they expire by their age.</summary>
+/// <summary>
+/// Measures the age of the backlog, and the deadline for storing it before Kafka's retention time ends.
+/// </summary>
 sealed class UnreadAge(TimeProvider clock)
 {
-    /// <summary>Of the topic's time a tenth is left for the processors to catch up.</summary>
+    /// <summary>A tenth of the retention time is left for the processors to catch up.</summary>
     const double UsableShare = 0.9;
 
     Dictionary<int, HeldOffsets> _before = [];
@@ -16,7 +18,7 @@ sealed class UnreadAge(TimeProvider clock)
             : held.Sum(h => Math.Max(0, h.Value.End - _before.GetValueOrDefault(h.Key, h.Value).End))
                 / Math.Max(1, (clock.GetUtcNow() - _beforeAt).TotalSeconds);
 
-    /// <returns>What is not stored, and by when it has to be: null where nothing expires.</returns>
+    /// <returns>The backlog and the deadline for storing it. The deadline is null if nothing can expire.</returns>
     public async Task<(Unstored Unstored, DateTimeOffset? StoreBy)> LookAsync(
         TopicLog topic,
         long? keptMs,
@@ -35,7 +37,7 @@ sealed class UnreadAge(TimeProvider clock)
         if (unread.Count == 0)
             return (new Unstored(0, null), null);
         var places = unread.ToDictionary(p => p.Partition, p => p.Next);
-        // Where the processors keep up, all that is unread came since the last time.
+        // If the processors keep up, the whole backlog arrived after the previous measurement and no lookup is needed.
         var isRecent = places.All(u => before.TryGetValue(u.Key, out var then) && u.Value >= then.End);
         var oldest = isRecent ? beforeAt : await topic.OldestAsync(places, now);
         return (new Unstored(unread.Sum(p => p.End - p.Next), isRecent ? null : oldest), StoreBy(oldest, keptMs));

@@ -1,9 +1,8 @@
 namespace Pipeline.Ingest.Backlog;
 
 /// <summary>
-/// The sizes of this process's own records that are not stored yet, by where they lie in the log. Neighbours are put
-/// together, so that a
-/// backlog of any length costs the same memory; a stretch counts as a whole until its last record is stored.
+/// Tracks the sizes of this process's unstored records in one partition. Adjacent records are merged into ranges, so
+/// memory use is bounded for any backlog. A range counts in full until its last record is stored.
 /// </summary>
 sealed class UnreadRecords
 {
@@ -17,7 +16,8 @@ sealed class UnreadRecords
     public long Bytes { get; private set; }
 
     /// <summary>
-    /// Offsets come about in order: those of one producer do, and a producer that is being replaced may still report.
+    /// Adds an acknowledged record. Offsets can arrive slightly out of order, because a producer that is being replaced
+    /// may still report deliveries.
     /// </summary>
     public void Add(long offset, int bytes)
     {
@@ -31,7 +31,7 @@ sealed class UnreadRecords
             Halve();
     }
 
-    /// <summary>Everything before this offset is stored.</summary>
+    /// <summary>Removes the ranges that end before the given offset, because they are stored.</summary>
     public void Pass(long next)
     {
         var passed = 0;

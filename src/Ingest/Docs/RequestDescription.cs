@@ -84,7 +84,7 @@ sealed record AnalyzeRequest(
     AnalyzeOptions? Options = null
 );
 
-/// <summary>Exactly one of these.</summary>
+/// <summary>The input of an analysis. Exactly one property must be set.</summary>
 sealed record AnalyzeInput(
     [property: Description("Numbers. Use null for a missing value.")] IReadOnlyList<double?>? Values = null,
     [property: Description("Named columns of numbers.")]

@@ -17,7 +17,10 @@ sealed class TopicOffsets(string? topicId)
     /// <summary>Null until the topic has been described. Events can be accepted before that.</summary>
     public string? TopicId { get; set; } = topicId;
 
-    /// <summary>A producer reports a partition's deliveries on one thread, in the order of their offsets.</summary>
+    /// <summary>
+    /// Records an acknowledged offset. No lock is needed, because a producer reports a partition's deliveries on one
+    /// thread and in offset order.
+    /// </summary>
     public void Add(int partition, long offset) =>
         _partitions.GetOrAdd(partition, static (_, first) => new Bounds(first), offset).Last = offset;
 
@@ -33,8 +36,8 @@ sealed class TopicOffsets(string? topicId)
 }
 
 /// <summary>
-/// Saves the offsets of accepted events in the background, so that the processors can tell whether records that they
-/// never saw were ours. No request waits for it.
+/// Saves the offsets of accepted events to PostgreSQL in the background. If Kafka deletes records before the processors
+/// first read a partition, these offsets show whether accepted events were among them.
 /// </summary>
 sealed class AcceptedOffsets(
     TopicBacklog backlog,
@@ -53,7 +56,7 @@ sealed class AcceptedOffsets(
     TopicOffsets _current = new(null);
     (string? TopicId, List<AcceptedRange> Ranges) _saved = (null, []);
 
-    /// <summary>The offsets of the topic as it was last seen. A recreated topic starts with none.</summary>
+    /// <summary>The accepted offsets for the last known topic id. They are reset when the topic is recreated.</summary>
     public TopicOffsets Current
     {
         get
@@ -77,7 +80,10 @@ sealed class AcceptedOffsets(
     protected override Task RunOnceAsync(CancellationToken cancellationToken) =>
         SaveAsync(SaveTimeout, cancellationToken);
 
-    /// <summary>If this fails, a loss before the first start is reported as a note instead of an incident.</summary>
+    /// <summary>
+    /// Saves the offsets once more at shutdown. If this fails and the records are lost before the processors first
+    /// start, the loss is reported as a note instead of an incident.
+    /// </summary>
     protected override async Task FinishAsync() =>
         await SaveAsync(LastSaveTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
@@ -89,7 +95,7 @@ sealed class AcceptedOffsets(
             return;
         using var deadline = new CancellationTokenSource(timeout, Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        // A delivery report has no topic id. The offsets belong to this one if it is the same before and after them.
+        // Delivery reports don't include the topic id, so check that the topic wasn't recreated in the meantime.
         using var topic = new TopicLog(kafka, Clock, admin);
         var topicId = (await topic.DescribeAsync().WaitAsync(either.Token)).Id;
         if (topicId == (offsets.TopicId ?? topicId))

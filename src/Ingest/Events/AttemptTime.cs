@@ -3,9 +3,9 @@ using Pipeline.Hosting.Http;
 namespace Pipeline.Ingest.Events;
 
 /// <summary>
-/// When the client sent this very request: header <c>X-Sent-At</c>, or <c>attempt_sent_at</c> in the query for those
-/// who cannot set headers. A time in the body is the same in each attempt, so that it cannot tell a clock that is
-/// behind from a batch that waited.
+/// Reads the time at which the client sent this attempt, from the <c>X-Sent-At</c> header or, for clients that can't
+/// set headers, the <c>attempt_sent_at</c> query parameter. The body's <c>sent_at</c> is the same in every retry, so it
+/// can't distinguish a slow clock from a delayed batch.
 /// </summary>
 static class AttemptTime
 {

@@ -4,15 +4,16 @@ using Pipeline.Ingest.Limits;
 
 namespace Pipeline.Ingest.Events;
 
-/// <summary>The verdict of one event that was not accepted.</summary>
-/// <param name="Index">Its position in the batch, from 0.</param>
+/// <summary>The result for one event that was not accepted.</summary>
+/// <param name="Index">The event's zero-based position in the batch.</param>
 /// <param name="EventId">
-/// The sender's id, or the one derived from batch and position; null where the event could not be read.
+/// The client's event id, or an id derived from the batch and the position. Null for a rejected event without a
+/// readable id.
 /// </param>
-/// <param name="Verdict"><c>rejected</c>: it can never be stored. <c>retry</c>: send it again.</param>
-/// <param name="Reason">A code from a closed list.</param>
-/// <param name="Detail">Which field it is about, what was sent and what is wanted.</param>
-/// <param name="Field">That field, as the contract names it; null where it is about the whole event.</param>
+/// <param name="Verdict"><c>rejected</c> if the event is invalid, or <c>retry</c> if the client must resend it.</param>
+/// <param name="Reason">A machine-readable error code from a fixed list.</param>
+/// <param name="Detail">An error message that explains what was sent and what is expected.</param>
+/// <param name="Field">The invalid field's name in the event schema, or null if the whole event is affected.</param>
 sealed record EventVerdict(
     int Index,
     Guid? EventId,
@@ -22,8 +23,8 @@ sealed record EventVerdict(
     string? Field = null
 );
 
-/// <summary>The answer to a batch. <c>results</c> lists only events that were not accepted.</summary>
-/// <param name="Warnings">What was read otherwise than it was written, or left out.</param>
+/// <summary>The response body for a batch. <c>results</c> lists only the events that were not accepted.</summary>
+/// <param name="Warnings">The values that were converted or ignored during parsing.</param>
 sealed record BatchAnswer(
     string Status,
     string Message,
@@ -35,7 +36,7 @@ sealed record BatchAnswer(
     IReadOnlyCollection<BatchWarning> Warnings
 )
 {
-    /// <summary>Two events that say the same are told apart by their batches alone.</summary>
+    /// <summary>Events without an id are deduplicated only if they are resent in the same batch.</summary>
     const string DerivedIds = ". Some have no event_id; they count once if the same body is sent again";
 
     internal static BatchAnswer Of(EventBatch batch, DateTimeOffset now, string? deliveryError)

@@ -4,13 +4,14 @@ using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Ingest.Events;
 
-/// <summary>What the records of one batch say beside their events.</summary>
-/// <param name="Attempt">An <see cref="AttemptHeader"/>; null for most batches.</param>
-/// <param name="Trace">Where the request is traced.</param>
+/// <summary>The Kafka headers for the records of one batch.</summary>
+/// <param name="Attempt">The encoded <see cref="AttemptHeader"/>. Null for most batches.</param>
+/// <param name="Trace">The <c>traceparent</c> value, or null if the request is not traced.</param>
 sealed record BatchHeaders(IngestHeader.Template Ingest, byte[]? Attempt, byte[]? Trace);
 
 /// <summary>
-/// Waits for the delivery reports of one batch. The body must live until <see cref="Produced"/> ends the producing.
+/// Collects the Kafka delivery reports of one batch. The request body must not be disposed before
+/// <see cref="Produced"/> is called.
 /// </summary>
 sealed class BatchDelivery(EventBatch batch, BatchHeaders headers, BatchRoom? room, TopicOffsets accepted)
 {
@@ -19,7 +20,8 @@ sealed class BatchDelivery(EventBatch batch, BatchHeaders headers, BatchRoom? ro
     readonly byte[]?[] _headerBytes = new byte[]?[5];
 
     /// <summary>
-    /// One more than the events produced, so that the batch cannot end before its last event was handed over.
+    /// The number of outstanding delivery reports. It starts at 1, so that the batch can't complete before its last
+    /// event has been passed to the producer.
     /// </summary>
     int _pending = 1;
 
@@ -30,8 +32,8 @@ sealed class BatchDelivery(EventBatch batch, BatchHeaders headers, BatchRoom? ro
     public string? LastError { get; private set; }
 
     /// <summary>
-    /// The headers of the event at this position. Those of equally many digits share an array that is written anew each
-    /// time, which is safe because Produce copies it.
+    /// Returns the Kafka headers for the event at this position. Positions with the same number of digits reuse one
+    /// buffer, which is safe because <c>Produce</c> copies it.
     /// </summary>
     public Headers HeaderAt(int position)
     {
@@ -57,8 +59,9 @@ sealed class BatchDelivery(EventBatch batch, BatchHeaders headers, BatchRoom? ro
 
     public void Expect() => Interlocked.Increment(ref _pending);
 
-    /// <param name="partition">Where the record is; −1 where it never came to a partition.</param>
-    /// <param name="offset">Its place there; less than 0 where it is not known to be in the log.</param>
+    /// <summary>Sets an event's verdict from its delivery report.</summary>
+    /// <param name="partition">The record's partition, or -1 if none was assigned.</param>
+    /// <param name="offset">The record's offset. Negative if its delivery is not confirmed.</param>
     public void Report(int index, Error error, int partition = -1, long offset = -1)
     {
         room?.Settle(index, partition, offset);
@@ -70,7 +73,7 @@ sealed class BatchDelivery(EventBatch batch, BatchHeaders headers, BatchRoom? ro
         CountDown();
     }
 
-    /// <summary>Nothing more will be produced.</summary>
+    /// <summary>Signals that no more events will be produced for this batch.</summary>
     public void Produced() => CountDown();
 
     void CountDown()

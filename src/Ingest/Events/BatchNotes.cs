@@ -3,15 +3,15 @@ using Pipeline.Hosting.Http;
 
 namespace Pipeline.Ingest.Events;
 
-/// <summary>What of a batch was read otherwise than it was written, or left out.</summary>
-/// <param name="Sent">How the first of them was written, shortened.</param>
-/// <param name="ReadAs">How that was read; null where it was left out.</param>
+/// <summary>A warning that values in a batch were converted or ignored during parsing.</summary>
+/// <param name="Sent">The first such value as the client sent it, truncated if it is long.</param>
+/// <param name="ReadAs">The converted value, or null if the value was ignored.</param>
 sealed record BatchWarning(string Code, string Field, string Sent, string? ReadAs, int Count);
 
-/// <summary>Counts notes of one kind as one, so that a thousand events answer as briefly as one.</summary>
+/// <summary>Collects a batch's warnings, and merges those of the same kind to keep the response short.</summary>
 sealed class BatchNotes
 {
-    /// <summary>More kinds than this are counted in the statistics alone.</summary>
+    /// <summary>Further kinds of warning are left out of the response, but still count in the statistics.</summary>
     const int KindsMax = 50;
 
     readonly Dictionary<(string Code, string Field, string Word), BatchWarning> _warnings = [];
@@ -19,7 +19,8 @@ sealed class BatchNotes
     public IReadOnlyCollection<BatchWarning> Warnings => _warnings.Values;
 
     /// <summary>
-    /// Notes of the batch itself by code. Those of its events are counted by events-postgres, once an event.
+    /// The codes of warnings about the batch as a whole, for Ingest's statistics. Warnings about individual events are
+    /// counted by events-postgres, once per event.
     /// </summary>
     public List<string> OfBatch { get; } = [];
 
@@ -29,7 +30,7 @@ sealed class BatchNotes
         Add(new ReadingNote(code, field, Contracts.NearNames.Shown(sent), readAs));
     }
 
-    /// <param name="codes">What the body was beside plain UTF-8.</param>
+    /// <param name="codes">The warning codes for a body that was not plain UTF-8.</param>
     public void AddForms(IEnumerable<string> codes)
     {
         foreach (var code in codes)

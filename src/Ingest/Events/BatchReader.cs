@@ -7,12 +7,12 @@ using Pipeline.Hosting.Http;
 namespace Pipeline.Ingest.Events;
 
 /// <summary>
-/// Reads <c>{batch_id, events, metadata?, sent_at?}</c>. A fault of the envelope refuses the whole body; a fault of an
-/// event is that event's own verdict and costs the others nothing.
+/// Parses a JSON batch: <c>{batch_id, events, metadata?, sent_at?}</c>. An error in the envelope (the JSON around the
+/// events) fails the whole request. An invalid event is rejected individually and doesn't affect the others.
 /// </summary>
 static class BatchReader
 {
-    /// <returns>Null, or why the body as a whole cannot be read.</returns>
+    /// <returns>Null on success, or the error for which the whole request is rejected.</returns>
     public static Problem? Read(EventBatch batch)
     {
         if (batch.Body.IsEmpty)
@@ -20,8 +20,8 @@ static class BatchReader
         var problem = ReadJson(batch, []);
         if (problem?.Code != Malformed)
             return problem;
-        // Perhaps only for numbers that JSON does not have: they cost the events that hold them, and are put back for
-        // the answer.
+        // The cause may be NaN or Infinity, which JSON doesn't allow. Mask them and parse again, so that only the
+        // events that contain them are rejected. Then restore the original text for the error messages.
         var places = NonFinite.Replace(batch.Writable);
         if (places.Count == 0)
             return problem;
@@ -33,7 +33,7 @@ static class BatchReader
 
     const string Malformed = "malformed_json";
 
-    /// <param name="nonFinite">Where NaN and Infinity stood.</param>
+    /// <param name="nonFinite">The positions of masked NaN and Infinity values.</param>
     static Problem? ReadJson(EventBatch batch, List<NonFinitePlace> nonFinite)
     {
         var body = batch.Body;
@@ -139,7 +139,7 @@ static class BatchReader
         return null;
     }
 
-    /// <summary>Says something about the batch and refuses nothing.</summary>
+    /// <summary>Reads the batch's optional metadata. Invalid values are ignored and never fail the request.</summary>
     static void ReadMetadata(ref Utf8JsonReader reader, EventBatch batch)
     {
         if (reader.TokenType != JsonTokenType.StartObject)
@@ -170,8 +170,8 @@ static class BatchReader
     }
 
     /// <summary>
-    /// The event that the reader stands on. Neither the reader nor the parser bears other bytes: bad ones are the fault
-    /// of the event that holds them.
+    /// Checks whether the event at the reader's position is valid UTF-8, which the parser requires. Checking each event
+    /// separately rejects only those that contain invalid bytes.
     /// </summary>
     static bool IsNextUtf8(Utf8JsonReader reader, ReadOnlySpan<byte> body)
     {
@@ -201,6 +201,7 @@ static class BatchReader
         return Utf8.IsValid(body[end..]);
     }
 
+    /// <summary>Checks that the batch has events, and derives its id if the client sent none.</summary>
     static Problem? Missing(Envelope seen, EventBatch batch)
     {
         if ((seen & Envelope.Events) == 0)

@@ -3,15 +3,13 @@ using Pipeline.Ingest.Backlog;
 
 namespace Pipeline.Ingest.Events;
 
-/// <summary>Asks for the room of each event of a batch, where the topic's log is bounded by size.</summary>
-/// <param name="within">
-/// How long the whole batch may wait until the broker acknowledges what is on its way before.
-/// </param>
+/// <summary>Reserves partition capacity for each event of a batch. Used only if the topic has a size limit.</summary>
+/// <param name="within">The total time that the batch may wait for the broker to acknowledge earlier records.</param>
 sealed class BatchRoom(TopicRoom room, EventBatch batch, BatchHeaders headers, TimeSpan within)
 {
     readonly long _lateFromMs = Environment.TickCount64 + (long)within.TotalMilliseconds;
 
-    /// <returns>False where the event has its verdict and is not to be produced.</returns>
+    /// <returns>False if there is no capacity. The event is then marked for retry and must not be produced.</returns>
     public async ValueTask<bool> TakeAsync(int index)
     {
         var ticket = await AskAsync(index);

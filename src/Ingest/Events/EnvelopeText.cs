@@ -7,8 +7,8 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Ingest.Events;
 
 /// <summary>
-/// Texts around the events, by the same rules wherever they stand: body or query. What only describes the batch never
-/// refuses it.
+/// Parses batch-level fields such as <c>batch_id</c> and <c>sent_at</c>, from the body or the query string. An invalid
+/// value in an informational field causes only a warning.
 /// </summary>
 static class EnvelopeText
 {
@@ -16,9 +16,9 @@ static class EnvelopeText
         "batch_id must be an integer or a string of 1 to 128 characters without control characters. If you omit it, a hash of the body is used.";
 
     /// <summary>
-    /// The text of the value that the reader stands on, if it is a key as the contract defines it; a whole number is
-    /// its digits. The reader is left behind the value.
+    /// Consumes the current JSON value and returns it as a string. An integer is converted to its digits.
     /// </summary>
+    /// <returns>Null if the value is not a valid identifier.</returns>
     public static string? Read(ref Utf8JsonReader reader, ReadOnlySpan<byte> body)
     {
         if (
@@ -44,8 +44,8 @@ static class EnvelopeText
     }
 
     /// <summary>
-    /// The same for a text that says something about the batch: one that cannot be read is left out, and a note says
-    /// so.
+    /// Reads an informational field like <see cref="Read"/>, and adds a warning if its value is invalid or had to be
+    /// converted.
     /// </summary>
     public static string? ReadOptional(ref Utf8JsonReader reader, EventBatch batch, string field)
     {
@@ -58,7 +58,7 @@ static class EnvelopeText
         return text;
     }
 
-    /// <summary>Passes over the value, and says so unless it says nothing.</summary>
+    /// <summary>Skips the current JSON value, and adds a warning unless it is null or an empty string.</summary>
     public static void LeaveOut(ref Utf8JsonReader reader, EventBatch batch, string field)
     {
         var (start, isEmpty) = (
@@ -77,9 +77,10 @@ static class EnvelopeText
     }
 
     /// <summary>
-    /// A time that is of no use where it cannot be read. Cut to ms, which is what the headers carry: Ingest and the
-    /// processors judge by the same time.
+    /// Parses a time as Unix microseconds. It is truncated to milliseconds, the precision of the Kafka headers, so that
+    /// Ingest and the processors use the same value.
     /// </summary>
+    /// <returns>Null if the text is empty or invalid. Invalid text also adds a warning.</returns>
     public static long? Time(string? text, string field, BatchNotes notes)
     {
         if (string.IsNullOrWhiteSpace(text))
@@ -90,7 +91,7 @@ static class EnvelopeText
         return null;
     }
 
-    /// <summary>Without an id of its own, a batch is known by its bytes: sent again, it is the same batch.</summary>
+    /// <summary>Derives a batch id from the body's hash, so that a resent batch gets the same id.</summary>
     public static string IdOf(ReadOnlySpan<byte> body) => IdOfDigest(SHA256.HashData(body));
 
     public static string IdOfDigest(ReadOnlySpan<byte> digest) => "sha256:" + Convert.ToHexStringLower(digest);

@@ -8,6 +8,7 @@ using Pipeline.Ingest.Backlog;
 
 namespace Pipeline.Ingest.Events;
 
+/// <summary>The outcome for one event of a batch.</summary>
 enum Verdict : byte
 {
     Pending,
@@ -15,21 +16,17 @@ enum Verdict : byte
     Rejected,
     Retry,
 
-    /// <summary>
-    /// To be sent again, too: it was not produced, because the log would have lost older events for it.
-    /// </summary>
+    /// <summary>The client must retry, because producing the event would make Kafka delete unstored events.</summary>
     NoRoom,
 
-    /// <summary>To be sent again, too: its key has sent more than its limit.</summary>
+    /// <summary>The client must retry, because its API key exceeded its rate limit.</summary>
     OverLimit,
 
-    /// <summary>
-    /// To be sent again, too: a performance sample that came while there was hardly room for work.
-    /// </summary>
+    /// <summary>The client must retry, because Ingest is overloaded and sheds performance samples first.</summary>
     AfterWork,
 }
 
-/// <summary>One event of a batch: where its bytes are and what became of it.</summary>
+/// <summary>The position of one event in the request body, its parsed fields and its verdict.</summary>
 struct EventSlot
 {
     public int Start,
@@ -37,11 +34,12 @@ struct EventSlot
     public Token UserId;
 
     /// <summary>
-    /// The event in the contract's forms, which <see cref="UserId"/> refers to; null where that is the body.
+    /// The event's normalized JSON, or null if the parser converted nothing. If it is set, <see cref="UserId"/> points
+    /// into it instead of the body.
     /// </summary>
     public byte[]? Rewritten;
 
-    /// <summary>What the log gets instead of the sender's bytes, and its key; null for these.</summary>
+    /// <summary>The record's value and key after privacy rules. Null if the original bytes are produced.</summary>
     public byte[]? Outgoing,
         OutgoingKey;
     public Guid EventId;
@@ -50,15 +48,18 @@ struct EventSlot
     public EventFault Fault;
     public Verdict Verdict;
 
-    /// <summary>The broker rejected the record batch with this event for its size.</summary>
+    /// <summary>Whether the broker rejected the Kafka record batch that held this event as too large.</summary>
     public bool ExceededTopicLimit;
     public RoomTicket Room;
 }
 
-/// <summary>A batch while it is read, produced and answered. The bytes stay in the request's body.</summary>
+/// <summary>
+/// The state of a batch while its request is handled. Events are not copied: each <see cref="EventSlot"/> points into
+/// the request body.
+/// </summary>
 sealed class EventBatch(RequestBody body) : IDisposable
 {
-    /// <summary>More than this is not believed: a few such numbers would fill the sums.</summary>
+    /// <summary>Larger counts are ignored as implausible, because a few of them could overflow the totals.</summary>
     public const long ClientDroppedMax = 1_000_000_000;
 
     EventSlot[] _slots = ArrayPool<EventSlot>.Shared.Rent(128);
@@ -66,24 +67,26 @@ sealed class EventBatch(RequestBody body) : IDisposable
     public int Count { get; private set; }
     public string? BatchId { get; set; }
 
-    /// <summary>Whether the sender gave none, so that it is made of the body.</summary>
+    /// <summary>Whether the client sent no batch id, so that the id is a hash of the body.</summary>
     public bool IsIdDerived { get; private set; }
     public string? Tool { get; set; }
     public string? Version { get; set; }
 
-    /// <summary>Events that the client gave up before this batch, by its own word.</summary>
+    /// <summary>The number of events that the client reports having dropped since its previous batch.</summary>
     public long ClientDropped { get; set; }
 
-    /// <summary>When the client sent the batch, or wrote it to be sent, by its own clock; unix microseconds.</summary>
+    /// <summary>The time at which the client created or sent the batch, by its clock, in Unix microseconds.</summary>
     public long? SentAtUs { get; set; }
 
-    /// <summary>When the client sent this very request.</summary>
+    /// <summary>
+    /// The time at which the client sent this attempt. Unlike <see cref="SentAtUs"/>, it changes with each retry.
+    /// </summary>
     public long? AttemptSentAtUs { get; set; }
 
-    /// <summary>What was read otherwise than it was written.</summary>
+    /// <summary>The warnings about values that were converted or ignored during parsing.</summary>
     public BatchNotes Notes { get; private set; } = new();
 
-    /// <summary>Names the topic's size limit, if an event exceeded it.</summary>
+    /// <summary>A description of the topic's message size limit. Set only if an event exceeded it.</summary>
     public string? TopicLimit { get; set; }
 
     public ReadOnlySpan<byte> Body => body.Span;
@@ -94,7 +97,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
     /// <inheritdoc cref="RequestBody.Writable"/>
     public Span<byte> Writable => body.Writable;
 
-    /// <summary>Before it is read again from its first byte.</summary>
+    /// <summary>Clears the events and warnings, so that the body can be parsed again.</summary>
     public void Restart()
     {
         Array.Clear(_slots, 0, Count);
@@ -105,36 +108,39 @@ sealed class EventBatch(RequestBody body) : IDisposable
 
     public ReadOnlySpan<byte> Bytes(int index) => body.Span.Slice(_slots[index].Start, _slots[index].Length);
 
-    /// <summary>The event as the log gets it.</summary>
+    /// <summary>
+    /// Returns the value of the event's Kafka record: the redacted bytes if any, or else the original.
+    /// </summary>
     public ReadOnlySpan<byte> Outgoing(int index) => _slots[index].Outgoing ?? Bytes(index);
 
     /// <summary>
-    /// One key for all records, where their order counts across users; null: each has its own.
+    /// A Kafka key for all records of the batch, if their order matters across users. If it is null, each record is
+    /// keyed by its user.
     /// </summary>
     public byte[]? CommonKey { get; set; }
 
-    /// <summary>The key of the event's record: its user, as the log gets the id.</summary>
+    /// <summary>Returns the key of the event's Kafka record, which is normally the user id or its pseudonym.</summary>
     /// <inheritdoc cref="User" path="/param"/>
     public ReadOnlySpan<byte> Key(int index, Span<byte> scratch) =>
         CommonKey ?? _slots[index].OutgoingKey ?? User(index, scratch);
 
-    /// <summary>Who did it, as the event spells the id.</summary>
-    /// <param name="scratch">At least <see cref="JsonStrings.DecodedKeyBytesMax"/> bytes.</param>
+    /// <summary>Returns the event's <c>user_id</c> before privacy rules are applied.</summary>
+    /// <param name="scratch">A buffer of at least <see cref="JsonStrings.DecodedKeyBytesMax"/> bytes.</param>
     public ReadOnlySpan<byte> User(int index, Span<byte> scratch)
     {
         JsonStrings.TryDecodeKey(_slots[index].UserId, _slots[index].Rewritten ?? Body, scratch, out var key);
         return key;
     }
 
-    /// <summary>Names the batch by what it holds: sent again, it is the same one.</summary>
+    /// <summary>Sets the batch id to a hash of the body, so that a resent batch gets the same id.</summary>
     public void DeriveId() => (BatchId, IsIdDerived) = (EnvelopeText.IdOf(Body), true);
 
-    /// <summary>Of what the log gets, where that is not the sender's bytes.</summary>
+    /// <summary>The SHA-256 hash of the redacted body. Null if no privacy rules were applied.</summary>
     public byte[]? OutgoingDigest { get; private set; }
 
     /// <summary>
-    /// Names the batch by what the log gets: else a hash would remain of what was taken out, which whoever knows the
-    /// rest could guess.
+    /// Hashes the redacted body and, if the batch id is derived, replaces it with that hash. A hash of the original
+    /// body would let someone recover the redacted values by brute force.
     /// </summary>
     public void DigestOutgoing()
     {
@@ -152,7 +158,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
             BatchId = EnvelopeText.IdOfDigest(OutgoingDigest);
     }
 
-    /// <param name="offset">Where the span begins in the body that the event was read from.</param>
+    /// <param name="offset">The position in the body of the span that the event was parsed from.</param>
     public void Add(in ParsedEvent parsed, EventFault fault, int offset = 0)
     {
         Add(
@@ -190,12 +196,10 @@ sealed class EventBatch(RequestBody body) : IDisposable
         _slots[Count++] = slot;
     }
 
-    /// <summary>
-    /// Refuses the events that hold a number that JSON does not have. One around the events costs nothing.
-    /// </summary>
+    /// <summary>Rejects the events that contain NaN or Infinity. Such values outside the events are ignored.</summary>
     public void Refuse(List<NonFinitePlace> places)
     {
-        // Both are in the body's order.
+        // The events and the positions are both in body order, so one pass is enough.
         var i = 0;
         foreach (var place in places)
         {
@@ -215,7 +219,8 @@ sealed class EventBatch(RequestBody body) : IDisposable
     }
 
     /// <summary>
-    /// Times can be judged only when the whole envelope was read, because <c>sent_at</c> may stand at its end.
+    /// Checks each timestamp, allowing for the client's clock skew, and marks all invalid events as rejected. Call this
+    /// after the whole body is parsed, because <c>sent_at</c> may come after the events.
     /// </summary>
     public void CheckTimes(long receivedAtUs)
     {
@@ -251,7 +256,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
             Traces.Parent()
         );
 
-    /// <summary>Cleared: a pool that remembers rewritten events would hold their bytes.</summary>
+    /// <summary>Returns the slots to the pool, after clearing them so that it keeps no event bytes alive.</summary>
     void Return()
     {
         Array.Clear(_slots, 0, Count);

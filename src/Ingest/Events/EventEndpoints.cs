@@ -8,10 +8,10 @@ using Pipeline.Ingest.Privacy;
 
 namespace Pipeline.Ingest.Events;
 
-/// <summary><c>POST /api/v1/events/batch</c>: the way of an event from HTTP into the topic.</summary>
+/// <summary>Handles <c>POST /api/v1/events/batch</c>, which validates events and produces them to Kafka.</summary>
 static class EventEndpoints
 {
-    /// <summary>Turns to read a batch, one for each core.</summary>
+    /// <summary>The service key of the concurrency limiter for parsing, which has one permit per core.</summary>
     public const string Reading = "reading";
 
     public static void MapEvents(this IEndpointRouteBuilder api)
@@ -22,8 +22,8 @@ static class EventEndpoints
             .Accepts<BatchRequest>("application/json", "text/plain", "application/x-ndjson")
             .Produces<BatchAnswer>()
             .ProducesProblems(400, 401, 403, 408, 413, 415, 422, 429, 503);
-        // The router refuses every content type that is not described, without a word. Here they come to the same code,
-        // which says what is wanted, and counts them.
+        // The router rejects content types that Accepts doesn't list with an empty 415. This second route sends them to
+        // the same handler, which explains the error and counts it.
         MapBatch(api).ExcludeFromDescription();
     }
 
@@ -42,20 +42,20 @@ static class EventEndpoints
         IOptions<IngestOptions> options
     )
     {
-        // The request's first byte is its receipt: how long the rest takes says nothing about the sender's clock.
+        // Take the receive time before reading the body, so that a slow upload doesn't look like clock skew.
         var (started, receivedAt) = (clock.GetTimestamp(), clock.GetUtcNow());
-        // 1. The whole body, decompressed and bounded. A client that goes away here has sent nothing.
+        // 1. Read and decompress the body, up to the size limit. If the client disconnects here, nothing is produced.
         using var body = new RequestBody(shares.Of(http.Tenant()), options.Value.BodyBytesMax);
         using var batch = new EventBatch(body);
         var problem = BatchContentTypes.Read(http.Request.ContentType, out var isLines)
             ?? await body.ReadTextAsync(http.Request, http.RequestAborted);
         var (readAt, wait) = (clock.GetTimestamp(), default(TimeSpan?));
-        // 2. Few are read at a time, the others wait here: in front they would keep everybody waiting, also those who are
-        // only told to come again.
+        // 2. Limit parsing to one batch per core. The limit is here and not in middleware, so that rejections stay fast
+        // under overload.
         if (problem is null)
             using (await reading.TakeAsync(alone: false, CancellationToken.None))
             {
-                // 3. Every event gets a verdict of its own.
+                // 3. Parse and validate each event. An invalid event doesn't affect the others.
                 problem = isLines ? NdjsonReader.Read(batch, http.Request.Query) : BatchReader.Read(batch);
                 if (problem is null)
                     wait = Judge(http, batch, receivedAt, limits, privacy, shares);
@@ -66,15 +66,15 @@ static class EventEndpoints
             return;
         }
         batch.Notes.AddForms(body.EncodingNotes);
-        // 4. What is valid goes to the broker. From here on the request is finished even if the client has gone: its
-        // events may be in the log.
+        // 4. Produce the valid events to Kafka. This continues even if the client disconnects, because some events may
+        // already be in the topic.
         var delivery = await producer.ProduceAsync(
             batch,
             batch.Headers(receivedAt.ToUnixTimeMilliseconds(), http.Tenant())
         );
         shares.Note(clock.GetElapsedTime(readAt));
         limits.Return(http, batch);
-        // 5. Only an acknowledged event is called accepted.
+        // 5. Respond. An event is reported as accepted only if Kafka has acknowledged it.
         metrics.Batch(batch, http.Tenant(), clock.GetElapsedTime(started));
         if (wait is not null)
             await WriteAsync(
@@ -89,7 +89,8 @@ static class EventEndpoints
             await AnswerAsync(http, batch, delivery.LastError, clock.GetUtcNow(), options.Value);
     }
 
-    /// <returns>When to come again, where all events are more than the key may send.</returns>
+    /// <summary>Validates the timestamps, and applies rate limits, privacy rules and load shedding.</summary>
+    /// <returns>The <c>Retry-After</c> delay if every event exceeded the rate limit, otherwise null.</returns>
     static TimeSpan? Judge(
         HttpContext http,
         EventBatch batch,
@@ -143,7 +144,10 @@ static class EventEndpoints
             RetryAfter = options.RetryAfter,
         };
 
-    /// <summary>A problem that carries the verdicts, so that a client treats both kinds of answer alike.</summary>
+    /// <summary>
+    /// Writes an error response with the same per-event results as a successful response, so that clients can handle
+    /// both alike.
+    /// </summary>
     static Task WriteAsync(HttpContext http, Problem problem, BatchAnswer answer)
     {
         var details = problem.ToDetails();
@@ -162,7 +166,7 @@ static class EventEndpoints
     }
 }
 
-/// <summary>The form of a batch, for the API's description: requests are read without making these objects.</summary>
+/// <summary>The shape of a batch, used only for the OpenAPI document. Requests are not deserialized into it.</summary>
 sealed record BatchRequest(
     IReadOnlyList<EventRequest> Events,
     string? BatchId = null,
@@ -171,8 +175,8 @@ sealed record BatchRequest(
 );
 
 /// <param name="Dropped">
-/// Events that the client gave up since its last batch; shown in the statistics of quality. A whole number from 0, else
-/// it is passed over.
+/// The number of events that the client has dropped since its previous batch, for the data quality statistics. Ignored
+/// unless it is an integer from 0 to 1,000,000,000.
 /// </param>
 sealed record BatchMetadata(string? Tool = null, string? Version = null, long? Dropped = null);
 

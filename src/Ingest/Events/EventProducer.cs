@@ -9,7 +9,8 @@ using Pipeline.Ingest.Backlog;
 namespace Pipeline.Ingest.Events;
 
 /// <summary>
-/// Produces the accepted events of batches. What a producer that broke had not delivered is answered <c>retry</c>.
+/// Produces a batch's valid events to Kafka. If the producer has a fatal error, it is replaced, and its undelivered
+/// events get the verdict <c>retry</c>.
 /// </summary>
 sealed class EventProducer : IDisposable
 {
@@ -21,7 +22,7 @@ sealed class EventProducer : IDisposable
             report.Offset.Value
         );
 
-    /// <summary>How long after the delivery timeout the last report may come.</summary>
+    /// <summary>The extra time to wait for delivery reports after the delivery timeout.</summary>
     static readonly TimeSpan ReportGrace = TimeSpan.FromSeconds(5);
 
     readonly KafkaOptions _options;
@@ -57,13 +58,16 @@ sealed class EventProducer : IDisposable
             OnError
         );
         _producer.WatchedBy(watchdog, "producer");
-        // A setting that the client refuses ends the start.
+        // Create the client immediately, so that an invalid Kafka setting fails at startup.
         _ = _producer.Client;
     }
 
     public ProducerBatchSize BatchSize { get; }
 
-    /// <summary>Keeps the client alive, also for a dependent producer of another record type.</summary>
+    /// <summary>
+    /// Returns the current Kafka client, and keeps it alive until the result is disposed. Dependent producers of other
+    /// record types can share its handle.
+    /// </summary>
     public SizedClient<OutgoingEvent, OutgoingEvent> Rent() => BatchSize.Rent(_producer, _backlog.Bound?.BatchBytesMax);
 
     /// <summary>Requests a topic's metadata over the producer's connections, and blocks until it arrives.</summary>
@@ -75,12 +79,12 @@ sealed class EventProducer : IDisposable
         });
 
     /// <summary>
-    /// Produces every event without a fault and waits until the broker acknowledged or refused each. Never throws for
-    /// the broker.
+    /// Produces every pending event and waits for all delivery reports. Broker errors are recorded in the events'
+    /// verdicts instead of being thrown.
     /// </summary>
     public async Task<BatchDelivery> ProduceAsync(EventBatch batch, BatchHeaders headers)
     {
-        // A quarter: a request that comes while the broker is away must still end within the budget of a stop.
+        // Wait only a quarter of the timeout, so that the request fits into the shutdown budget even if Kafka is down.
         var isKnown = await _backlog.IsKnownAsync(_options.DeliveryTimeout / 4);
         var room = _backlog.Room is { } bounded
             ? new BatchRoom(bounded, batch, headers, _options.DeliveryTimeout)
@@ -91,7 +95,7 @@ sealed class EventProducer : IDisposable
         {
             if (batch[i].Fault.Exists || batch[i].Verdict != Verdict.Pending)
                 continue;
-            // A log that may be full takes nothing before it is known what it keeps.
+            // Produce nothing before the first backlog probe, because the topic may be full.
             if (!isKnown)
                 batch[i].Verdict = Verdict.Retry;
             else if (room is null || await room.TakeAsync(i))
@@ -147,7 +151,7 @@ sealed class EventProducer : IDisposable
         }
         catch (ProduceException<OutgoingEvent, OutgoingEvent> e)
         {
-            // The client's queue is full or the producer is dead: nothing was handed over, no report will come.
+            // The client's queue is full or the producer has failed. Nothing was queued, so no delivery report follows.
             delivery.Report(index, e.Error);
         }
     }
@@ -161,7 +165,7 @@ sealed class EventProducer : IDisposable
             _log.ClientError(error.Code.ToString(), error.Reason);
     }
 
-    /// <summary>Waits for the reports of everything produced, or until stopped.</summary>
+    /// <summary>Waits for all outstanding delivery reports, or until the token is cancelled.</summary>
     public void Flush(CancellationToken stop)
     {
         try
@@ -170,7 +174,7 @@ sealed class EventProducer : IDisposable
         }
         catch (OperationCanceledException)
         {
-            // Nobody was told that these events were accepted.
+            // This is safe, because the remaining events were never reported as accepted.
         }
     }
 

@@ -5,8 +5,8 @@ using Pipeline.Sinks.Postgres.Schema;
 namespace Pipeline.Ingest.Events;
 
 /// <summary>
-/// Tracks which tenants flood the dead letters, for <c>/health</c> and the metrics. While PostgreSQL is unavailable, it
-/// keeps the last known floods until they expire.
+/// Tracks the tenants that exceed their dead-letter quota (a flood), for <c>/health</c> and the metrics. While
+/// PostgreSQL is unavailable, it keeps the last known floods until they expire.
 /// </summary>
 sealed class FloodedTenantMonitor(
     FloodReader reader,
@@ -41,7 +41,7 @@ sealed class FloodedTenantMonitor(
     {
         using var deadline = new CancellationTokenSource(ReadTimeout, Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
-        // Taken before the query, because a slow result is already old when it arrives.
+        // Take the time before the query, because the result of a slow query is already stale when it arrives.
         var started = Clock.GetTimestamp();
         _known = new Known(await reader.ReadAsync(either.Token), started);
     }

@@ -4,16 +4,16 @@ using Pipeline.Sinks.IngestCounts;
 namespace Pipeline.Ingest.Events;
 
 /// <summary>
-/// Counts what was refused and what clients say they dropped, and adds it to the store every 10 s and at the stop:
-/// never in a request's way. What a crash finds here is lost, and what was on its way while the connection broke may
-/// count twice; the answers that show the counts say so.
+/// Counts rejections, batch warnings and the events that clients report as dropped. The counts are saved to PostgreSQL
+/// every 10 seconds and at shutdown, so no request waits for them. They are approximate: a crash loses the unsaved
+/// counts, and a connection failure during a save can add them twice.
 /// </summary>
 sealed class IngestCounts(IngestCountWriter writer, TimeProvider clock, ILogger<IngestCounts> log)
     : PeriodicWorker(clock, log)
 {
     /// <summary>
-    /// A day of every reason; counts beyond are dropped and named in the log, because a store that is away must not
-    /// cost the memory.
+    /// Limits memory use while PostgreSQL is unavailable. It is enough for one day of buckets for every reason. Further
+    /// counts are discarded, and their total is logged.
     /// </summary>
     public const int HeldMax = 10_000;
 
@@ -25,7 +25,7 @@ sealed class IngestCounts(IngestCountWriter writer, TimeProvider clock, ILogger<
     Dictionary<(string Tenant, Guid Batch), ClientDrops> _drops = [];
     long _dropped;
 
-    /// <summary>Counts that wait for the store, by bucket and reason.</summary>
+    /// <summary>The number of entries that have not been saved yet.</summary>
     public int Held
     {
         get
@@ -44,8 +44,8 @@ sealed class IngestCounts(IngestCountWriter writer, TimeProvider clock, ILogger<
             Add(count, n);
     }
 
-    /// <summary>What a client says it gave up; a batch that comes again says it again.</summary>
-    /// <param name="batch">What it is known by when it comes again.</param>
+    /// <summary>Records the number of events that a client reports having dropped.</summary>
+    /// <param name="batch">Identifies the batch, so that a resent batch is not counted twice.</param>
     public void AddDropped(string tenant, Guid batch, long n)
     {
         if (n == 0)
@@ -68,7 +68,7 @@ sealed class IngestCounts(IngestCountWriter writer, TimeProvider clock, ILogger<
 
     protected override Task RunOnceAsync(CancellationToken cancellationToken) => FlushAsync();
 
-    /// <summary>The web server has already stopped, so nothing more is counted.</summary>
+    /// <summary>Saves the final counts. The web server has already stopped, so no more can arrive.</summary>
     protected override async Task FinishAsync()
     {
         try
@@ -81,7 +81,7 @@ sealed class IngestCounts(IngestCountWriter writer, TimeProvider clock, ILogger<
         }
     }
 
-    /// <summary>Saves the counts, or keeps them and throws.</summary>
+    /// <summary>Saves the counts. On failure, keeps them for the next attempt and rethrows.</summary>
     internal async Task FlushAsync()
     {
         Dictionary<IngestCount, long> counts;

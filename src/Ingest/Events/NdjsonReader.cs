@@ -4,7 +4,8 @@ using Pipeline.Hosting.Http;
 namespace Pipeline.Ingest.Events;
 
 /// <summary>
-/// Reads one event a line. What a batch says in its envelope stands in the query: batch_id, sent_at, tool, version.
+/// Parses an NDJSON batch, which has one event per line. The batch-level fields <c>batch_id</c>, <c>sent_at</c>,
+/// <c>tool</c> and <c>version</c> come from the query string.
 /// </summary>
 static class NdjsonReader
 {
@@ -37,7 +38,7 @@ static class NdjsonReader
     static Problem? ReadLines(EventBatch batch, ReadOnlySpan<byte> body)
     {
         var parsed = default(ParsedEvent);
-        // Files of old Macs have no line feeds at all.
+        // Classic Mac OS files end their lines with a carriage return only.
         var lineEnd = body.Contains((byte)'\n') ? (byte)'\n' : (byte)'\r';
         for (var start = 0; start < body.Length; )
         {
@@ -53,7 +54,7 @@ static class NdjsonReader
                         $"A batch can contain at most {EventLimits.BatchEventsMax} events. Split it into smaller batches."
                     );
                 var fault = EventParser.Parse(line, ref parsed);
-                // What is no JSON has no place of its own: the answer shows the line.
+                // The parser can't locate an event in malformed JSON, so use the whole line for the error message.
                 if (parsed.Length == 0 || fault.Reason == FaultReason.MalformedJson)
                     (parsed.Start, parsed.Length) = (0, line.Length);
                 batch.Add(parsed, fault, start);

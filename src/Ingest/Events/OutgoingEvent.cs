@@ -4,14 +4,14 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Ingest.Events;
 
 /// <summary>
-/// One event on its way to the broker: key and value of a Kafka message, and what its delivery report comes back with.
+/// A reference to one event of a batch. It is used as both the key and the value of a Kafka message, so that the
+/// delivery report identifies the event.
 /// </summary>
 readonly record struct OutgoingEvent(BatchDelivery Delivery, int Index);
 
 /// <summary>
-/// Gives librdkafka the bytes of an event. The client copies what it is given before Produce returns but takes only
-/// whole arrays, so that each thread keeps one array of every length it has met and fills it again: an event costs no
-/// allocation here.
+/// Serializes an event's key or value without allocating. The Kafka client accepts only whole arrays, but copies them
+/// before <c>Produce</c> returns, so each thread can reuse one array per length.
 /// </summary>
 sealed class OutgoingEventSerializer : ISerializer<OutgoingEvent>
 {
@@ -34,7 +34,8 @@ sealed class OutgoingEventSerializer : ISerializer<OutgoingEvent>
 sealed class ArrayByLength
 {
     /// <summary>
-    /// Longer events are rare and get an array of their own. 2,048 lengths hold at most 2 MiB a thread.
+    /// The reusable arrays, indexed by length. They take at most 2 MiB in total. Longer events are rare and get a new
+    /// array.
     /// </summary>
     readonly byte[]?[] _arrays = new byte[]?[2048];
 

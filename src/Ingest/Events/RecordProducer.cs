@@ -6,12 +6,15 @@ using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Ingest.Events;
 
-/// <summary>Produces single records, with the events' producer: one connection to the brokers, acks=all.</summary>
+/// <summary>
+/// Produces individual records through the Kafka client of <see cref="EventProducer"/>, sharing its connections and
+/// <c>acks=all</c>.
+/// </summary>
 sealed class RecordProducer(EventProducer events, IOptions<KafkaOptions> kafka, TimeProvider clock)
 {
     /// <summary>
-    /// Returns after the broker's word. The record is on its way when the task is returned, so that records which are
-    /// produced one after the other stay in this order.
+    /// Produces a record and waits for its delivery report. The record is queued before the task is returned, so
+    /// consecutive calls keep their order.
     /// </summary>
     public async Task<Delivery> ProduceAsync(string topic, Partition partition, Message<byte[], byte[]> message)
     {
@@ -45,7 +48,7 @@ sealed class RecordProducer(EventProducer events, IOptions<KafkaOptions> kafka, 
                     )
                 )
             );
-            // A report comes in any case; but a producer that is being replaced may owe one.
+            // The timeout is a safeguard, because a producer that is being replaced may never send the report.
             return await done.Task.WaitAsync(kafka.Value.DeliveryTimeout * 2, clock);
         }
         catch (KafkaException e)
@@ -59,6 +62,6 @@ sealed class RecordProducer(EventProducer events, IOptions<KafkaOptions> kafka, 
     }
 }
 
-/// <param name="Error">Why the record is not known to be in the topic; null where it is.</param>
-/// <param name="Offset">Less than 0 where it is not known to be in the log.</param>
+/// <param name="Error">Null if the broker acknowledged the record.</param>
+/// <param name="Offset">Negative if the delivery is not confirmed.</param>
 readonly record struct Delivery(Error? Error, int Partition = -1, long Offset = -1, bool IsTooLarge = false);

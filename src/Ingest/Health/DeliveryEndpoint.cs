@@ -13,8 +13,9 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Ingest.Health;
 
 /// <summary>
-/// Reports what keeps accepted events from readers although every server responds. It is separate from <c>/health</c>
-/// because it runs queries, and it names no user or project because it doesn't require the operations scope.
+/// Reports why accepted events may be missing from queries even though every server responds. It is separate from
+/// <c>/health</c> because it runs queries. It reveals no users or projects, because it doesn't require the operations
+/// scope.
 /// </summary>
 static class DeliveryEndpoint
 {

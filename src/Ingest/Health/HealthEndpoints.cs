@@ -9,8 +9,8 @@ namespace Pipeline.Ingest.Health;
 static class HealthEndpoints
 {
     /// <summary>
-    /// live = the process answers; ready = events can be accepted; health = each dependency. Under the root and under
-    /// /api/v1.
+    /// Maps <c>health/live</c> (the process responds), <c>health/ready</c> (it can accept events) and <c>health</c>
+    /// (the state of each dependency). They are served at the root and under <c>/api/v1</c>.
     /// </summary>
     public static void MapHealth(this IEndpointRouteBuilder app)
     {
@@ -36,10 +36,7 @@ static class HealthEndpoints
         TypedResults.Json(state, ApiJson.Options, statusCode: well ? 200 : 503);
 }
 
-/// <summary>
-/// Whether this process can accept events now: it is not stopping, the broker answers, it is known what the log
-/// keeps, and the bytes in flight are below their bound.
-/// </summary>
+/// <summary>Decides whether this process can currently accept events.</summary>
 sealed class Readiness(
     IHostApplicationLifetime lifetime,
     DependencyWatch watch,
@@ -48,6 +45,7 @@ sealed class Readiness(
     KnownKeys? keys = null
 )
 {
+    /// <summary>The reason why the process is not ready, or null if it is ready.</summary>
     public string? Reason =>
         lifetime.ApplicationStopping.IsCancellationRequested ? "stopping"
         : !watch.IsHealthy("kafka") ? "Kafka is unavailable"

@@ -3,7 +3,7 @@ using Confluent.Kafka;
 
 namespace Pipeline.Ingest.Health;
 
-/// <summary>What goes wrong with brokers before anything fails: one lost of three, replicas that are behind.</summary>
+/// <summary>Tracks early signs of Kafka problems, such as one unreachable broker or lagging replicas.</summary>
 sealed class KafkaState
 {
     readonly Counter<long> _errors;
@@ -24,13 +24,13 @@ sealed class KafkaState
         );
     }
 
-    /// <summary>What the client reported last; null when it never did.</summary>
+    /// <summary>The Kafka client's most recent error, or null.</summary>
     public ClientError? LastError { get; private set; }
 
-    /// <summary>Partitions that have fewer replicas in sync than they should.</summary>
+    /// <summary>The number of partitions that have replicas out of sync.</summary>
     public int UnderReplicated { get; set; }
 
-    /// <summary>Publishes 0 for the errors of a lost broker, so that <c>increase()</c> sees the first one.</summary>
+    /// <summary>Publishes 0 for each connection error code, so that <c>increase()</c> sees the first error.</summary>
     public void Begin()
     {
         foreach (
@@ -47,5 +47,5 @@ sealed class KafkaState
     }
 }
 
-/// <summary>A report of the Kafka client about its connections.</summary>
+/// <summary>An error that the Kafka client reported, such as a lost connection.</summary>
 sealed record ClientError(string LastError, DateTimeOffset LastErrorAt);

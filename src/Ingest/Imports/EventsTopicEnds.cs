@@ -4,7 +4,7 @@ using Pipeline.Ingest.Backlog;
 
 namespace Pipeline.Ingest.Imports;
 
-/// <summary>Tells connectors how far the processors must read to have everything that was published.</summary>
+/// <summary>Reads the events topic's end offsets, so that connectors can check when their events are stored.</summary>
 sealed class EventsTopicEnds(KafkaOptions options, TimeProvider clock) : IEventsTopic
 {
     const int AttemptsMax = 3;

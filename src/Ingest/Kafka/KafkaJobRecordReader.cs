@@ -6,7 +6,7 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Ingest.Kafka;
 
-/// <summary>Reads one record with a consumer of its own.</summary>
+/// <summary>Reads the Kafka record of an analysis job, using a short-lived consumer.</summary>
 sealed class KafkaJobRecordReader(KafkaOptions options) : IJobRecordReader, IDisposable
 {
     /// <summary>Each consumer has its own threads and connections.</summary>

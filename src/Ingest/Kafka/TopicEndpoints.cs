@@ -8,6 +8,7 @@ using Pipeline.Hosting.Http;
 
 namespace Pipeline.Ingest.Kafka;
 
+/// <param name="Holds">The kind of records in the topic, such as events.</param>
 /// <param name="Partitions">0 if the topic doesn't exist.</param>
 /// <param name="Replicas">The lowest number of replicas of any partition.</param>
 /// <param name="InSync">The lowest number of in-sync replicas of any partition.</param>
@@ -53,7 +54,7 @@ static class TopicEndpoints
         ];
         try
         {
-            // Use a separate client, because one that meets a partition without an in-sync replica may crash.
+            // Use a separate client, because a partition without an in-sync replica can crash it.
             using var admin = new AdminClientBuilder(kafka.Value.Admin()).SetLogHandler((_, _) => { }).Build();
             var described = new List<TopicResponse>();
             foreach (var (name, holds) in topics)
@@ -87,7 +88,9 @@ static class TopicEndpoints
         );
     }
 
-    /// <summary>Empty without permission to describe the topic's configuration, and on the embedded broker.</summary>
+    /// <summary>
+    /// Returns the topic's configuration. It is empty if access is denied, and on the embedded broker.
+    /// </summary>
     static async Task<IReadOnlyDictionary<string, ConfigEntryResult>> SettingsAsync(IAdminClient admin, string name)
     {
         try
@@ -104,7 +107,7 @@ static class TopicEndpoints
         }
     }
 
-    /// <summary>Kafka reports -1 for no limit.</summary>
+    /// <summary>Returns null if the setting is missing or unlimited, which Kafka reports as -1.</summary>
     static long? Number(IReadOnlyDictionary<string, ConfigEntryResult> settings, string name) =>
         settings.TryGetValue(name, out var entry)
         && long.TryParse(entry.Value, CultureInfo.InvariantCulture, out var number)

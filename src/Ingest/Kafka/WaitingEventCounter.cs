@@ -78,7 +78,10 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader stored
         return entry.Count == 0 ? entry with { Detail = "" } : entry;
     }
 
-    /// <summary>The record's key is the user by contract. Its value may be what crashes the processors.</summary>
+    /// <summary>
+    /// Matches a record by its key, which must be the user id. The value is not parsed, because it may be a poison
+    /// record.
+    /// </summary>
     static bool IsOfUser(Message<byte[], Ignore> message, UserTrailQuery query) =>
         query.UserIds.Contains(IdText.Normal(Encoding.UTF8.GetString(message.Key)))
         && TenantOf(message) == query.Tenant;

@@ -1,15 +1,14 @@
 namespace Pipeline.Ingest.Limits;
 
 /// <summary>
-/// How many bytes may be in flight: the more there are, the longer each batch waits for its answer. While that takes too
-/// long, the limit falls quickly; afterwards it rises slowly.
+/// Adapts the limit on bytes in flight to the latency of batches, because more bytes in flight make each batch wait
+/// longer. The limit drops quickly while batches are slow, and recovers gradually (AIMD).
 /// </summary>
-/// <param name="min">Below it nobody is helped.</param>
 sealed class AdaptiveLimit(long max, long min, TimeProvider clock)
 {
     const double Fall = 0.75;
 
-    /// <summary>Of the largest limit, a second.</summary>
+    /// <summary>The increase per second, as a fraction of the maximum limit.</summary>
     const double Rise = 1.0 / 32;
 
     static readonly TimeSpan TooLong = TimeSpan.FromSeconds(2),
@@ -22,7 +21,7 @@ sealed class AdaptiveLimit(long max, long min, TimeProvider clock)
 
     public long Current => Volatile.Read(ref _current);
 
-    /// <param name="took">From a batch's last byte to its answer.</param>
+    /// <param name="took">The time from receiving a batch's last byte until its response is ready.</param>
     public void Note(TimeSpan took)
     {
         if (took <= TooLong && Current == _max)

@@ -8,7 +8,7 @@ using Pipeline.Ingest.Events;
 
 namespace Pipeline.Ingest.Limits;
 
-/// <summary>Keeps each key within its limits.</summary>
+/// <summary>Enforces the rate limits of each API key.</summary>
 sealed class KeyLimits(LimitOptions options, TimeProvider clock)
 {
     public const string Code = "rate_limited",
@@ -23,8 +23,8 @@ sealed class KeyLimits(LimitOptions options, TimeProvider clock)
         _bytes = new(StringComparer.Ordinal),
         _analyses = new(StringComparer.Ordinal);
 
-    /// <summary>Marks the events that are too many; they are to come again later.</summary>
-    /// <returns>When, where all are too many.</returns>
+    /// <summary>Charges each valid event to the API key, and marks the events over its limit for retry.</summary>
+    /// <returns>The <c>Retry-After</c> delay if every event exceeded the limit, otherwise null.</returns>
     public TimeSpan? Take(HttpContext http, EventBatch batch)
     {
         if ((options.EventsPerSecond ?? options.BytesPerSecond) is null || http.Caller().Name.Length == 0)
@@ -47,11 +47,11 @@ sealed class KeyLimits(LimitOptions options, TimeProvider clock)
         }
         if ((events ?? bytes) is { } told)
             Tell(http, told);
-        // Where some are invalid, the answer has to say so, or they come again.
+        // Don't return a 429 for a batch with invalid events, because the client would resend those too.
         return refused > 0 && refused == batch.Count ? wait : null;
     }
 
-    /// <summary>What the log did not take comes again, and counts then.</summary>
+    /// <summary>Refunds the events that the client must retry, because they are charged again when resent.</summary>
     public void Return(HttpContext http, EventBatch batch)
     {
         var name = http.Caller().Name;
@@ -69,7 +69,8 @@ sealed class KeyLimits(LimitOptions options, TimeProvider clock)
     }
 
     /// <summary>
-    /// Waits until the key may send a part of a file: whoever sends one cannot be told of each event that is too many.
+    /// Waits until the API key may publish a chunk of an imported file. Imports are throttled instead of rejected,
+    /// because the uploader can't retry individual events.
     /// </summary>
     public async Task PassAsync(string key, int events, int bytes, CancellationToken stop)
     {
@@ -79,7 +80,10 @@ sealed class KeyLimits(LimitOptions options, TimeProvider clock)
         await PassAsync(Budget(_bytes, key, options.BytesPerSecond, BurstSeconds), bytes, stop);
     }
 
-    /// <summary>In small steps: while others use the limit up, a whole part would never find room.</summary>
+    /// <summary>
+    /// Takes the amount in small steps, because a whole chunk would never fit while other clients keep draining the
+    /// bucket.
+    /// </summary>
     async Task PassAsync(SharedBudget? budget, double amount, CancellationToken stop)
     {
         if (budget is null)
@@ -105,7 +109,7 @@ sealed class KeyLimits(LimitOptions options, TimeProvider clock)
     static TimeSpan Longest(TimeSpan known, TimeSpan? one, TimeSpan? other) =>
         new(Math.Max(known.Ticks, Math.Max(one?.Ticks ?? 0, other?.Ticks ?? 0)));
 
-    /// <summary>One analysis, or one call for several.</summary>
+    /// <summary>Charges one analysis request to the API key. A batch of analyses counts as one.</summary>
     Problem? CountAnalysis(HttpContext http)
     {
         if (

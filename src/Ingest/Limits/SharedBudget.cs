@@ -1,14 +1,14 @@
 namespace Pipeline.Ingest.Limits;
 
 /// <summary>
-/// What the users of one key may do together. While there is enough, each takes what it needs; then only those go on who
-/// had less than an equal share, so that one broken tab stops itself and not its colleagues.
+/// A token bucket that the users of one API key share. When it is empty, only users who have taken less than an equal
+/// share may continue, so one faulty browser tab can't block other users.
 /// </summary>
-/// <param name="perSecond">What comes in again each second.</param>
-/// <param name="capacity">What may be taken at once.</param>
+/// <param name="perSecond">The refill rate in tokens per second.</param>
+/// <param name="capacity">The maximum burst size.</param>
 sealed class SharedBudget(double perSecond, double capacity, TimeProvider clock)
 {
-    /// <summary>Users who come and go have shares too: together they get no more than so many budgets.</summary>
+    /// <summary>Caps total use at this multiple of the capacity, because each new user gets another share.</summary>
     const int SharedMax = 2;
 
     static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
@@ -20,7 +20,7 @@ sealed class SharedBudget(double perSecond, double capacity, TimeProvider clock)
 
     public double Capacity => capacity;
 
-    /// <summary>What anybody may take now.</summary>
+    /// <summary>The number of tokens that any user may take.</summary>
     public double Left
     {
         get
@@ -33,7 +33,7 @@ sealed class SharedBudget(double perSecond, double capacity, TimeProvider clock)
         }
     }
 
-    /// <summary>When this much can be taken again by whoever had too much.</summary>
+    /// <summary>Returns how long a user who has exceeded their share must wait for this many tokens.</summary>
     public TimeSpan Until(double amount)
     {
         lock (_sync)
@@ -43,7 +43,7 @@ sealed class SharedBudget(double perSecond, double capacity, TimeProvider clock)
         }
     }
 
-    /// <summary>Takes it, or nothing.</summary>
+    /// <summary>Takes the whole amount, or takes nothing and returns false.</summary>
     public bool TryTake(string user, double amount)
     {
         lock (_sync)
@@ -51,7 +51,7 @@ sealed class SharedBudget(double perSecond, double capacity, TimeProvider clock)
             Refill();
             var own = _users.GetValueOrDefault(user);
             var share = capacity / (_users.Count + (own > 0 ? 0 : 1));
-            // What is larger than the whole budget goes when that is full, or it would never go.
+            // An amount above the capacity is allowed when the bucket is full. Otherwise it could never be taken.
             var isRoom = _taken + Math.Min(amount, capacity) <= capacity;
             if (!isRoom && (own + amount > share || _taken + amount > SharedMax * capacity))
                 return false;
@@ -61,7 +61,7 @@ sealed class SharedBudget(double perSecond, double capacity, TimeProvider clock)
         }
     }
 
-    /// <summary>Gives back what could not be used.</summary>
+    /// <summary>Puts unused tokens back into the bucket.</summary>
     public void Return(string user, double amount)
     {
         lock (_sync)
@@ -72,7 +72,7 @@ sealed class SharedBudget(double perSecond, double capacity, TimeProvider clock)
         }
     }
 
-    /// <summary>Whether nobody has taken anything of late, so that it can be forgotten.</summary>
+    /// <summary>Whether the bucket has refilled completely, so that it can be evicted.</summary>
     public bool IsFull
     {
         get
@@ -89,7 +89,7 @@ sealed class SharedBudget(double perSecond, double capacity, TimeProvider clock)
     {
         var now = clock.GetTimestamp();
         var elapsed = clock.GetElapsedTime(_at, now);
-        // Each walk goes over all users.
+        // Limit how often this runs, because it iterates over all users.
         if (elapsed < Step)
             return;
         var refilled = elapsed.TotalSeconds * perSecond;
@@ -100,9 +100,9 @@ sealed class SharedBudget(double perSecond, double capacity, TimeProvider clock)
         var each = refilled / _users.Count;
         foreach (var (user, own) in _users)
         {
-            // Nobody has taken more than all together: what was refilled meanwhile is forgotten.
+            // One user's usage can't exceed the total usage.
             var left = Math.Min(own - each, _taken);
-            // Both are allowed while it is walked.
+            // Dictionary allows updating and removing entries during enumeration.
             if (left > 0)
                 _users[user] = left;
             else

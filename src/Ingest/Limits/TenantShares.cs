@@ -8,15 +8,15 @@ using Pipeline.Ingest.Events;
 namespace Pipeline.Ingest.Limits;
 
 /// <summary>
-/// The bytes in flight, by tenant. While several tenants send and half of the room is taken, each may have an equal part,
-/// so that one that sends too much is refused itself, and not the others.
+/// Limits the bytes in flight per tenant. Once half of the total limit is in use, each active tenant gets an equal
+/// share, so a tenant that sends too much can't starve the others.
 /// </summary>
 sealed class TenantShares(InFlightBytes all, IOptions<IngestOptions> options, TimeProvider clock)
 {
     public const string Code = RequestBody.OverloadedCode,
         Why = "Ingest is overloaded and is accepting other events before performance samples. Resend this event later.";
 
-    /// <summary>A tenant counts as one that sends for so long after its last batch.</summary>
+    /// <summary>A tenant counts as active for this long after its last batch.</summary>
     static readonly TimeSpan SendsFor = TimeSpan.FromSeconds(5),
         CountedEvery = TimeSpan.FromMilliseconds(100);
 
@@ -29,7 +29,7 @@ sealed class TenantShares(InFlightBytes all, IOptions<IngestOptions> options, Ti
     long _countedAt = clock.GetTimestamp();
     long _each = all.Max;
 
-    /// <summary>Bytes of all tenants that may be in flight now.</summary>
+    /// <summary>The current limit on the bytes in flight of all tenants together.</summary>
     public long Limit => _limit.Current;
 
     /// <inheritdoc cref="AdaptiveLimit.Note"/>
@@ -37,10 +37,13 @@ sealed class TenantShares(InFlightBytes all, IOptions<IngestOptions> options, Ti
 
     public InFlightBytes Of(string tenant) => _shares.GetOrAdd(tenant, _ => new Share(this));
 
-    /// <summary>While little room is left, performance samples are to come again, so that work finds it.</summary>
+    /// <summary>
+    /// Marks performance samples for retry while three quarters of the limit are in use, to leave capacity for other
+    /// events.
+    /// </summary>
     public void PutWorkFirst(EventBatch batch)
     {
-        // Its own bytes do not count, or a large batch would never be taken.
+        // Exclude the batch's own bytes. Otherwise a large batch would never be accepted.
         if (all.Bytes - batch.Reserved < _limit.Current / 4 * 3)
             return;
         for (var i = 0; i < batch.Count; i++)
@@ -48,7 +51,7 @@ sealed class TenantShares(InFlightBytes all, IOptions<IngestOptions> options, Ti
                 batch[i].Verdict = Verdict.AfterWork;
     }
 
-    /// <summary>What a tenant may have. One body always finds room, or large ones would never be taken.</summary>
+    /// <summary>Returns the limit for one tenant, which is always enough for one body of the maximum size.</summary>
     long Each()
     {
         if (clock.GetElapsedTime(Volatile.Read(ref _countedAt)) < CountedEvery)
@@ -75,11 +78,12 @@ sealed class TenantShares(InFlightBytes all, IOptions<IngestOptions> options, Ti
         {
             Volatile.Write(ref _askedAt, shares.Now);
             base.TryReserve(bytes);
-            // While there is room for all, nobody's part matters.
-            // Nobody waits any more, and a body that needs more than the limit has nobody else to raise it.
+            // Let the limit recover while nothing is in flight. Otherwise a body that needs more than the current limit
+            // would be rejected forever, because no batch would complete and raise it.
             if (shares.All.Bytes == 0)
                 shares.Note(TimeSpan.Zero);
             var (then, limit) = (shares.All.Bytes + bytes, shares.Limit);
+            // The per-tenant limit applies only above half of the total limit.
             if ((then <= limit / 2 || then <= limit && Bytes <= shares.Each()) && shares.All.TryReserve(bytes))
                 return true;
             base.Release(bytes);

@@ -25,8 +25,8 @@ sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestM
     public bool IsOn => pseudonyms.IsOn || _removals.Any;
 
     /// <summary>
-    /// Sets the bytes that are produced for each event. This includes events that the client must retry, because the
-    /// batch's digest must not depend on how many of its events fit.
+    /// Sets the redacted key and value of each event. This includes events that the client must retry, because the
+    /// batch's digest must not depend on how many of its events are accepted.
     /// </summary>
     /// <param name="isCounted">
     /// False if the rules will be applied to the same events again before they are produced.
@@ -50,7 +50,7 @@ sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestM
             slot.OutgoingKey = Encoding.UTF8.GetBytes(
                 json.PseudonymOf(Encoding.UTF8.GetString(batch.User(i, scratch)))
             );
-            // The processors would reject it.
+            // Redaction can make an event longer, and the processors would reject an oversized event.
             if (slot.Outgoing.Length > EventLimits.EventBytesMax)
                 (slot.Fault, slot.Verdict) = (new EventFault(FaultReason.TooLarge), Verdict.Rejected);
         }

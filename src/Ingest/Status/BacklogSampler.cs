@@ -18,7 +18,7 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
     /// <summary>Each search needs a thread and a Kafka consumer.</summary>
     readonly SemaphoreSlim _permits = new(2);
 
-    /// <returns>True also if the backlog can't be read.</returns>
+    /// <returns>True if a sample may contain old work, or if the backlog can't be read.</returns>
     public async Task<bool> MayHoldOldWorkAsync(
         string? tenant,
         StatusReading reading,
@@ -27,7 +27,7 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
     {
         var (status, topic, _) = reading;
         var oldBefore = status.At - OldWork.Age;
-        // Ingest reads only its own topic, and any work that has waited for so long is old.
+        // Ingest can sample only its own topic. A backlog that is older than the cutoff needs no sampling.
         if (topic is null || status.EventsBehind != topic.Unstored?.Events || status.BehindSince < oldBefore)
             return true;
         if (!await _permits.WaitAsync(Timeout, cancellationToken))
@@ -48,7 +48,8 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
         bool Search(Func<HeldOffsets, HeldOffsets> partOf)
         {
             var ranges = topic.UnstoredRanges.ToDictionary(p => p.Key, p => partOf(p.Value));
-            // Old labels aren't work, but the rest of their import may lie between the samples.
+            // Old label events don't count as work. Ignore them only if the samples cover the whole backlog, because
+            // work from the same import may lie between the samples.
             var ignoresLabels = topic.UnstoredRanges.All(p => Head(p.Value).End == Tail(p.Value).Start);
             return EventRangeReader
                 .Read<byte[]>(kafka, ranges, Timeout, clock, cancellationToken)
@@ -76,7 +77,7 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
         // Only the processors know the tenant of a record without a header.
         if (EventRangeReader.TenantOf(message) is { } sender && sender != tenant)
             return false;
-        // The record may be what stops the processors, so it gets only the parser that Ingest runs on every request.
+        // This may be a poison record, so use only the parser that Ingest already runs on every request.
         ParsedEvent parsed = default;
         return !RecordParser.TryParsePlain(message.Value, ref parsed)
             || (

@@ -15,7 +15,7 @@ sealed record FindingList(IReadOnlyList<FindingResponse> Findings, bool IsComple
 
 /// <param name="Host">ingest, processors, instances, or a server such as kafka.</param>
 /// <param name="Processor">The name of the processor that the finding is about, or null.</param>
-/// <param name="Fix">What the operator should do.</param>
+/// <param name="Fix">The action that the operator should take.</param>
 sealed record FindingResponse(string Host, string? Processor, string Finding, string Fix);
 
 /// <param name="Processors">The names of the registered processors.</param>

@@ -12,7 +12,10 @@ sealed class IngestHeartbeat(
     ILogger<IngestHeartbeat> log
 ) : HeartbeatWorker(store, registration, schema, clock, log)
 {
-    /// <summary>An Ingest of an earlier build reports a heartbeat without <c>roads</c> as a faulty processor.</summary>
+    /// <summary>
+    /// Builds the heartbeat. It includes an empty <c>roads</c> object (the consumers), because older Ingest versions
+    /// report a heartbeat without it as a faulty processor.
+    /// </summary>
     protected override Heartbeat Describe() =>
         new(
             Heartbeat.OwnName,

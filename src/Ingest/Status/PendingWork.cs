@@ -7,7 +7,7 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Ingest.Status;
 
-/// <summary>Reports work that is still in Kafka or in a connected tool to the completeness check.</summary>
+/// <summary>Finds work that is still in Kafka or in a connected tool, for the completeness check.</summary>
 sealed class PendingWork(
     StatusReader reader,
     BacklogSampler sampler,
@@ -31,7 +31,7 @@ sealed class PendingWork(
 
     public async Task<List<IncompleteReason>> FindAsync(CompletenessScope scope, CancellationToken cancellationToken)
     {
-        // Before Kafka, so that the backlog includes whatever these have delivered.
+        // Read connectors and queued batches before Kafka, so that the backlog includes everything they have published.
         var rows = await connectors.ListAsync(scope.Tenant, cancellationToken);
         var isQueued = await database.Command(QueuedSql, scope.Tenant).SingleAsync<bool>(cancellationToken);
         var reading = await ReadSharedAsync().WaitAsync(cancellationToken);
@@ -60,7 +60,7 @@ sealed class PendingWork(
         bool IsBehind(ConnectorRow row) =>
             row.LastSyncAt is null
             || (row.LastSyncAt < scope.Until && (isOver || row.IsBehind || row.ErrorCode is not null));
-        // A connector that fails or has stalled is no backlog: the silence of its tool needs attention.
+        // A failing or stalled connector doesn't count as catching up, so that its missing activity is still flagged.
         var isPullingHistory = rows.Exists(row => row is { LastSyncAt: null, ErrorCode: null, IsBehind: false });
         if (rows.Exists(IsBehind))
             reasons.Add(IncompleteReason.ConnectorBehind with { MayHideOldWork = isPullingHistory });
@@ -85,8 +85,9 @@ sealed class PendingWork(
     }
 
     /// <summary>
-    /// A busy topic always holds a few new events. Ignoring them would miss a file that was just imported, and reporting
-    /// them would make the result flicker. So this waits for them, until the status would call them behind.
+    /// Waits for the current backlog to be stored, and returns true if it is overdue. A busy topic always holds a few
+    /// new events. Ignoring them would miss a file that was just imported, and reporting them would make the result
+    /// flicker.
     /// </summary>
     async Task<bool> AreEventsWaitingAsync(StatusReading reading, CancellationToken cancellationToken)
     {
@@ -94,7 +95,7 @@ sealed class PendingWork(
             return false;
         if (status.Cause is not (null or "acquiring"))
             return true;
-        // Of other topics, Ingest knows only what the heartbeats report.
+        // For other topics, Ingest knows only the lag that the heartbeats report.
         if (status.State == "behind" && status.EventsBehind > unstored.Events)
             return true;
 

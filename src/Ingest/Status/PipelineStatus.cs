@@ -5,12 +5,12 @@ namespace Pipeline.Ingest.Status;
 /// <summary>Whether the accepted events are stored, and the state of each part. Unknown values are null.</summary>
 /// <param name="State">stored, storing (events arrived in the last 10 seconds), behind or unknown.</param>
 /// <param name="Cause">
-/// What keeps events from being stored or counted: postgres_unavailable, kafka_unavailable, topic_missing,
-/// open_transaction, or the state of events-postgres unless it is running.
+/// The reason why events are not being stored or counted: postgres_unavailable, kafka_unavailable, topic_missing,
+/// open_transaction, or the state of events-postgres if it isn't running.
 /// </param>
 /// <param name="EventsBehind">Events that are in Kafka but not in PostgreSQL.</param>
 /// <param name="BehindSince">When the oldest of them reached Kafka.</param>
-/// <param name="OpenDeadLetters">Of all tenants and consumers.</param>
+/// <param name="OpenDeadLetters">The total for all tenants and consumers.</param>
 sealed record PipelineStatus(
     DateTimeOffset At,
     string State,

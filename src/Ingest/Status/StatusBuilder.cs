@@ -103,21 +103,26 @@ sealed class StatusBuilder(
     List<PartitionProgress> OtherEventPartitions =>
         Partitions.FindAll(p => p.Consumer == EventsPostgres && p.Topic != eventsTopic);
 
-    /// <returns>Zero only if it is certain that nothing waits.</returns>
+    /// <returns>
+    /// The number of unstored events, or null if unknown. Zero only if the backlog is certainly empty.
+    /// </returns>
     long? CountUnstored(string state)
     {
         var events = topic?.Unstored?.Events + OtherEventPartitions.Sum(LagOf);
         return events == 0 && MayBeMore(state) ? null : events;
     }
 
-    /// <summary>The stored offset of a stopped partition may be beyond its end, which hides new events.</summary>
+    /// <summary>
+    /// Returns whether the backlog may be larger than measured. For example, the stored offset of a stopped partition
+    /// may be beyond its end, which hides new events.
+    /// </summary>
     bool MayBeMore(string state) =>
         state == "stopped"
         || topic is { IsTruncated: true }
         || OtherEventPartitions.Exists(p => LagOf(p) is null)
         || state != Running && (database!.HasOtherTopics || OtherEventPartitions.Count > 0);
 
-    /// <summary>Whether events may be waiting that the status neither counts nor calls behind.</summary>
+    /// <summary>Returns whether there may be unstored events that the status doesn't show.</summary>
     public bool IsBacklogUnknown(PipelineStatus status) =>
         status.EventsBehind is null
         || MayBeMore(status.Consumers[0].State)
@@ -130,7 +135,10 @@ sealed class StatusBuilder(
     long? LagOf(List<PartitionProgress> partitions) =>
         partitions.Count == 0 || partitions.Exists(p => LagOf(p) is null) ? null : partitions.Sum(LagOf);
 
-    /// <summary>A consumer that isn't running may not know the end, but Ingest does for its own topic.</summary>
+    /// <summary>
+    /// Returns a partition's lag. A consumer that isn't running may have a stale end offset, so Ingest uses its own
+    /// measurement for the events topic.
+    /// </summary>
     long? LagOf(PartitionProgress partition)
     {
         var end =

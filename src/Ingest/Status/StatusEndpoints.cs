@@ -10,7 +10,9 @@ namespace Pipeline.Ingest.Status;
 /// <summary>The operator routes return 200 during an outage, because that is when operators need them.</summary>
 static class StatusEndpoints
 {
-    /// <summary>Longer than the check waits for events in flight and for their tasks.</summary>
+    /// <summary>
+    /// This must exceed the time that the completeness check waits for events in flight and their tasks.
+    /// </summary>
     static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(15);
 
     public static void AddStatus(this IServiceCollection services)
@@ -19,7 +21,9 @@ static class StatusEndpoints
         services.AddSingleton<BacklogSampler>().AddSingleton<IPendingWork, PendingWork>();
     }
 
-    /// <summary>For <c>pipeline doctor</c>, which needs neither the operations API nor its scope.</summary>
+    /// <summary>
+    /// Maps the route that <c>pipeline doctor</c> uses. It needs neither the operations API nor its scope.
+    /// </summary>
     public static void MapInstanceHealth(this IEndpointRouteBuilder app) =>
         app.MapGet("health/instances", async (FindingsReader reader, CancellationToken cancellationToken) =>
                 TypedResults.Json(await reader.CheckInstancesAsync(cancellationToken), ApiJson.Options)

@@ -28,13 +28,13 @@ sealed record TopicSnapshot(IReadOnlyDictionary<int, long> Ends, double? RatePer
     public bool IsHeldByTransaction { get; init; }
 }
 
-/// <param name="Status">Its completeness is not checked yet.</param>
+/// <param name="Status">The status before the completeness check.</param>
 /// <param name="Topic">Null if Kafka is unavailable.</param>
 sealed record StatusReading(PipelineStatus Status, TopicSnapshot? Topic, bool IsBacklogUnknown);
 
 /// <summary>
-/// Measures the backlog for each request. <see cref="TopicBacklog"/> won't do, because it is up to 10 seconds old and
-/// keeps its last values during an outage.
+/// Measures the backlog for each request. It can't rely on <see cref="TopicBacklog"/>, which is up to 10 seconds old
+/// and keeps its last values during an outage.
 /// </summary>
 sealed class StatusReader(
     NpgsqlDataSource database,
@@ -78,13 +78,13 @@ sealed class StatusReader(
 
     async Task<TopicSnapshot> ReadTopicAsync(CancellationToken cancellationToken)
     {
-        // BacklogWatch and the watchdog replace the client if it fails.
+        // BacklogMonitor and the watchdog replace the client if it fails.
         using var topic = new TopicLog(kafka, clock, admin);
         var described = await topic.DescribeAsync();
         var held = await topic.HeldAsync(described.Partitions);
         if (held.Count < described.Partitions)
             throw new KafkaException(ErrorCode.LeaderNotAvailable);
-        // Read after the ends, so events that arrive meanwhile don't count as behind.
+        // Read the stored offsets after the end offsets, so that events that arrive in between don't count as behind.
         var stored = await TryAsync(
             Dependencies.Postgres,
             PostgresTimeout,
@@ -104,12 +104,15 @@ sealed class StatusReader(
                 .Where(p => p.Range.Start < p.Range.End)
                 .ToDictionary(),
             IsHeldByTransaction = backlog.OpenTransactions.Any(t => stored.GetValueOrDefault(t.Partition) <= t.Offset),
-            // A busy consumer passes an end that was read earlier, but never one that is read later.
+            // Confirm with fresh end offsets, because a busy consumer may have passed the ones that were read earlier.
             IsTruncated = held.Any(EndsEarly) && (await topic.HeldAsync(described.Partitions)).Any(EndsEarly),
         };
     }
 
-    /// <summary>A partition that has never been read starts at Ingest's first event, if Kafka has deleted that.</summary>
+    /// <summary>
+    /// Reads the stored offsets. For a partition that has never been consumed, uses the offset of the first accepted
+    /// event if Kafka has already deleted that event.
+    /// </summary>
     async Task<IReadOnlyDictionary<int, long>> ReadStoredAsync(
         string topicId,
         Dictionary<int, HeldOffsets> held,

@@ -5,7 +5,7 @@ using Pipeline.Hosting.Http;
 
 namespace Pipeline.Ingest.Web;
 
-/// <summary>What the console needs to sign in through OpenID Connect. None of it is secret.</summary>
+/// <summary>The settings that the console needs to sign in through OpenID Connect. None of them is secret.</summary>
 sealed record CompanySignIn(string Issuer, string ClientId, string Scopes, string Audience)
 {
     /// <returns>Null if company sign-in is off.</returns>
@@ -15,8 +15,8 @@ sealed record CompanySignIn(string Issuer, string ClientId, string Scopes, strin
             : new(auth.JwtIssuer!, auth.ConsoleClientId, auth.ConsoleScopes, auth.JwtAudience!);
 
     /// <summary>
-    /// The provider as a source of the Content-Security-Policy. Only discovery could name its exact endpoints, and the
-    /// console must also load while the provider is unavailable.
+    /// Returns the identity provider's origin for the Content-Security-Policy. Listing its exact endpoints would
+    /// require OpenID discovery, but the console must also load while the provider is unavailable.
     /// </summary>
     public string ToPolicySource()
     {
@@ -24,7 +24,7 @@ sealed record CompanySignIn(string Issuer, string ClientId, string Scopes, strin
         return $"{url.Scheme}://{url.IdnHost}:{url.Port}";
     }
 
-    /// <summary>The console reads this tag in company/settings.ts.</summary>
+    /// <summary>Adds the settings to the page as a meta tag, which the console reads in company/settings.ts.</summary>
     public string AddTo(string html)
     {
         var content = WebUtility.HtmlEncode(JsonSerializer.Serialize(this, ApiJson.Options));

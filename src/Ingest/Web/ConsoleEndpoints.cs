@@ -52,7 +52,7 @@ static class ConsoleEndpoints
                     (null, true) => Serve(http, policy, files.Value[Page]),
                     (_, true) => Results.Redirect($"../{Uri.EscapeDataString(name)}{http.Request.QueryString}"),
                     _ when files.Value.TryGetValue(name, out var file) => Serve(http, policy, file),
-                    // The script chooses the page by its name.
+                    // Any other name without an extension is a client-side route.
                     _ => name.Contains('.') ? Results.NotFound() : Serve(http, policy, files.Value[Page]),
                 }
             )

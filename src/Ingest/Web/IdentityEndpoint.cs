@@ -7,7 +7,7 @@ using Pipeline.Sinks.Calendar;
 namespace Pipeline.Ingest.Web;
 
 /// <param name="Name">The caller's name in the audit log. Null if the installation requires no key.</param>
-/// <param name="Scopes">What the caller may do.</param>
+/// <param name="Scopes">The caller's permissions.</param>
 /// <param name="Tenant">The tenant whose data this request would read.</param>
 /// <param name="AllTenants">Whether the caller may choose a tenant with the X-Tenant header.</param>
 /// <param name="UserId">The only user whose data the caller may read, or null.</param>

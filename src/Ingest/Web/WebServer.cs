@@ -23,7 +23,7 @@ static class WebServer
         });
     }
 
-    /// <summary>Otherwise a client that never finishes its body would delay the shutdown until it times out.</summary>
+    /// <summary>Prevents a client that never finishes sending its body from delaying the shutdown.</summary>
     static void AbortConnectionsAfterStopBudget(ListenOptions endpoint)
     {
         if (endpoint.ApplicationServices.GetService<GracefulStop>() is { } stop)

@@ -7,8 +7,8 @@ using Pipeline.Sinks.DeadLetters;
 namespace Pipeline.Processors.DeadLetters;
 
 /// <summary>
-/// Announces to RabbitMQ the dead letters that are in PostgreSQL: at least once, in the order of their logs, by one
-/// process at a time. It runs apart from the consumers, so that RabbitMQ down or slow holds nobody but itself.
+/// Publishes stored dead letters from PostgreSQL to RabbitMQ, at least once and in offset order. Only one process does
+/// this at a time. It runs separately from the consumers, so a slow or unavailable RabbitMQ doesn't block them.
 /// </summary>
 sealed class DeadLetterOutbox(
     UnpublishedDeadLetters unpublished,
@@ -20,12 +20,12 @@ sealed class DeadLetterOutbox(
 ) : PeriodicWorker(clock, log), IUpkeep
 {
     /// <summary>
-    /// Header of a dead letter that is in PostgreSQL and only announced: what else it means for its consumer was done
-    /// when it was stored, maybe long ago.
+    /// The header that marks a message as a copy of a stored dead letter. The receiver only acknowledges such a
+    /// message, because any follow-up work was done when the dead letter was stored.
     /// </summary>
     public const string Announced = "pipeline-announced";
 
-    /// <summary>Of a chunk; a larger dead letter goes alone.</summary>
+    /// <summary>The size limit of a chunk. A larger dead letter is published alone.</summary>
     public const long BytesMax = 4 * 1024 * 1024;
 
     const int DeadLettersMax = 500;
@@ -36,7 +36,8 @@ sealed class DeadLetterOutbox(
     long _countedAt = long.MinValue;
 
     /// <summary>
-    /// Halved by a failure, so that a slow line confirms what it can within the deadline; doubled by a success.
+    /// The number of dead letters per chunk. It halves after a failure, so that a slow connection can confirm a chunk
+    /// within the timeout, and doubles after a success.
     /// </summary>
     int _chunk = DeadLettersMax;
 
@@ -81,20 +82,22 @@ sealed class DeadLetterOutbox(
 
     async Task<int> PublishNextAsync(CancellationToken stop)
     {
-        // 1. The oldest dead letters without a mark. A crash from here to step 3 publishes them again: their receivers
-        // know them by their place.
+        // 1. Read the oldest unpublished dead letters. After a crash before step 3, they are published again, and
+        // receivers can deduplicate them by their Kafka position.
         var next = await unpublished.NextAsync(_chunk, BytesMax * _chunk / DeadLettersMax, stop);
         await CountAsync(next.Count, stop);
         if (next.Count == 0)
             return 0;
-        // 2. All of them confirmed, or none is marked.
+        // 2. Publish them. This throws unless RabbitMQ confirms all of them.
         await publisher.PublishAsync([.. next.Select(Message)], stop);
-        // 3. Marked in PostgreSQL, and never published again.
+        // 3. Mark them as published in PostgreSQL.
         await unpublished.MarkPublishedAsync(next, stop);
         return next.Count;
     }
 
-    /// <summary>A long backlog is counted now and then only: the count itself reads it all.</summary>
+    /// <summary>
+    /// Updates the backlog metric. A long backlog is counted only periodically, because that scans it.
+    /// </summary>
     async Task CountAsync(int next, CancellationToken stop)
     {
         if (next < _chunk)

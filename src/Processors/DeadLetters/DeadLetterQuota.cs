@@ -1,30 +1,26 @@
 namespace Pipeline.Processors.DeadLetters;
 
 /// <summary>A tenant whose events become dead letters faster than its quota allows.</summary>
-/// <param name="DeadLetters">Within the window, when it was last over its quota.</param>
-/// <param name="Records">All its records of that window, dead letters among them.</param>
-/// <param name="Until">One window after it was last over its quota.</param>
+/// <param name="DeadLetters">The number of dead letters in the window when the quota was last exceeded.</param>
+/// <param name="Records">The number of the tenant's records in that window, including dead letters.</param>
+/// <param name="Until">The time at which the flood expires, one window after the quota was last exceeded.</param>
 public sealed record Flood(string Tenant, long DeadLetters, long Records, DateTimeOffset Until);
 
 /// <summary>
-/// Counts each tenant's records and dead letters over a sliding window and says which tenants flood the dead letters.
-/// Needs a number and a share: few bad events among few are no flood, and many among very many are none either. Says it
-/// only; records that are in the log are processed all the same. Knows what this process has seen: with several, each
-/// counts the partitions it has.
+/// Detects floods by counting each tenant's records and dead letters over a sliding window. A flood requires both a
+/// minimum number and a minimum ratio of dead letters. Floods are only reported, and the tenant's records are still
+/// processed. Each process counts only its own partitions.
 /// </summary>
 public sealed class DeadLetterQuota(DeadLetterQuotaOptions options, TimeProvider clock)
 {
-    /// <summary>
-    /// The window moves on in steps of a twelfth: what is counted is between eleven and twelve twelfths of it old at
-    /// most.
-    /// </summary>
+    /// <summary>The window advances one bucket at a time, so it covers between 11 and 12 buckets of time.</summary>
     const int Parts = 12;
 
     readonly Lock _sync = new();
     readonly Dictionary<string, Window> _tenants = new(StringComparer.Ordinal);
     readonly long _partTicks = Math.Max(1, options.Window.Ticks / Parts);
 
-    /// <param name="records">Of one batch, dead letters among them.</param>
+    /// <param name="records">The number of the tenant's records in one batch, including dead letters.</param>
     public void Count(string tenant, long records, long deadLetters)
     {
         lock (_sync)
@@ -37,7 +33,7 @@ public sealed class DeadLetterQuota(DeadLetterQuotaOptions options, TimeProvider
                 _tenants.Add(tenant, window = new Window());
             }
             window.Count(now, now / _partTicks, records, deadLetters);
-            // Good records neither begin a flood nor draw it out.
+            // A batch without dead letters neither starts nor extends a flood.
             if (
                 deadLetters > 0
                 && window.Sums() is var sums
@@ -74,7 +70,7 @@ public sealed class DeadLetterQuota(DeadLetterQuotaOptions options, TimeProvider
 
     bool IsFlooding(Window window, long now) => window.Trip is { } trip && now - trip.At < options.Window.Ticks;
 
-    /// <summary>One tenant's counts, by part of the window.</summary>
+    /// <summary>One tenant's counts, in a ring buffer of time buckets.</summary>
     sealed class Window
     {
         readonly (long Records, long DeadLetters)[] _parts = new (long, long)[Parts];
@@ -86,7 +82,7 @@ public sealed class DeadLetterQuota(DeadLetterQuotaOptions options, TimeProvider
 
         public void Count(long now, long part, long records, long deadLetters)
         {
-            // The parts that the window has moved over since are empty now.
+            // Clear the buckets that have expired since the last call.
             for (var p = Math.Max(_part + 1, part - Parts + 1); p <= part; p++)
                 _parts[p % Parts] = default;
             (_part, CountedAt) = (part, now);

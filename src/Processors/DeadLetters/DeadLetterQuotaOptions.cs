@@ -3,7 +3,7 @@ using System.ComponentModel.DataAnnotations;
 namespace Pipeline.Processors.DeadLetters;
 
 /// <summary>
-/// When a tenant's dead letters count as a flood, which health and metrics report. Section
+/// The thresholds at which a tenant's dead letters count as a flood, which health and metrics report. Section
 /// <c>Pipeline:DeadLetterQuota</c>.
 /// </summary>
 public sealed class DeadLetterQuotaOptions

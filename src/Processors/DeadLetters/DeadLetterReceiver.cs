@@ -8,14 +8,15 @@ using RabbitMQ.Client;
 namespace Pipeline.Processors.DeadLetters;
 
 /// <summary>
-/// What else is to be done when a record of this consumer has become a dead letter, by whatever way. Called again until
-/// it succeeds; then the message is acknowledged.
+/// A callback that runs after one of the consumer's dead letters has been received and stored. It is retried until it
+/// succeeds, and only then is the message acknowledged.
 /// </summary>
 sealed record DeadLetterFollower(string Consumer, Func<FailedRecord, CancellationToken, Task> FollowAsync);
 
 /// <summary>
-/// Empties the queue of dead letters into <c>control.dead_letters</c>. Those that PostgreSQL has announced itself are
-/// only acknowledged. While PostgreSQL is down the receiver holds the messages it has and takes no more.
+/// Consumes the dead-letter queue and stores its messages in <c>control.dead_letters</c>. Messages from the outbox are
+/// already stored, so they are only acknowledged. While PostgreSQL is unavailable, the receiver holds its prefetched
+/// messages and receives no more.
 /// </summary>
 sealed class DeadLetterReceiver(
     DeadLetterStore store,
@@ -44,7 +45,7 @@ sealed class DeadLetterReceiver(
             log.UnreadableMessage(message.Queue, record.Log.TopicId);
         using var trace = MessageTraces.Process(new MessageSource(message.Queue), record.Trace is { } p ? [p] : []);
         record = record.GoingOn();
-        // Acknowledged after it is stored: a crash in between delivers it again, and then it is known.
+        // Store before acknowledging. After a crash in between, the redelivered message is recognized as a duplicate.
         await work.PersistAsync(message.Queue, stop => StoreAsync(record, message, stop), message.Stopping);
         foreach (var follower in followers.Where(f => f.Consumer == record.Log.Consumer))
             await work.PersistAsync(message.Queue, stop => follower.FollowAsync(record, stop), message.Stopping);
@@ -58,7 +59,8 @@ sealed class DeadLetterReceiver(
         }
         catch (Exception e) when (PostgresFaults.Classify(e) == StoreFault.Refused)
         {
-            // A message that looks like ours, with values that no table holds: its bytes are kept all the same.
+            // The message has the right format, but PostgreSQL rejects its values. Store it as unreadable to keep its
+            // bytes.
             var stranger = DeadMessages.Unreadable(
                 message.Queue,
                 message.Properties,

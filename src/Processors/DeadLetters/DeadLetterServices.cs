@@ -8,7 +8,8 @@ namespace Pipeline.Processors.DeadLetters;
 static class DeadLetterServices
 {
     /// <summary>
-    /// Role failures: announces the dead letters that are in PostgreSQL, and stores those that come from RabbitMQ.
+    /// Adds the <c>failures</c> role, which publishes stored dead letters to RabbitMQ and stores those that arrive from
+    /// RabbitMQ.
     /// </summary>
     public static void AddFailures(this IServiceCollection services)
     {
@@ -18,7 +19,7 @@ static class DeadLetterServices
         services.AddHostedService<DeadLetterReceiver>();
     }
 
-    /// <summary>Counts each tenant's dead letters, and tells Ingest of floods.</summary>
+    /// <summary>Adds the services that count each tenant's dead letters and report floods to Ingest.</summary>
     public static void AddFloodReporter(this IServiceCollection services)
     {
         services.AddArea<DeadLetterQuotaOptions>(DeadLetterQuotaOptions.Section);

@@ -12,7 +12,7 @@ using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Processors.DeadLetters;
 
-/// <summary>Stores dead letters in PostgreSQL through its breaker, when the schema is there.</summary>
+/// <summary>Stores dead letters in PostgreSQL through its circuit breaker, and updates the metrics.</summary>
 sealed class DeadLetterStore(
     DeadLetterWriter writer,
     [FromKeyedServices(Dependencies.Postgres)] Breaker postgres,
@@ -110,6 +110,6 @@ sealed class DeadLetterStore(
         return isStored;
     }
 
-    /// <summary>Counts a received dead letter that PostgreSQL had announced itself.</summary>
+    /// <summary>Counts a received dead letter that came from the outbox and is therefore already stored.</summary>
     public void NoteKnown() => metrics.DeadLetterReceived(stored: false);
 }

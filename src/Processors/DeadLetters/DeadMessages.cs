@@ -10,15 +10,15 @@ using RabbitMQ.Client;
 
 namespace Pipeline.Processors.DeadLetters;
 
-/// <summary>What a message in a queue of ours says as a dead letter, whoever put it there. Pure.</summary>
+/// <summary>Converts any RabbitMQ message into a dead letter, even one in an unknown format. It does no I/O.</summary>
 static class DeadMessages
 {
-    /// <summary>Consumer of dead letters that no record of a log stands behind.</summary>
+    /// <summary>The consumer name for dead letters that don't originate from a Kafka record.</summary>
     public const string Consumer = Roles.Failures;
 
     /// <summary>
-    /// A message from the queue of dead letters. One of ours without a final cause came there by RabbitMQ's own doing,
-    /// which says why in <c>x-death</c>.
+    /// Reads a message from the dead-letter queue. A message that is still in the <c>retry</c> state was moved there by
+    /// RabbitMQ, because it reached its delivery limit (see <c>x-death</c>) or was unroutable.
     /// </summary>
     public static FailedRecord Read(string queue, IReadOnlyBasicProperties properties, byte[] body, DateTimeOffset now)
     {
@@ -27,7 +27,7 @@ static class DeadMessages
         if (dead)
             return record!;
         if (WasKilled(properties))
-            // The attempt that ended the process is none that anybody counted.
+            // The attempt that crashed the process hasn't been counted yet.
             return record!.Again(
                 new FailureCause(
                     "processing",
@@ -47,8 +47,8 @@ static class DeadMessages
     }
 
     /// <summary>
-    /// The message of a stranger: its bytes and headers, named after the digest of both, so that the same message twice
-    /// is one dead letter and no other one is taken for it.
+    /// Creates a dead letter for a message in an unknown format. It is identified by a hash of the body and headers, so
+    /// only identical messages are deduplicated.
     /// </summary>
     public static FailedRecord Unreadable(
         string queue,
@@ -74,7 +74,8 @@ static class DeadMessages
     }
 
     /// <summary>
-    /// Texts, bytes and numbers, in the order of their names. Not what RabbitMQ adds: it changes with each delivery.
+    /// Returns the string, binary, integer and Boolean headers, sorted by name. RabbitMQ's own <c>x-</c> headers are
+    /// left out, because they change with each delivery.
     /// </summary>
     static IReadOnlyList<KeyValuePair<string, byte[]?>> Headers(IReadOnlyBasicProperties properties) =>
         [
@@ -103,7 +104,7 @@ static class DeadMessages
     }
 
     /// <summary>
-    /// Whether the delivery limit brought it here: every process that took it ended without an answer.
+    /// Returns whether RabbitMQ dead-lettered the message because it was repeatedly delivered and never acknowledged.
     /// </summary>
     static bool WasKilled(IReadOnlyBasicProperties properties) =>
         properties.Headers?.TryGetValue("x-death", out var deaths) == true

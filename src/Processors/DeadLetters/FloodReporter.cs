@@ -7,9 +7,9 @@ using Pipeline.Sinks.Postgres.Events;
 namespace Pipeline.Processors.DeadLetters;
 
 /// <summary>
-/// Tells Ingest, through <c>control.floods</c>, which tenants exceed their dead-letter quota. Only events that came
-/// through Ingest count, because rejecting a tenant's HTTP clients doesn't stop a back end that produces directly to
-/// the topic. Redrives and traffic rules don't count either, because operators cause them.
+/// Reports the tenants that exceed their dead-letter quota to Ingest, through <c>control.floods</c>. Only events that
+/// came through Ingest count, not those that a back end produced directly to the topic. Redrives and traffic rules
+/// don't count either, because operators cause them.
 /// </summary>
 sealed class FloodReporter(
     DeadLetterQuota quota,

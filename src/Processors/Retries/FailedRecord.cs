@@ -8,12 +8,13 @@ using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors.Retries;
 
-/// <summary>Why a record was not processed.</summary>
+/// <summary>The reason why a record could not be processed.</summary>
 /// <param name="Stage"><c>receiving</c>, <c>processing</c> or <c>sending</c>.</param>
 /// <param name="Kind">
-/// <c>transient</c> is tried again, after a delay; <c>invalid</c> and <c>fatal</c> end as a dead letter at once.
+/// A <c>transient</c> failure is retried after a delay. An <c>invalid</c> or <c>fatal</c> failure immediately creates a
+/// dead letter.
 /// </param>
-/// <param name="Fingerprint">Records that failed for one cause share it. Null: the reason's code.</param>
+/// <param name="Fingerprint">Groups records that failed for the same cause. Defaults to the reason's code.</param>
 sealed record FailureCause(string Stage, string Kind, FaultReason Reason, string Message, string? Fingerprint = null)
 {
     public const string Transient = "transient",
@@ -22,8 +23,8 @@ sealed record FailureCause(string Stage, string Kind, FaultReason Reason, string
 }
 
 /// <summary>
-/// A record of a log whose processing failed, with all that is needed to try it again anywhere, or to keep it as a dead
-/// dead letter. Its identity is consumer, topic id, partition and offset.
+/// A Kafka record that failed processing, with everything needed to retry it in any process or store it as a dead
+/// letter. It is identified by its consumer, topic id, partition and offset.
 /// </summary>
 sealed record FailedRecord
 {
@@ -34,24 +35,22 @@ sealed record FailedRecord
     public byte[]? Value { get; init; }
     public IReadOnlyList<KeyValuePair<string, byte[]?>> Headers { get; init; } = [];
 
-    /// <summary>The broker's time of the record.</summary>
+    /// <summary>The broker's append time or, if the record has none, the time of its first failure.</summary>
     public required DateTimeOffset LoggedAt { get; init; }
 
     public required FailureCause Cause { get; init; }
     public required DateTimeOffset FailedFirst { get; init; }
     public required DateTimeOffset FailedLast { get; init; }
 
-    /// <summary>
-    /// How often it was tried. 0 for a record that did not fail, and only waits in a queue of RabbitMQ.
-    /// </summary>
+    /// <summary>The number of attempts so far. It is 0 for a job that is queued for its first attempt.</summary>
     public int Attempt { get; init; } = 1;
 
     public string? Algorithm { get; init; }
     public string? AlgorithmVersion { get; init; }
 
     /// <summary>
-    /// The span that its next attempt, its result or its dead letter comes from, as <c>traceparent</c>: the last attempt,
-    /// or who produced the record.
+    /// The <c>traceparent</c> for the record's next attempt, result or dead letter. It refers to the span of the last
+    /// attempt, or else to the producer's span.
     /// </summary>
     public byte[]? Trace
     {
@@ -59,14 +58,16 @@ sealed record FailedRecord
         init;
     }
 
-    /// <summary>The record as it leaves the current span, if that is part of its trace.</summary>
+    /// <summary>
+    /// Returns a copy whose trace parent is the current span, if that span belongs to the record's trace.
+    /// </summary>
     public FailedRecord GoingOn() => Activity.Current is null ? this : this with { Trace = Traces.Next(Trace) };
 
     /// <inheritdoc cref="MessageTraces.ProcessOne"/>
     public Activity? ProcessOne() =>
         Activity.Current is null ? null : MessageTraces.ProcessOne(Log.Traced(records: 1), Trace);
 
-    /// <summary>A record of Kafka after its first attempt.</summary>
+    /// <summary>Creates a failed record from a Kafka record after its first attempt.</summary>
     public static FailedRecord Of(
         ConsumeResult<byte[], byte[]> record,
         ConsumerPartition log,
@@ -97,7 +98,7 @@ sealed record FailedRecord
 
     public string Fingerprint => Cause.Fingerprint ?? new EventFault(Cause.Reason).Code;
 
-    /// <summary>The record after one more attempt that failed.</summary>
+    /// <summary>Returns a copy that counts one more failed attempt.</summary>
     public FailedRecord Again(FailureCause cause, DateTimeOffset now) =>
         this with
         {
@@ -106,7 +107,7 @@ sealed record FailedRecord
             FailedLast = now,
         };
 
-    /// <summary>The record of a dead letter that is stored.</summary>
+    /// <summary>Creates a failed record from a stored dead letter.</summary>
     public static FailedRecord Of(ConsumerPartition log, DeadLetter deadLetter) =>
         new()
         {
@@ -131,7 +132,6 @@ sealed record FailedRecord
             AlgorithmVersion = deadLetter.AlgorithmVersion,
         };
 
-    /// <summary>The record as the dead letter that is stored.</summary>
     public DeadLetter ToDeadLetter() =>
         new()
         {

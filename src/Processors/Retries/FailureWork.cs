@@ -3,14 +3,15 @@ using Pipeline.Hosting;
 
 namespace Pipeline.Processors.Retries;
 
-/// <param name="Running">False while it waits to be tried again.</param>
-/// <param name="Since">When that began.</param>
-/// <param name="Restarts">How often it failed and was begun anew.</param>
+/// <summary>The health of a RabbitMQ receiver or of the dead-letter outbox.</summary>
+/// <param name="Running">False while the worker waits to retry after a failure.</param>
+/// <param name="Since">The time at which <paramref name="Running"/> last changed.</param>
+/// <param name="Restarts">The number of times that the worker has failed and restarted.</param>
 public sealed record FailureWorkState(bool Running, DateTimeOffset Since, long Restarts, string? LastError);
 
 /// <summary>
-/// The work on failures, which runs beside the consumers: the receiver of each queue, and the outbox. Repeats what
-/// fails, and shows in <c>/health</c> how each of them fares.
+/// Supervises the workers that handle failed records: the RabbitMQ receivers and the dead-letter outbox. It retries
+/// their failed operations and tracks their state for <c>/health</c>.
 /// </summary>
 sealed class FailureWork(RetryMetrics metrics, StopTokens stop, TimeProvider clock, ILogger<FailureWork> log)
 {
@@ -18,7 +19,7 @@ sealed class FailureWork(RetryMetrics metrics, StopTokens stop, TimeProvider clo
 
     readonly ConcurrentDictionary<string, FailureWorkState> _states = new(StringComparer.Ordinal);
 
-    /// <summary>By the queue's name, or <see cref="Outbox"/>.</summary>
+    /// <summary>The state of each worker, keyed by its queue name or by <see cref="Outbox"/>.</summary>
     public IReadOnlyDictionary<string, FailureWorkState> States => _states;
 
     public StopTokens Stop => stop;
@@ -46,8 +47,8 @@ sealed class FailureWork(RetryMetrics metrics, StopTokens stop, TimeProvider clo
     }
 
     /// <summary>
-    /// Repeats what a message waits for until it succeeds. Once stopped it does nothing more: what another process has
-    /// by then must not be handed over by both.
+    /// Retries an operation for a message, with backoff, until it succeeds. No attempt starts after cancellation,
+    /// because another process may have received the message by then and both would forward it.
     /// </summary>
     public async Task PersistAsync(string queue, Func<CancellationToken, Task> call, CancellationToken end)
     {

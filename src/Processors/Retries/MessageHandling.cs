@@ -6,17 +6,18 @@ using Pipeline.Processors.Retries.RabbitMq;
 namespace Pipeline.Processors.Retries;
 
 /// <summary>
-/// What becomes of one message that holds a record: it succeeds, it waits for its next attempt, or it is a dead letter.
-/// Whoever calls acknowledges it after that.
+/// Processes the record in a RabbitMQ message. If that fails, the record is published to a retry queue or the
+/// dead-letter queue. The caller acknowledges the message afterwards.
 /// </summary>
 sealed class MessageHandling(RetryQueues retries, FailureWork work, ILogger<MessageHandling> log)
 {
     /// <summary>
-    /// Well below RabbitMQ's consumer timeout of 30 minutes, after which it would take the message back.
+    /// This is well below RabbitMQ's 30-minute consumer timeout, after which it requeues the message.
     /// </summary>
     static readonly TimeSpan WaitMost = TimeSpan.FromMinutes(5);
 
-    /// <param name="handle">As <see cref="RetriedConsumer.HandleAsync"/>.</param>
+    /// <param name="handle">Processes the record. See <see cref="RetriedConsumer.HandleAsync"/>.</param>
+    /// <param name="lost">Cancelled when this process no longer owns the message.</param>
     public async Task HandleAsync(
         Delivery message,
         Func<FailedRecord, CancellationToken, Task> handle,
@@ -47,11 +48,10 @@ sealed class MessageHandling(RetryQueues retries, FailureWork work, ILogger<Mess
             trace?.Fail(failed.Fingerprint, cause.Message);
             await HandOverAsync(stop => retries.FailAsync(failed, stop), message, lost);
         }
-        // A crash before the acknowledgement delivers the message again: the record is tried, or handed over, once
-        // more.
+        // After a crash before the acknowledgement, the message is redelivered and processed or forwarded again.
     }
 
-    /// <param name="Waits">A dependency is away: it was not tried.</param>
+    /// <param name="Waits">True if the record couldn't be attempted, for example during an outage.</param>
     /// <param name="Cause">Null when the record succeeded.</param>
     readonly record struct Attempt(bool Waits, FailureCause? Cause);
 
@@ -72,8 +72,9 @@ sealed class MessageHandling(RetryQueues retries, FailureWork work, ILogger<Mess
             }
             catch (NotTriedException e)
             {
-                // A breaker is open, or another process has the record: no fault of it, and no attempt. Held for long,
-                // or given back by a stop, it would be counted as one.
+                // A circuit breaker is open or another process owns the record, so this doesn't count as an attempt.
+                // Defer the record before a shutdown or a consumer timeout requeues it, which would count as a
+                // delivery.
                 if (message.Stopping.IsCancellationRequested || work.Clock.GetElapsedTime(started) > WaitMost)
                     return new Attempt(true, null);
                 await Task.Delay(e.RetryAfter + Backoff.After(0), work.Clock, message.Stopping)
@@ -85,8 +86,8 @@ sealed class MessageHandling(RetryQueues retries, FailureWork work, ILogger<Mess
             }
             catch (Exception e) when (!lost.IsCancellationRequested && !message.Stopping.IsCancellationRequested)
             {
-                // Unclassified: it may be a bug or a moment; the last attempt decides, and the dead letter says what it
-                // was.
+                // An unknown exception may be a bug or a transient error, so retry it. If the last attempt fails too,
+                // the dead letter records the error.
                 return new Attempt(
                     false,
                     new FailureCause(
@@ -102,8 +103,8 @@ sealed class MessageHandling(RetryQueues retries, FailureWork work, ILogger<Mess
     }
 
     /// <summary>
-    /// Until RabbitMQ has it, also while the process stops: giving the message back instead can count towards its
-    /// delivery limit. Not once the message is another's.
+    /// Retries a publish until RabbitMQ confirms it, even during a graceful shutdown, because requeuing the message can
+    /// count towards its delivery limit. It gives up if this process loses the message or the shutdown times out.
     /// </summary>
     public async Task HandOverAsync(Func<CancellationToken, Task> call, Delivery message, CancellationToken lost)
     {

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Pipeline.Processors.Retries;
 
-/// <summary>What the processors count of failed records on their way through RabbitMQ, and of dead letters.</summary>
+/// <summary>Records metrics about retries, dead letters and publishing to RabbitMQ.</summary>
 sealed class RetryMetrics
 {
     readonly Counter<long> _published,
@@ -90,7 +90,7 @@ sealed class RetryMetrics
 
     public void QueueMessages(IReadOnlyDictionary<string, long> messages) => _queueMessages = messages;
 
-    /// <summary>Messages in each of RabbitMQ's queues, as last asked.</summary>
+    /// <summary>The number of messages in each RabbitMQ queue at the last poll.</summary>
     public IReadOnlyDictionary<string, long> LastQueueMessages => _queueMessages;
 
     public void WorkRestarted(string work) => _workRestarts.Add(1, Label("work", work));

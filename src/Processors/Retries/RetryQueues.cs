@@ -3,13 +3,13 @@ using Pipeline.Processors.Retries.RabbitMq;
 namespace Pipeline.Processors.Retries;
 
 /// <summary>
-/// Hands failed records over to RabbitMQ: to the queue of their next delay, from which they come back to their
-/// consumer, or to the dead letters. A hand-over returns only when a queue holds the record; the caller moves its
-/// offset, or acknowledges its message, after that and never before.
+/// Publishes failed records to the retry queue for their next delay, or to the dead-letter queue. Each method returns
+/// only after RabbitMQ has confirmed the publish. The caller must not commit its offset or acknowledge its message
+/// before that.
 /// </summary>
 sealed class RetryQueues(RabbitMqPublisher publisher, RetrySchedule schedule, RetryMetrics metrics)
 {
-    /// <exception cref="RabbitMqUnavailableException">Not handed over, or not known to be.</exception>
+    /// <exception cref="RabbitMqUnavailableException">The publish failed or was not confirmed.</exception>
     public async Task<RetryStep> FailAsync(FailedRecord record, CancellationToken stop)
     {
         var step = schedule.Next(record.Attempt, record.Cause);
@@ -18,7 +18,7 @@ sealed class RetryQueues(RabbitMqPublisher publisher, RetrySchedule schedule, Re
         return step;
     }
 
-    /// <summary>The same for many records, all under way at once.</summary>
+    /// <summary>Publishes several failed records, and waits for their confirms together.</summary>
     public async Task FailAsync(IReadOnlyCollection<FailedRecord> records, CancellationToken stop)
     {
         var steps = records.Select(r => (Record: r, Step: schedule.Next(r.Attempt, r.Cause))).ToList();
@@ -34,7 +34,9 @@ sealed class RetryQueues(RabbitMqPublisher publisher, RetrySchedule schedule, Re
             metrics.Retried(record.Log.Consumer, record.Attempt);
     }
 
-    /// <summary>Puts a record among those of its consumer that are tried one at a time.</summary>
+    /// <summary>
+    /// Publishes a record to its consumer's isolation queue, which is processed one record at a time.
+    /// </summary>
     public async Task IsolateAsync(FailedRecord record, CancellationToken stop)
     {
         await publisher.PublishAsync(
@@ -53,7 +55,7 @@ sealed class RetryQueues(RabbitMqPublisher publisher, RetrySchedule schedule, Re
     {
         if (step.Delay is { } delay)
             return FailureMessage.Write(record, publisher.Names.Retry(delay), dead: false, publisher.FrameBytes);
-        // The last cause keeps its words and its fingerprint; that it was the last is the reason.
+        // Keep the last error's message and fingerprint. Only the reason changes, if the retries are exhausted.
         var final = record with
         {
             Cause = record.Cause with { Reason = step.DeadLetter, Fingerprint = record.Fingerprint },

@@ -4,28 +4,28 @@ using RabbitMQ.Client;
 
 namespace Pipeline.Processors.Retries;
 
-/// <summary>How a consumer tries a record again that failed before.</summary>
-/// <param name="Consumer">Its name, which is the routing key of its retries.</param>
+/// <summary>The handlers with which a consumer retries its failed records.</summary>
+/// <param name="Consumer">The consumer's name, which is the routing key of its retries.</param>
 /// <param name="HandleAsync">
-/// Returns when the record's outcome is recorded. Throws <see cref="RecordFailedException"/> or anything else when it
-/// is not.
+/// Processes a record, and returns after its outcome is saved. On failure, it throws
+/// <see cref="RecordFailedException"/> or any other exception.
 /// </param>
 sealed record RetriedConsumer(string Consumer, Func<FailedRecord, CancellationToken, Task> HandleAsync)
 {
-    /// <summary>The same for a record that is tried alone, because a process ended while it held it.</summary>
+    /// <summary>The handler for a record that is retried in isolation after a crash.</summary>
     public Func<FailedRecord, CancellationToken, Task> HandleAloneAsync { get; init; } = HandleAsync;
 }
 
-/// <summary>A record failed, and the one who knows why says so.</summary>
+/// <summary>Thrown by a handler if a record fails for a known cause.</summary>
 sealed class RecordFailedException(FailureCause cause, Exception? inner = null) : Exception(cause.Message, inner)
 {
     public FailureCause Cause { get; } = cause;
 }
 
 /// <summary>
-/// Receives a consumer's retries. A message is acknowledged after its record succeeded, or after its next hand-over was
-/// confirmed: a crash in between delivers it again. One that ends the process is stopped by its queue's delivery limit
-/// and becomes a dead letter there.
+/// Receives a consumer's retries. A message is acknowledged only after its record has succeeded or has been published
+/// to the next queue, so a crash causes a redelivery. A message that keeps crashing the process becomes a dead letter
+/// when it reaches the queue's delivery limit.
 /// </summary>
 sealed class RetryReceiver(
     RetriedConsumer consumer,
@@ -52,8 +52,9 @@ sealed class RetryReceiver(
         );
 
     /// <summary>
-    /// A death counts against every message that the process held. Those are tried one at a time from then on, from a
-    /// queue of their own, so that the one that ends processes is found and the others are not taken for it.
+    /// Moves a redelivered message to the isolation queue, and handles any other. A crash raises the delivery count of
+    /// every message that the process held. Retrying them one at a time finds the poison message without dead-lettering
+    /// the others.
     /// </summary>
     Task HandleOrIsolateAsync(Delivery message, CancellationToken lost)
     {

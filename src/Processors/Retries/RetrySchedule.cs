@@ -2,11 +2,8 @@ using Pipeline.Contracts.Events;
 
 namespace Pipeline.Processors.Retries;
 
-/// <summary>
-/// What happens next with a record that failed: it waits in the retry queue of its next delay, or it is a dead letter
-/// for a reason.
-/// </summary>
-/// <param name="Delay">Null: it is not tried again.</param>
+/// <summary>The next step for a failed record: a retry after a delay, or a dead letter.</summary>
+/// <param name="Delay">Null if the record becomes a dead letter.</param>
 readonly record struct RetryStep(TimeSpan? Delay, FaultReason DeadLetter)
 {
     public static RetryStep After(TimeSpan delay) => new(delay, FaultReason.None);
@@ -14,18 +11,18 @@ readonly record struct RetryStep(TimeSpan? Delay, FaultReason DeadLetter)
     public static RetryStep Dead(FaultReason reason) => new(null, reason);
 }
 
-/// <summary>Decides when a failed record is tried again, and when no more. Pure.</summary>
+/// <summary>Decides whether and when a failed record is retried. It does no I/O.</summary>
 sealed class RetrySchedule(IReadOnlyList<TimeSpan> delays, int attemptsMax)
 {
     static readonly FailureCause Passing = new("processing", FailureCause.Transient, FaultReason.None, "");
 
-    /// <summary>How long a record waits altogether that fails at every attempt.</summary>
+    /// <summary>The sum of all delays for a record that fails every attempt.</summary>
     public TimeSpan Whole =>
         Enumerable
             .Range(1, attemptsMax)
             .Aggregate(TimeSpan.Zero, (sum, attempt) => sum + (Next(attempt, Passing).Delay ?? TimeSpan.Zero));
 
-    /// <param name="attempt">How often the record was tried, from 1.</param>
+    /// <param name="attempt">The number of the attempt that failed, starting at 1.</param>
     public RetryStep Next(int attempt, FailureCause cause)
     {
         if (cause.Kind != FailureCause.Transient)

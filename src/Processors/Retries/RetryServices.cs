@@ -7,9 +7,7 @@ namespace Pipeline.Processors.Retries;
 
 static class RetryServices
 {
-    /// <summary>
-    /// RabbitMQ's exchanges and queues, and what publishes to them and receives from them. Once, whoever asks.
-    /// </summary>
+    /// <summary>Adds the RabbitMQ topology, publisher and receiver. Repeated calls have no effect.</summary>
     public static void AddRabbitMq(this IServiceCollection services)
     {
         if (services.Any(s => s.ServiceType == typeof(RabbitMqTopology)))
@@ -30,7 +28,7 @@ static class RetryServices
         services.AddSingleton<IServerStates, RabbitMqStates>();
     }
 
-    /// <summary>Tries this consumer's failed records again: their queue, and its receiver.</summary>
+    /// <summary>Adds the queues and the receiver that retry a consumer's failed records.</summary>
     public static void AddRetries(
         this IServiceCollection services,
         string consumer,

@@ -4,8 +4,8 @@ using Pipeline.Processors.Retries.RabbitMq;
 namespace Pipeline.Processors.Retries;
 
 /// <summary>
-/// Declares and checks the exchanges and queues when the host starts. Waits for a server that is down; ends the process
-/// where a queue is another one.
+/// Declares and checks the exchanges and queues at startup. It waits while RabbitMQ is unavailable, and stops the host
+/// if an exchange or queue exists with incompatible settings.
 /// </summary>
 sealed class TopologyAtStart(
     RabbitMqPublisher publisher,

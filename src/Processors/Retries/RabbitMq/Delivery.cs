@@ -3,23 +3,26 @@ using RabbitMQ.Client;
 namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <summary>
-/// A message that was delivered: acknowledged when its handler returns, given back to the queue when it throws.
+/// A received message. It is acknowledged when its handler returns, and requeued if the handler throws.
 /// </summary>
 /// <param name="Stopping">
-/// Set when the process stops, or its connection is lost and the message somebody else's: what only waits ends then,
-/// what works may finish.
+/// Cancelled when the process shuts down or the connection is lost. A handler should then stop waiting, but may finish
+/// work in progress.
 /// </param>
 sealed record Delivery(string Queue, IReadOnlyBasicProperties Properties, byte[] Body, CancellationToken Stopping)
 {
-    /// <summary>Whether it was delivered before and not acknowledged.</summary>
+    /// <summary>Whether the message was delivered before without being acknowledged.</summary>
     public bool IsRepeated => Properties.Headers?.Any(h => IsCount(h.Key) && h.Value is not (0 or 0L)) == true;
 
-    /// <summary>Since RabbitMQ 4.3, a negative acknowledgement or a consumer timeout raises only the second.</summary>
+    /// <summary>
+    /// Matches both delivery counters. Since RabbitMQ 4.3, a negative acknowledgement or a consumer timeout increments
+    /// only <c>x-acquired-count</c>.
+    /// </summary>
     static bool IsCount(string header) => header is "x-delivery-count" or "x-acquired-count";
 
     /// <summary>
-    /// Its properties without the server's count, and without the sender's name: the server takes no message in another
-    /// one's.
+    /// Copies the properties for republishing, without the delivery counters. The user id is removed too, because
+    /// RabbitMQ rejects a message whose user id isn't the publisher's.
     /// </summary>
     public BasicProperties AsNew() =>
         new(Properties)

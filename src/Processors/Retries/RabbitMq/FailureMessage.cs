@@ -11,25 +11,27 @@ using RabbitMQ.Client;
 namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <summary>
-/// A failed record as a message. The body is the record's own bytes; everything else is in headers, each named <c>pipeline-…</c>:
+/// Converts a failed record to and from a RabbitMQ message. The body is the record's value. Everything else is in
+/// headers with the prefix <c>pipeline-</c>:
 /// <code>
 /// version          1
 /// state            retry | dead (dead: the cause is final)
-/// consumer, topic, topic-id, partition, offset      identity and place; message-id = consumer/topic-id/partition/offset
-/// tenant, logged-at                                  times are unix µs
-/// key              the record's key, absent where it has none
+/// consumer, topic, topic-id, partition, offset       message-id is consumer/topic-id/partition/offset
+/// tenant, logged-at                                  all times are Unix microseconds
+/// key              the record's key, if it has one
 /// headers          the record's headers: name, value, name, value, … as bytes; a value may be null
 /// body             value | none (the record has no value) | framed (below)
-///                  | omitted (too large for RabbitMQ; only if announced, and then without key and headers)
+///                  | omitted (too large for RabbitMQ; outbox only, and key and headers are omitted too)
 /// stage, kind, reason, message, fingerprint          the last failure
-/// failed-first, failed-last, attempt                 attempt 0: it waits for its first one, in a queue of jobs
-/// algorithm, algorithm-version                       where one was involved
-/// announced                                          a dead letter that was in PostgreSQL before
+/// failed-first, failed-last, attempt                 attempt is 0 for a job that hasn't run yet
+/// algorithm, algorithm-version                       only if an algorithm was involved
+/// announced                                          marks the outbox's copy of a stored dead letter
 /// </code>
-/// A record that is traced has the header <c>traceparent</c> besides (W3C Trace Context).
-/// All headers must fit into one frame. If the record's key and headers exceed an eighth of it, or 16 KiB, they are in
-/// the body before the value, each after its length in 4 bytes (big-endian, -1 for null): key, number of headers, name,
-/// value, …, value. A text that exceeds its share of the frame is shortened and ends with an ellipsis.
+/// A traced record also has a <c>traceparent</c> header (W3C Trace Context).
+/// All headers must fit into one AMQP frame, so long strings are truncated with an ellipsis. If the record's key and
+/// headers exceed an eighth of the frame (at most 16 KiB), they move into a <c>framed</c> body. It holds the key, the
+/// header count, each header's name and value, and the record's value. Each byte string has a 4-byte big-endian length
+/// prefix, which is -1 for null.
 /// </summary>
 static class FailureMessage
 {
@@ -39,17 +41,17 @@ static class FailureMessage
     const int MessageCharactersMax = 2000;
 
     /// <summary>
-    /// Bytes of the identity, and characters of any other text but the message: more than any record of ours has, and
-    /// all of them together fit into a message's header.
+    /// The limits for the message id and for other strings except the error message. Pipeline's own records stay below
+    /// them, and together they fit into the header frame.
     /// </summary>
     const int IdentityBytesMax = 255,
         TextCharactersMax = 1024;
     const string Prefix = "pipeline-";
 
     /// <param name="frameBytes">
-    /// Each part has a fixed share, so a later error can't change the size of the body. In the smallest frame, 4 KiB,
-    /// the shares hold any tenant of an <c>ingest</c> header, and leave room for the record's position and for the
-    /// headers that RabbitMQ adds, such as <c>x-death</c>.
+    /// The connection's frame size. Each header gets a fixed share of it, so a longer error on a later attempt can't
+    /// change the size of the body. Even the smallest frame, 4 KiB, has room for any tenant in an <c>ingest</c> header,
+    /// the record's position and the headers that RabbitMQ adds, such as <c>x-death</c>.
     /// </param>
     public static OutgoingMessage Write(
         FailedRecord record,
@@ -113,7 +115,7 @@ static class FailureMessage
         );
     }
 
-    /// <summary>False for a message that is none of ours, whatever it holds.</summary>
+    /// <summary>Parses a message. Returns false if it is not in this format.</summary>
     public static bool TryRead(
         IReadOnlyBasicProperties properties,
         byte[] body,
@@ -191,7 +193,7 @@ static class FailureMessage
         );
     }
 
-    /// <summary>What can be read and never published again would be tried, and refused, for ever.</summary>
+    /// <summary>Rejects a record that couldn't be republished, because that publish would be retried forever.</summary>
     static FailedRecord Publishable(FailedRecord record)
     {
         string?[] texts = [record.Log.Topic, record.Tenant, record.Algorithm, record.AlgorithmVersion];
@@ -206,7 +208,7 @@ static class FailureMessage
     static string OneOf(string text, params string[] known) =>
         known.Contains(text) ? text : throw new FormatException(text);
 
-    /// <summary>A later version's reason is kept as the nearest of ours rather than refused.</summary>
+    /// <summary>Parses a reason code. An unknown code from a newer version becomes <c>processor_failed</c>.</summary>
     static FaultReason Reason(string code) =>
         EventFault.ReasonOf(code) is var known && known == FaultReason.None ? FaultReason.ProcessorFailed : known;
 
@@ -264,9 +266,7 @@ static class FailureMessage
 
     static long Micros(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
-    /// <summary>
-    /// The headers as they come over the wire: texts are bytes, numbers have the width that their writer chose.
-    /// </summary>
+    /// <summary>Reads AMQP headers, in which strings arrive as bytes and integers can have any width.</summary>
     sealed class Fields(IDictionary<string, object?> headers)
     {
         public string Text(string name) => TextOrNull(name) ?? throw new FormatException(name);

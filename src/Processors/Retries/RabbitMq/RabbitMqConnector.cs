@@ -3,7 +3,7 @@ using RabbitMQ.Client;
 
 namespace Pipeline.Processors.Retries.RabbitMq;
 
-/// <summary>Opens connections, and closes them without waiting for a server that does not answer.</summary>
+/// <summary>Opens RabbitMQ connections, and closes them without waiting for an unresponsive server.</summary>
 sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
 {
     static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(10),
@@ -13,10 +13,10 @@ sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
 
     public TimeProvider Clock => clock;
 
-    /// <summary>Within which a publish is confirmed and a question answered.</summary>
+    /// <summary>The timeout for publisher confirms and other requests.</summary>
     public TimeSpan Timeout => options.PublishTimeout;
 
-    /// <exception cref="RabbitMqUnavailableException">Not within the deadline.</exception>
+    /// <exception cref="RabbitMqUnavailableException">The connection attempt failed or timed out.</exception>
     public async Task<IConnection> OpenAsync(string purpose, CancellationToken stop)
     {
         var opening = ConnectAsync(purpose);
@@ -26,7 +26,7 @@ sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
         }
         catch (Exception e)
         {
-            // Given up, it may still be opened: nobody would have it, and its heartbeats would keep it.
+            // The abandoned attempt may still succeed. Its connection would then leak, because heartbeats keep it open.
             _ = DisposeLateAsync(opening);
             if (e is OperationCanceledException && stop.IsCancellationRequested)
                 throw;
@@ -40,8 +40,8 @@ sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
         {
             Uri = new Uri(options.Uri),
             ClientProvidedName = $"pipeline-processors {purpose}",
-            // Rebuilt by us, together with the topology: the client's own recovery goes on with channels whose confirms
-            // are lost.
+            // Pipeline reconnects and redeclares the topology itself, because automatic recovery reuses channels whose
+            // publisher confirms were lost.
             AutomaticRecoveryEnabled = false,
             TopologyRecoveryEnabled = false,
             RequestedHeartbeat = Heartbeat,
@@ -53,8 +53,8 @@ sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
     }
 
     /// <summary>
-    /// Drops the connection in the background: a client that hangs (7.1 can, after a server's restart) hangs in
-    /// closing, too.
+    /// Aborts the connection in the background, because a hung client also hangs while closing. RabbitMQ.Client 7.1 can
+    /// hang after a server restart.
     /// </summary>
     public void Drop(IConnection connection) => _ = AbortAsync(connection);
 
@@ -67,7 +67,7 @@ sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
         }
         catch (Exception)
         {
-            // It is not used any more; the server ends it for want of heartbeats.
+            // The connection is no longer used, and the server closes it when its heartbeats stop.
         }
     }
 
@@ -79,7 +79,7 @@ sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
         }
         catch (Exception)
         {
-            // It failed, as its caller was told already.
+            // OpenAsync has already reported the failure to its caller.
         }
     }
 

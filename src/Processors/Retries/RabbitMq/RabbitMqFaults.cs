@@ -1,15 +1,16 @@
 namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <summary>
-/// RabbitMQ is down, slow or refuses; nothing is known to have been taken over. The same publish works later.
+/// Thrown if RabbitMQ is unreachable, times out or rejects a publish. The messages may not be queued, and the publish
+/// can be retried.
 /// </summary>
 public class RabbitMqUnavailableException(string message, Exception? inner = null) : Exception(message, inner);
 
-/// <summary>No queue takes the message: its target is missing. It was given back and is not taken over.</summary>
+/// <summary>Thrown if RabbitMQ returns a message as unroutable. The message is not queued.</summary>
 public sealed class MessageReturnedException(string exchange, string routingKey)
     : RabbitMqUnavailableException($"no queue is bound to exchange {exchange} with routing key {routingKey}");
 
 /// <summary>
-/// An exchange or a queue exists already and is another one than this version needs. An operator decides.
+/// Thrown if an exchange or queue already exists with incompatible settings. An operator must fix it.
 /// </summary>
 public sealed class TopologyMismatchException(string message, Exception? inner = null) : Exception(message, inner);

@@ -72,8 +72,8 @@ public sealed class RabbitMqOptions : IValidatableObject
     public TimeSpan OutboxInterval { get; set; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// The configured delays, or the default ones: a default in the list itself would be kept in front of what is
-    /// configured.
+    /// The configured delays, or the defaults. <see cref="RetryDelays"/> can't hold the defaults itself, because
+    /// configuration binding appends to a list.
     /// </summary>
     public IReadOnlyList<TimeSpan> Delays => RetryDelays.Count > 0 ? RetryDelays : DefaultDelays;
 
@@ -89,11 +89,14 @@ public sealed class RabbitMqOptions : IValidatableObject
 
     const string CaSetting = $"{Section}:{nameof(CaFile)}";
 
-    /// <summary>Checks the server's certificate; null where the system does. The file is read anew.</summary>
+    /// <summary>
+    /// Returns a callback that validates the server's certificate against <see cref="CaFile"/>, or null to use the
+    /// system's trust store. Each call rereads the file.
+    /// </summary>
     public RemoteCertificateValidationCallback? CertificateCheck() =>
         CaFile.Length > 0 ? Authorities.Read(CaFile, CaSetting).Check : null;
 
-    /// <summary>The client has rules of its own, such as a single segment behind the host.</summary>
+    /// <summary>Validates the URI, including the client's own rules, such as at most one path segment.</summary>
     static bool IsAddress(string text)
     {
         if (!Addresses.TryRead(text, out var uri) || uri.Scheme is not ("amqp" or "amqps") || uri.Host.Length == 0)

@@ -8,7 +8,8 @@ using RabbitMQ.Client.Exceptions;
 namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <summary>
-/// Places in a hand-over to RabbitMQ: messages are sent; all are confirmed, and the caller does not know yet.
+/// The failpoints in a publish to RabbitMQ: after the messages are sent, and after they are confirmed but before the
+/// call returns.
 /// </summary>
 public enum HandOverPoint
 {
@@ -16,7 +17,7 @@ public enum HandOverPoint
     AfterConfirm,
 }
 
-/// <summary>A message on its way out.</summary>
+/// <summary>A message to publish.</summary>
 readonly record struct OutgoingMessage(
     string Exchange,
     string RoutingKey,
@@ -25,10 +26,10 @@ readonly record struct OutgoingMessage(
 );
 
 /// <summary>
-/// Publishes so that success means a queue holds the message: mandatory, confirmed, within a deadline. When the
-/// deadline passes, the connection is given up and the next publish makes another, because the client (7.2) can hang in
-/// a publish for ever (its issue 1930). By RabbitMQ.Client and not by MassTransit, which cannot let go of a connection
-/// from outside (docs/failure-handling.md).
+/// Publishes with the mandatory flag and publisher confirms, so success means that a queue holds the message. After a
+/// timeout, the connection is dropped and the next publish reconnects, because RabbitMQ.Client 7.2 can hang forever in
+/// a publish (its issue 1930). MassTransit isn't used here because it can't drop a connection on demand (see
+/// docs/failure-handling.md).
 /// </summary>
 sealed class RabbitMqPublisher(
     RabbitMqConnector connector,
@@ -41,7 +42,8 @@ sealed class RabbitMqPublisher(
     readonly Action<HandOverPoint>? _armed = failpoints.Of<HandOverPoint>();
 
     /// <summary>
-    /// Confirms are awaited by whole lists, which their makers bound; the client's own limiter would slow them down.
+    /// Enables publisher confirms without the client's rate limiter, which would only slow publishing down. Callers
+    /// already limit the size of each batch.
     /// </summary>
     static readonly CreateChannelOptions Confirming = new(
         publisherConfirmationsEnabled: true,
@@ -52,8 +54,8 @@ sealed class RabbitMqPublisher(
     volatile Session? _session;
 
     /// <summary>
-    /// The last deadline that passed, until a publish succeeds: a server that blocks publishers still answers
-    /// questions.
+    /// The last confirm timeout, cleared when a publish succeeds. The health check needs it, because a server that
+    /// blocks publishers still responds to other requests.
     /// </summary>
     volatile Silence? _silence;
 
@@ -67,9 +69,7 @@ sealed class RabbitMqPublisher(
 
     public RabbitMqNames Names => topology.Names;
 
-    /// <summary>
-    /// Why the server takes no messages on the current connection, such as a memory alarm; null while it does.
-    /// </summary>
+    /// <summary>The reason why the server is blocking this connection, such as a memory alarm, or null.</summary>
     public string? Blocked { get; private set; }
 
     /// <summary>False if the record's message is known to exceed <see cref="SizeLimit"/>.</summary>
@@ -78,13 +78,12 @@ sealed class RabbitMqPublisher(
         || FailureMessage.Write(record, "", dead: false, FrameBytes).Body.Length <= limit;
 
     /// <summary>
-    /// Publishes the messages in order, all under way at once. After an exception any of them may have been taken over.
+    /// Publishes the messages in order, and then waits for all confirms. After an exception, any of the messages may
+    /// still have been queued.
     /// </summary>
-    /// <exception cref="RabbitMqUnavailableException">Not every message is known to be in a queue.</exception>
-    /// <exception cref="MessageReturnedException">A message has no queue to go to.</exception>
-    /// <exception cref="DependencyUnavailableException">
-    /// RabbitMQ failed too often just now and was not asked.
-    /// </exception>
+    /// <exception cref="RabbitMqUnavailableException">At least one message was not confirmed.</exception>
+    /// <exception cref="MessageReturnedException">A message was unroutable.</exception>
+    /// <exception cref="DependencyUnavailableException">The circuit breaker is open, so nothing was sent.</exception>
     public Task PublishAsync(IReadOnlyList<OutgoingMessage> messages, CancellationToken stop) =>
         messages.Count == 0 ? Task.CompletedTask : breaker.RunAsync(inner => ConfirmedAsync(messages, inner), stop);
 
@@ -119,8 +118,7 @@ sealed class RabbitMqPublisher(
         catch (MessageReturnedException)
         {
             metrics.Returned();
-            // Whoever removed the target may have removed it while we were connected: the next publish declares it
-            // again.
+            // The queue may have been deleted since the connection was opened. Reconnecting declares it again.
             GiveUp(session);
             throw;
         }
@@ -132,10 +130,10 @@ sealed class RabbitMqPublisher(
         }
     }
 
-    /// <summary>
-    /// Asks the server something on the publishing connection. Fails, too, while publishes go unconfirmed.
-    /// </summary>
-    /// <exception cref="RabbitMqUnavailableException">It does not answer, or takes no messages.</exception>
+    /// <summary>Checks the publishing connection by reading the queue lengths, and updates their metric.</summary>
+    /// <exception cref="RabbitMqUnavailableException">
+    /// RabbitMQ doesn't respond, is blocking publishers, or recently failed to confirm a publish.
+    /// </exception>
     public async Task PingAsync(CancellationToken stop)
     {
         var session = await SessionAsync(stop);
@@ -164,7 +162,7 @@ sealed class RabbitMqPublisher(
         using var trace = Trace(message);
         try
         {
-            // Not cancelled: a cancelled publish leaves the client's count of confirms wrong.
+            // Never cancel a publish, because that corrupts the client's count of confirms.
             await session.Channel.BasicPublishAsync(
                 message.Exchange,
                 message.RoutingKey,
@@ -181,8 +179,8 @@ sealed class RabbitMqPublisher(
     }
 
     /// <summary>
-    /// By a span of ours: the client's own source would give every message a header, also those that are not sampled. A
-    /// message that only goes to the end of its queue stays as it is.
+    /// Starts a publish span and updates the message's trace header. The client's built-in tracing isn't used, because
+    /// it also adds a header to unsampled messages. A message that is republished to its own queue is left unchanged.
     /// </summary>
     static Activity? Trace(OutgoingMessage message)
     {
@@ -264,7 +262,7 @@ sealed class RabbitMqPublisher(
         }
     }
 
-    /// <summary>What nobody awaits any more must not surface as an unobserved exception.</summary>
+    /// <summary>Prevents an abandoned task from raising an unobserved task exception.</summary>
     static void Observe(Task task) =>
         task.ContinueWith(
             t => t.Exception,

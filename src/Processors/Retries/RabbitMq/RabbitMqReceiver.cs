@@ -8,20 +8,22 @@ using Pipeline.Hosting;
 namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <param name="ExchangeType">
-/// Of the exchange with the queue's name, which MassTransit declares: there already, or new and without use.
+/// The type of the exchange that MassTransit declares with the queue's name. It must match if that exchange is part of
+/// the topology. Otherwise the exchange is unused.
 /// </param>
-/// <param name="Prefetch">Messages at a time; null: as configured.</param>
+/// <param name="Prefetch">The number of messages to handle concurrently, or null for the configured value.</param>
 /// <param name="IsRenewed">
-/// Whether a message that was given back goes to the end of the queue as a new one. For queues without a delivery limit
-/// of their own: a policy's wins over theirs, and would take a message out that only met many stops.
+/// Whether a redelivered message is republished to the end of its queue, which resets its delivery count. Use this for
+/// queues that must have no delivery limit, because a RabbitMQ policy can impose one and remove a message after many
+/// restarts.
 /// </param>
 readonly record struct ReceivedQueue(string Name, string ExchangeType, int? Prefetch = null, bool IsRenewed = false);
 
 /// <summary>
-/// Receives from one queue by MassTransit: its channel, prefetch, concurrency, acknowledgements and orderly end.
-/// Messages are taken raw, in the receive pipe, because their bodies are bytes of records and no envelopes. A bus whose
-/// endpoint fails is thrown away and made anew here: left alone it waits up to 30 s between attempts, and after some
-/// errors for ever.
+/// Consumes a queue with MassTransit, which handles the channel, prefetch, concurrency, acknowledgements and graceful
+/// shutdown. Messages are taken from the receive pipe before deserialization, because their bodies are raw records. If
+/// the endpoint fails, the bus is recreated, because MassTransit would wait up to 30 s between attempts, and forever
+/// after some errors.
 /// </summary>
 sealed class RabbitMqReceiver(
     RabbitMqConnector connector,
@@ -41,11 +43,11 @@ sealed class RabbitMqReceiver(
     public RabbitMqNames Names => topology.Names;
 
     /// <summary>
-    /// Runs until the process stops, then lets the messages at hand be finished until they are to be abandoned.
+    /// Receives messages until shutdown. Messages in progress may finish until the shutdown times out.
     /// </summary>
     /// <param name="handle">
-    /// Called for as many messages at a time as the source's prefetch says; its token is cancelled when the message is
-    /// no longer ours.
+    /// The message handler, which runs concurrently up to the prefetch count. Its token is cancelled when this process
+    /// no longer owns the message.
     /// </param>
     public async Task RunAsync(
         ReceivedQueue source,
@@ -80,8 +82,9 @@ sealed class RabbitMqReceiver(
     }
 
     /// <summary>
-    /// Past the exchange, where others may listen, too. Who may not write to the default exchange handles the message
-    /// as it is, and does not try for ever.
+    /// Republishes a redelivered message, and handles any other. It uses the default exchange, so that other
+    /// subscribers get no duplicate. If the publish fails, for example without write permission, the message is handled
+    /// directly.
     /// </summary>
     async Task RenewOrHandleAsync(
         Delivery message,
@@ -134,7 +137,7 @@ sealed class RabbitMqReceiver(
         }
         finally
         {
-            // A stop waits for what is at hand; where the connection failed, it is not ours any more.
+            // A shutdown waits for messages in progress. After a connection failure, RabbitMQ requeues them anyway.
             using var end = CancellationTokenSource.CreateLinkedTokenSource(work.Stop.Abandoning);
             if (!stop.IsCancellationRequested)
                 end.CancelAfter(EndWithin);
@@ -148,9 +151,8 @@ sealed class RabbitMqReceiver(
     }
 
     /// <summary>
-    /// The endpoint first: a bus stops those that receive or have failed, and leaves alone one that completed, as it
-    /// does when its connection is lost. Its transport connects again by itself, and would go on receiving beside its
-    /// successor.
+    /// Stops the endpoint and then the bus. Stopping the bus skips an endpoint that has completed, as happens when its
+    /// connection is lost. That endpoint would reconnect and compete with its replacement.
     /// </summary>
     static async Task StopAsync(IBusControl bus, IReceiveEndpoint? endpoint, CancellationToken end)
     {
@@ -165,7 +167,7 @@ sealed class RabbitMqReceiver(
         }
     }
 
-    /// <summary>What was deleted since the start is made anew, before MassTransit asks for it.</summary>
+    /// <summary>Recreates any deleted exchanges and queues before MassTransit uses them.</summary>
     async Task DeclareAsync(CancellationToken stop)
     {
         var connection = await connector.OpenAsync("topology", stop);
@@ -205,7 +207,7 @@ sealed class RabbitMqReceiver(
                     host.UseSsl(ssl =>
                     {
                         ssl.ServerName = uri.Host;
-                        // Of itself MassTransit speaks TLS 1.0, and takes a certificate that anybody signed.
+                        // By default, MassTransit uses TLS 1.0 and accepts certificates from any issuer.
                         ssl.Protocol = SslProtocols.None;
                         ssl.EnforcePolicyErrors(SslPolicyErrors.RemoteCertificateChainErrors);
                         ssl.CertificateValidationCallback = options.CertificateCheck();
@@ -214,7 +216,7 @@ sealed class RabbitMqReceiver(
         );
         bus.ReceiveEndpoint(source.Name, endpoint =>
         {
-            // The queue was declared and checked already. MassTransit would declare it as it likes.
+            // The queue is already declared and checked. MassTransit would redeclare it with its own arguments.
             endpoint.BindQueue = false;
             endpoint.ConfigureConsumeTopology = false;
             endpoint.ExchangeType = source.ExchangeType;
@@ -224,14 +226,14 @@ sealed class RabbitMqReceiver(
         });
     }
 
-    /// <summary>Completes when the endpoint no longer receives.</summary>
+    /// <summary>Provides a task that fails when the endpoint stops receiving.</summary>
     sealed class EndpointEnd : IReceiveEndpointObserver
     {
         readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task Task => _ended.Task;
 
-        /// <summary>Null until it has received.</summary>
+        /// <summary>Null until the endpoint is ready.</summary>
         public IReceiveEndpoint? Endpoint { get; private set; }
 
         Task IReceiveEndpointObserver.Ready(ReceiveEndpointReady ready)
@@ -260,7 +262,7 @@ sealed class RabbitMqReceiver(
         }
     }
 
-    /// <summary>Takes every message before MassTransit would look for an envelope in it.</summary>
+    /// <summary>Intercepts each message before MassTransit tries to deserialize it.</summary>
     sealed class RawMessages(string queue, Func<Delivery, CancellationToken, Task> handle, CancellationToken stopping)
         : IPipeSpecification<ReceiveContext>,
             IFilter<ReceiveContext>

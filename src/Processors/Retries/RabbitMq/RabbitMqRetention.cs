@@ -5,7 +5,7 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 
 sealed class RabbitMqRetention(RabbitMqOptions options) : IQueueRetention
 {
-    /// <summary>Binds the settings itself, because a process that erases doesn't have to use RabbitMQ.</summary>
+    /// <summary>Binds the settings directly, because a process that runs erasures may not register RabbitMQ.</summary>
     public static RabbitMqRetention Of(IConfiguration configuration)
     {
         var options = new RabbitMqOptions();

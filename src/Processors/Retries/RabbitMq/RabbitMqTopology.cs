@@ -4,11 +4,10 @@ using RabbitMQ.Client.Exceptions;
 namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <summary>
-/// The exchanges and queues of failures. All queues are quorum queues; those that hand messages on do it at least once
-/// and refuse rather than drop. Measured with the server's default (at-most-once) and the target missing: 100 of 100
-/// confirmed messages were lost.
+/// Declares the exchanges and quorum queues for retries, long jobs and dead letters. A full queue rejects publishes
+/// instead of dropping messages, and dead-lettering is at-least-once. In a test with RabbitMQ's default (at-most-once)
+/// and a missing target, 100 of 100 confirmed messages were lost.
 /// </summary>
-/// <param name="jobs">Queues of records that wait for a first attempt, and the consumer whose they are.</param>
 sealed class RabbitMqTopology(RabbitMqOptions options, IEnumerable<RetriedQueue> consumers, IEnumerable<JobQueue> jobs)
 {
     readonly TaskCompletionSource _declared = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -16,27 +15,27 @@ sealed class RabbitMqTopology(RabbitMqOptions options, IEnumerable<RetriedQueue>
     readonly IReadOnlyList<JobQueue> _jobs = [.. jobs];
 
     /// <summary>
-    /// The queue of dead letters hands nothing on, so that a limit would drop; from RabbitMQ 4 on there is one unless
-    /// it is said otherwise. A policy's lower limit holds all the same, which no client can read: see <see
-    /// cref="RabbitMqReceiver"/>.
+    /// Effectively disables the delivery limit, which RabbitMQ 4 sets by default and which would drop messages from the
+    /// dead-letter queue. A lower limit in a policy still applies, and clients can't read policies. See
+    /// <see cref="ReceivedQueue.IsRenewed"/>.
     /// </summary>
     const int NoDeliveryLimit = 2_000_000_000;
 
-    /// <summary>Completes when every exchange and queue was there once, as it should be.</summary>
+    /// <summary>Completes when all exchanges and queues have been declared for the first time.</summary>
     public Task Declared => _declared.Task;
 
     public RabbitMqNames Names { get; } = new(options.Prefix);
 
-    /// <summary>Declares what is missing and checks the rest. Nothing that exists is changed.</summary>
-    /// <exception cref="TopologyMismatchException">Something with that name is of another kind.</exception>
+    /// <summary>Creates missing exchanges and queues, and checks existing ones without changing them.</summary>
+    /// <exception cref="TopologyMismatchException">An exchange or queue exists with other settings.</exception>
     public async Task DeclareAsync(IConnection connection, CancellationToken stop)
     {
         await using var channel = await connection.CreateChannelAsync(cancellationToken: stop);
         await ExchangeAsync(channel, Names.DeadLetters, ExchangeType.Topic, null, stop);
         await QueueAsync(channel, Names.DeadLetters, new() { ["x-delivery-limit"] = NoDeliveryLimit }, stop);
         await channel.QueueBindAsync(Names.DeadLetters, Names.DeadLetters, "#", cancellationToken: stop);
-        // A retry that no consumer takes, or a stranger's message, would block the retry queue's hand-over to all
-        // consumers: it becomes a dead letter instead.
+        // Unroutable messages would stall a retry queue for all consumers, so the alternate exchange turns them into
+        // dead letters.
         await ExchangeAsync(
             channel,
             Names.Work,
@@ -62,8 +61,8 @@ sealed class RabbitMqTopology(RabbitMqOptions options, IEnumerable<RetriedQueue>
             await ExchangeAsync(channel, Names.Jobs, ExchangeType.Direct, null, stop);
         foreach (var (queue, consumer) in _jobs)
         {
-            // Who dies over a job is known by its task's row. A delivery speaks against none: a process holds jobs that
-            // only wait for their turn.
+            // Crashes are tracked in the job's PostgreSQL row. The delivery count would be misleading, because a
+            // process also holds jobs that it hasn't started.
             var arguments = DeadLettering(Names.DeadLetters);
             arguments["x-delivery-limit"] = NoDeliveryLimit;
             arguments["x-dead-letter-routing-key"] = consumer;
@@ -82,7 +81,7 @@ sealed class RabbitMqTopology(RabbitMqOptions options, IEnumerable<RetriedQueue>
         _declared.TrySetResult();
     }
 
-    /// <summary>How many messages wait in each queue.</summary>
+    /// <summary>Returns the number of messages that are waiting in each queue.</summary>
     /// <exception cref="OperationInterruptedException">A queue is missing; the channel is closed.</exception>
     public async Task<IReadOnlyDictionary<string, long>> CountAsync(IChannel channel, CancellationToken stop)
     {
@@ -100,7 +99,7 @@ sealed class RabbitMqTopology(RabbitMqOptions options, IEnumerable<RetriedQueue>
         return counts;
     }
 
-    /// <summary>The routing key stays the original one: the consumer.</summary>
+    /// <summary>Returns the queue arguments for dead-lettering. Messages keep their routing key.</summary>
     Dictionary<string, object?> DeadLettering(string exchange) =>
         new()
         {
@@ -170,7 +169,7 @@ sealed class RabbitMqTopology(RabbitMqOptions options, IEnumerable<RetriedQueue>
         }
     }
 
-    /// <summary>The server's text says what was asked for ("received") and what there is ("current").</summary>
+    /// <summary>Builds the error from the server's reply, which names the requested and the existing value.</summary>
     static TopologyMismatchException Mismatch(
         string what,
         string name,
@@ -185,8 +184,8 @@ sealed class RabbitMqTopology(RabbitMqOptions options, IEnumerable<RetriedQueue>
         );
 }
 
-/// <summary>A consumer whose failed records are tried again, for the topology.</summary>
+/// <summary>Registers a consumer whose work queue and isolation queue must be declared.</summary>
 sealed record RetriedQueue(string Consumer);
 
-/// <summary>A queue of a consumer's records that wait for a first attempt, for the topology.</summary>
+/// <summary>Registers a queue in which a consumer's long jobs wait for their first attempt.</summary>
 sealed record JobQueue(string Name, string Consumer);
