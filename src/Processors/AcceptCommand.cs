@@ -7,8 +7,8 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Processors;
 
 /// <summary>
-/// <c>--accept new_log|loss TOPIC [PARTITION]</c>: an operator's word for partitions of events-postgres that stopped
-/// because their log is another one or has lost records. The running processors go on within seconds.
+/// Implements <c>--accept new_log|loss TOPIC [PARTITION]</c>, which resumes the partitions of events-postgres that
+/// stopped because their topic was recreated or their records expired. Running processors continue within seconds.
 /// </summary>
 static class AcceptCommand
 {
@@ -41,8 +41,8 @@ static class AcceptCommand
         }
         int? partition =
             rest.Length == 1 ? int.Parse(rest[0], System.Globalization.CultureInfo.InvariantCulture) : null;
-        // Only what is so now: a word given for a healthy partition would stand until its log really changes or loses
-        // records.
+        // Accept only partitions that are affected now. An acceptance for a healthy partition would stay in the table
+        // and apply to a future loss.
         var affected = new List<int>();
         var open = database.Command(Open, Roles.EventsPostgres, topic, partition);
         foreach (var stored in await open.ToListAsync<StoredLog>(CancellationToken.None))
@@ -67,7 +67,7 @@ static class AcceptCommand
         return affected.Count > 0 ? 0 : 1;
     }
 
-    /// <returns>What the operator gives up. Null if the partition isn't stopped for this reason.</returns>
+    /// <returns>A description of the loss, or null if the partition isn't stopped for this reason.</returns>
     static async Task<string?> DescribeLossAsync(ITopicLogs logs, string kind, string topic, StoredLog stored)
     {
         var isNewLog = await logs.ReadIdAsync(topic) != PartitionHistory.KafkaIdOf(stored.TopicId);

@@ -8,7 +8,7 @@ using Pipeline.Sinks.Influx;
 
 namespace Pipeline.Processors;
 
-/// <summary>Writes points to InfluxDB through its breaker, each tenant's to its own bucket.</summary>
+/// <summary>Writes points to their tenant's bucket, through InfluxDB's circuit breaker.</summary>
 sealed class InfluxPoints(
     InfluxWriter influx,
     TenantPoints tenants,

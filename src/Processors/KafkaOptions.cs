@@ -7,7 +7,8 @@ using Pipeline.Processors.AnalysisJobs;
 namespace Pipeline.Processors;
 
 /// <summary>
-/// A consumed topic. Kafka does not tell who wrote a record, so whose it is and whether its headers count is said here.
+/// The settings of a consumed topic. Kafka doesn't record who produced a record, so they specify the tenant and whether
+/// headers are trusted.
 /// </summary>
 public sealed class TopicOptions
 {
@@ -25,7 +26,7 @@ public sealed class TopicOptions
     public bool TrustHeaders { get; set; } = true;
 }
 
-/// <summary>How the processors consume. Section <c>Pipeline:Kafka</c>.</summary>
+/// <summary>The processors' Kafka settings. Section <c>Pipeline:Kafka</c>.</summary>
 public sealed class KafkaOptions : IValidatableObject
 {
     public const string Section = "Pipeline:Kafka";
@@ -97,8 +98,8 @@ public sealed class KafkaOptions : IValidatableObject
         RequestTopics.Count > 0 ? RequestTopics : [new TopicOptions { Name = Topics.AnalysisRequests }];
 
     /// <summary>
-    /// What a process of these roles needs: made where it is missing, and asked for by its health. Each once, however
-    /// often it is named: librdkafka, asked to make one topic twice, ends the process.
+    /// Returns the topics that a process with these roles creates at startup and checks for its health. The names are
+    /// distinct, because librdkafka crashes the process if a request creates the same topic twice.
     /// </summary>
     public IReadOnlyList<string> NamesFor(IReadOnlySet<string> roles) =>
         [
@@ -113,7 +114,7 @@ public sealed class KafkaOptions : IValidatableObject
                 .Distinct(),
         ];
 
-    /// <summary>Topics are asked for by name, which must not make them.</summary>
+    /// <summary>Returns the admin client's configuration. Its metadata requests must not auto-create topics.</summary>
     public AdminClientConfig Admin() =>
         new AdminClientConfig(ClientSettings.Asking(Client))
         {
@@ -124,11 +125,12 @@ public sealed class KafkaOptions : IValidatableObject
 
     public string GroupOf(string consumer) => GroupPrefix + consumer;
 
-    /// <param name="consumer">Its role.</param>
+    /// <summary>Returns the configuration of a consumer.</summary>
+    /// <param name="consumer">The consumer's role.</param>
     /// <param name="linger">
-    /// How long its batches wait for company. Where they do, the broker waits as long, 50 ms at most, for 128 KiB: else
-    /// it answers as soon as there is one record, which at 10,000 events a second was a quarter of the broker's work
-    /// and a seventh of ours.
+    /// How long a partial batch waits for more records. If it is positive, the broker waits just as long, up to 50 ms,
+    /// for 128 KiB per fetch. Otherwise it responds as soon as it has one record. At 10,000 events per second, such
+    /// small fetches were a quarter of the broker's work and a seventh of the processor's.
     /// </param>
     public ConsumerConfig Consumer(string consumer, TimeSpan linger) =>
         new ConsumerConfig(ClientSettings.Named(Client))
@@ -136,11 +138,11 @@ public sealed class KafkaOptions : IValidatableObject
             BootstrapServers = BootstrapServers,
             ClientId = $"pipeline-{consumer}",
             GroupId = GroupOf(consumer),
-            // Said, because librdkafka's default is to change, and the newer protocol refuses the assignment strategy,
-            // the session timeout and the heartbeats set here.
+            // Set explicitly, because librdkafka's default will change, and the newer protocol rejects the assignment
+            // strategy, session timeout and heartbeat interval below.
             GroupProtocol = GroupProtocol.Classic,
             PartitionAssignmentStrategy = PartitionAssignmentStrategy.CooperativeSticky,
-            // An offset that the log does not have is never guessed: the consumer stops that partition and says why.
+            // Never reset an out-of-range offset silently. The partition's worker finds and reports the cause.
             AutoOffsetReset = AutoOffsetReset.Error,
             EnableAutoOffsetStore = false,
             EnableAutoCommit = true,
@@ -149,20 +151,19 @@ public sealed class KafkaOptions : IValidatableObject
             EnablePartitionEof = true,
             SessionTimeoutMs = (int)SessionTimeout.TotalMilliseconds,
             HeartbeatIntervalMs = (int)SessionTimeout.TotalMilliseconds / 4,
-            // What /health and the metrics show of the group.
+            // The statistics supply the group's state for /health and the metrics.
             StatisticsIntervalMs = 500,
-            // Bounds what the client holds besides our own queues, which are bounded too.
+            // Limits the client's prefetch queue. The partitions' own queues are bounded too.
             QueuedMinMessages = 5000,
             QueuedMaxMessagesKbytes = 1024,
-            // The client looks again soon whether its queue has room; its default of a second leaves the consumer idle
-            // meanwhile.
+            // How soon the client fetches again after its queue was full. The default of 1 s leaves the consumer idle.
             FetchQueueBackoffMs = 5,
             // Pausing a partition discards what was fetched for it, so one fetch should fit into its queue, decompressed.
             // The client limits a whole fetch to its own queue's size. A larger record is still fetched.
             MaxPartitionFetchBytes = 256 * 1024,
             FetchMinBytes = linger > TimeSpan.Zero ? 128 * 1024 : 1,
             FetchWaitMaxMs = linger > TimeSpan.Zero ? (int)Math.Ceiling(Math.Min(linger.TotalMilliseconds, 50)) : 50,
-            // A topic made anew is noticed soon, and a new partition is consumed soon.
+            // Detect recreated topics and new partitions quickly.
             TopicMetadataRefreshIntervalMs = 10_000,
         }.TunedBy(Client);
 

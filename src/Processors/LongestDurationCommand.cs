@@ -6,8 +6,8 @@ using Pipeline.Reporting.Queries;
 namespace Pipeline.Processors;
 
 /// <summary>
-/// <c>--longest-duration [DURATION]</c>: shows or changes the longest duration of an event that counts as work. Running
-/// processors follow with their next batch.
+/// Implements <c>--longest-duration [DURATION]</c>, which shows or changes the longest event duration that counts as
+/// work. Running processors apply a change to their next batch.
 /// </summary>
 static class LongestDurationCommand
 {

@@ -4,10 +4,10 @@ using Pipeline.Sinks.Influx;
 
 namespace Pipeline.Processors;
 
-/// <summary>What roles do without for want of a server.</summary>
+/// <summary>Reports the features that are unavailable because RabbitMQ or InfluxDB isn't configured.</summary>
 static class MissingServerServices
 {
-    /// <summary>Of each role that runs here and would use it.</summary>
+    /// <summary>Registers each unconfigured server that a role of this process would use.</summary>
     public static void AddMissing(
         this IServiceCollection services,
         IReadOnlySet<string> roles,

@@ -2,18 +2,20 @@ using System.Collections.Concurrent;
 
 namespace Pipeline.Processors;
 
-/// <param name="Tenant">An asterisk stands for all without a bucket.</param>
-/// <param name="Refused">Whether its points are left out; else they wait.</param>
+/// <param name="Tenant">The tenant, or <c>*</c> for all tenants that exceed the limit on buckets.</param>
+/// <param name="Refused">True if the tenant's points are skipped, or false if the write is still being retried.</param>
 sealed record PointTrouble(string Tenant, string Problem, DateTimeOffset Since, bool Refused)
 {
-    /// <summary>InfluxDB is not asked again before.</summary>
+    /// <summary>The time until which points are skipped without calling InfluxDB.</summary>
     internal DateTimeOffset AskedAgainAt { get; init; }
 }
 
-/// <summary>Tenants whose points InfluxDB does not take while it takes those of others, for <c>/health</c> and the log.</summary>
+/// <summary>
+/// Tracks the tenants whose writes fail while InfluxDB is otherwise healthy, for <c>/health</c> and the log.
+/// </summary>
 sealed class PointTroubles(TimeProvider clock, ILogger<PointTroubles> log)
 {
-    /// <summary>So long everybody's points wait for one tenant's bucket that fails as if it could get well.</summary>
+    /// <summary>How long a transient failure of one tenant's bucket may block the points of all tenants.</summary>
     static readonly TimeSpan Patience = TimeSpan.FromMinutes(2),
         Pause = TimeSpan.FromMinutes(1);
 
@@ -21,14 +23,14 @@ sealed class PointTroubles(TimeProvider clock, ILogger<PointTroubles> log)
 
     public IReadOnlyList<PointTrouble> All => [.. _troubles.Values.OrderBy(t => t.Tenant, StringComparer.Ordinal)];
 
-    /// <returns>Why this tenant's points are left out without asking InfluxDB; null where it is to be asked.</returns>
+    /// <returns>The reason to skip this tenant's points, or null if the write should be attempted.</returns>
     public string? Refusal(string tenant) =>
         _troubles.TryGetValue(tenant, out var trouble) && trouble.Refused && clock.GetUtcNow() < trouble.AskedAgainAt
             ? trouble.Problem
             : null;
 
-    /// <param name="isFinal">Waiting changes nothing.</param>
-    /// <returns>The problem, where points are to be left out; null where they are to be tried again.</returns>
+    /// <param name="isFinal">Whether a retry would fail in the same way.</param>
+    /// <returns>The problem if the points should be skipped, or null if the write should be retried.</returns>
     public string? Note(string tenant, string problem, bool isFinal)
     {
         var now = clock.GetUtcNow();

@@ -3,8 +3,8 @@ using Pipeline.Hosting;
 namespace Pipeline.Processors;
 
 /// <summary>
-/// How a process calls itself where PostgreSQL notes who owns a log or executes a task: another name for each life of
-/// it.
+/// Creates the name that identifies this process in PostgreSQL as the owner of a partition or an analysis job. Each
+/// name is unique, so a restarted process is a different owner.
 /// </summary>
 static class ProcessName
 {

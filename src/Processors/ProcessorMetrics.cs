@@ -8,7 +8,7 @@ using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors;
 
-/// <summary>What the processors count of records, batches and points.</summary>
+/// <summary>The processors' metrics for records, batches and points.</summary>
 sealed class ProcessorMetrics
 {
     public const string MeterName = "Pipeline.Processors";
@@ -147,8 +147,8 @@ sealed class ProcessorMetrics
     }
 
     /// <summary>
-    /// Partitions that this process has, also those that wait for a server. What of their logs the client has not seen
-    /// yet is not counted.
+    /// Returns the lag of each assigned partition, including those that are waiting for a server. It is based on the
+    /// last end offset that the client has seen.
     /// </summary>
     static IEnumerable<Measurement<long>> Lags(ConsumerHost consumer)
     {
@@ -168,7 +168,9 @@ sealed class ProcessorMetrics
             _records.Record(records, Label("road", consumer));
     }
 
-    /// <summary>A counter that begins with the first dead letter would hide it from whoever asks for increases.</summary>
+    /// <summary>
+    /// Publishes the dead-letter counters as 0, so that <c>increase()</c> sees the first dead letter.
+    /// </summary>
     public void Begin()
     {
         foreach (var reason in Enum.GetValues<FaultReason>())
@@ -240,14 +242,14 @@ sealed class ProcessorMetrics
             _untrustedHeaders.Add(records, Label("road", consumer), Label("topic", topic));
     }
 
-    /// <summary>Points that are older than InfluxDB keeps them.</summary>
+    /// <summary>Counts points that are older than the bucket's retention period.</summary>
     public void Expired(string consumer, int points)
     {
         if (points > 0)
             _skipped.Add(points, Label("road", consumer), Label("reason", "beyond_retention"));
     }
 
-    /// <summary>Points of a tenant without a bucket that takes them.</summary>
+    /// <summary>Counts points that were skipped because their tenant has no usable bucket.</summary>
     public void WithoutBucket(string consumer, int points) =>
         _skipped.Add(points, Label("road", consumer), Label("reason", "no_bucket"));
 
@@ -266,7 +268,7 @@ sealed class ProcessorMetrics
 
     public void Refused(string consumer) => _refused.Add(1, Label("road", consumer));
 
-    /// <summary>kind: waits (by dependency), fenced, stopped, fatal.</summary>
+    /// <summary>Counts a failure by kind. A transient failure is labeled with its dependency.</summary>
     public void Failure(string consumer, Failure failure) =>
         _failures.Add(
             1,
@@ -289,7 +291,7 @@ sealed class ProcessorMetrics
     public void ClientError(string consumer, string code) =>
         _clientErrors.Add(1, Label("road", consumer), Label("code", code));
 
-    /// <summary>Shows how much waits in the consumer's queues from now on.</summary>
+    /// <summary>Includes the consumer in the gauges, such as lag and queue length.</summary>
     public void Watch(ConsumerHost consumer) => _consumers.Add(consumer);
 
     static double OldestSeconds(ConsumerHost consumer, TimeProvider clock) =>
@@ -297,7 +299,7 @@ sealed class ProcessorMetrics
             ? Math.Max(0, (clock.GetUtcNow().ToUnixTimeMilliseconds() - oldest) / 1000.0)
             : 0;
 
-    /// <summary>Shows how many tenants are over their quota of dead letters from now on.</summary>
+    /// <summary>Adds the gauge of tenants that exceed their dead-letter quota.</summary>
     public void Watch(FloodReporter floods) =>
         _meter.CreateObservableGauge(
             "pipeline_process_flooding_tenants",

@@ -89,8 +89,8 @@ static class ProcessorsHost
     public static void AddProcessors(this WebApplicationBuilder builder)
     {
         var (services, configuration) = (builder.Services, builder.Configuration);
-        // The one setting that is needed before all are validated; read alone, so that errors of others are reported in
-        // order.
+        // The roles are needed before the options are validated. Read only this setting, so that errors in the others
+        // are reported by the normal validation.
         var given = configuration[$"{ProcessorsOptions.Section}:{nameof(ProcessorsOptions.Roles)}"];
         var roles = (given is null ? new ProcessorsOptions() : new ProcessorsOptions { Roles = given }).RoleSet;
         var (withRabbitMq, withInflux) = (
@@ -157,7 +157,7 @@ static class ProcessorsHost
 
     static void MapProcessors(this WebApplication app)
     {
-        // Counters exist from the start.
+        // Create the counters at startup, so that they are published before their first increment.
         app.Services.GetRequiredService<ProcessorMetrics>().Begin();
         app.Services.GetRequiredService<JobMetrics>();
         app.Services.GetRequiredService<RetryMetrics>();

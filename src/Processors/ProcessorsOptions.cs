@@ -9,23 +9,21 @@ public static class Roles
     public const string EventsPostgres = "events-postgres";
     public const string EventsInflux = "events-influx";
 
-    /// <summary>
-    /// Publishes the dead letters of every consumer to RabbitMQ, and stores those that come from there.
-    /// </summary>
+    /// <summary>Publishes every consumer's dead letters to RabbitMQ, and stores those that RabbitMQ delivers.</summary>
     public const string Failures = "failures";
 
-    /// <summary>Executes analyses for whoever calls it, by HTTP and gRPC.</summary>
+    /// <summary>Serves analysis requests over HTTP and gRPC.</summary>
     public const string Engine = "engine";
 
     /// <summary>
-    /// The same, and the requests of the topic, with RabbitMQ, where it is configured, for retries and long ones.
+    /// Includes <see cref="Engine"/>, and also runs analysis jobs from Kafka. Retries and long jobs need RabbitMQ.
     /// </summary>
     public const string Analysis = "analysis";
 
-    /// <summary>Stores the results of the topic's requests.</summary>
+    /// <summary>Stores the results of analysis jobs in PostgreSQL.</summary>
     public const string ResultsPostgres = "results-postgres";
 
-    /// <summary>Submits analyses when they are due, and writes what came of them to InfluxDB.</summary>
+    /// <summary>Submits scheduled analyses when they are due, and writes their results to InfluxDB.</summary>
     public const string Schedules = "schedules";
 
     public static readonly string[] All =
@@ -39,7 +37,7 @@ public static class Roles
         Schedules,
     ];
 
-    /// <summary>Analyses run where they are asked for: they take an interpreter and memory.</summary>
+    /// <summary>The default roles. Analysis is opt-in, because it needs a Python interpreter and more memory.</summary>
     public static readonly string[] Default = [EventsPostgres, EventsInflux, Failures];
 }
 

@@ -8,22 +8,22 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Processors;
 
 /// <summary>
-/// Writes points of tenants other than <c>default</c>, whose buckets it makes. If InfluxDB takes others' points but not
-/// this tenant's, they are left out: PostgreSQL has the events, and nobody else's points wait.
+/// Writes the points of tenants other than <c>default</c>, and creates their buckets. If writes keep failing for only
+/// one tenant, its points are skipped so that they don't block other tenants. PostgreSQL still has the events.
 /// </summary>
 sealed class TenantPoints(InfluxWriter influx, PointBuckets buckets, PointTroubles troubles)
 {
-    /// <summary>All tenants beyond the most there are: as many as somebody likes to name.</summary>
+    /// <summary>The shared key of all tenants that exceed the limit on buckets. Their number is unbounded.</summary>
     const string Others = "*";
 
     /// <summary>
-    /// Less than the time that <see cref="Operations.Erasure.InfluxErasureTarget"/> waits beyond one write's timeout.
+    /// Less than the margin that <see cref="Operations.Erasure.InfluxErasureTarget"/> adds to the write timeout.
     /// </summary>
     static readonly TimeSpan SecondWriteWithin = TimeSpan.FromSeconds(4);
 
     readonly ConcurrentDictionary<string, bool> _known = new(StringComparer.Ordinal);
 
-    /// <returns>Why there is no bucket for this tenant; null where there may be one.</returns>
+    /// <returns>The reason to skip this tenant's points, or null if the write should be attempted.</returns>
     public async Task<string?> RefusalAsync(string tenant, CancellationToken stop)
     {
         if (_known.ContainsKey(tenant))
@@ -49,8 +49,10 @@ sealed class TenantPoints(InfluxWriter influx, PointBuckets buckets, PointTroubl
             );
     }
 
-    /// <exception cref="InfluxRefusedException">As of any write.</exception>
-    /// <exception cref="InfluxUnavailableException">InfluxDB takes nobody's points now, or this tenant's soon.</exception>
+    /// <exception cref="InfluxRefusedException">InfluxDB rejected the points.</exception>
+    /// <exception cref="InfluxUnavailableException">
+    /// InfluxDB or this tenant's bucket is temporarily unavailable.
+    /// </exception>
     public async Task<WrittenPoints> WriteAsync(string tenant, ReadOnlyMemory<byte> lines, CancellationToken stop)
     {
         var begun = Stopwatch.GetTimestamp();
@@ -62,13 +64,14 @@ sealed class TenantPoints(InfluxWriter influx, PointBuckets buckets, PointTroubl
         }
         catch (InfluxUnavailableException e)
         {
-            // A token that is wrong, or a server that stands still, is everybody's trouble: these points wait, too.
+            // An invalid token or an outage affects all tenants. This check then throws, so the write is retried.
             await influx.CheckAsync(stop);
             var problem = e.Message;
             if (e.Status == HttpStatusCode.NotFound)
             {
                 if (await influx.MakeBucketAsync(tenant, stop) is not { } refusal)
-                    // An erasure waits for one write and a few seconds more: later than that the points come again.
+                    // An erasure waits for only one write plus a few seconds. After that, the whole batch must be
+                    // retried.
                     return Stopwatch.GetElapsedTime(begun) < SecondWriteWithin
                         ? new(await influx.WriteAsync(tenant, lines, stop))
                         : throw new InfluxUnavailableException(
@@ -77,7 +80,7 @@ sealed class TenantPoints(InfluxWriter influx, PointBuckets buckets, PointTroubl
                         );
                 problem = refusal;
             }
-            // The answer to this write will be the same the next time.
+            // A retry would get the same client error, except after a timeout or rate limiting.
             var isFinal = (int?)e.Status is >= 400 and < 500 and not (408 or 429);
             if (troubles.Note(tenant, problem, isFinal) is { } refused)
                 return new(0, refused);
@@ -86,6 +89,6 @@ sealed class TenantPoints(InfluxWriter influx, PointBuckets buckets, PointTroubl
     }
 }
 
-/// <param name="Expired">Points that were left out for their age.</param>
-/// <param name="Refusal">Why none was stored: the tenant has no bucket that takes them. Null where they were.</param>
+/// <param name="Expired">The number of points that were older than the bucket's retention period.</param>
+/// <param name="Refusal">The reason why the tenant has no usable bucket, or null if the points were written.</param>
 readonly record struct WrittenPoints(int Expired, string? Refusal = null);

@@ -8,7 +8,9 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.AnalysisJobs;
 
-/// <summary>Gives jobs their rows. A job whose row PostgreSQL rejects gets a dead letter and an error instead.</summary>
+/// <summary>
+/// Inserts a row for each job. If PostgreSQL rejects the row, the job gets a dead letter and an error instead.
+/// </summary>
 sealed class JobAdmitter(JobClaims claims, DeadLetterStore deadLetters, ResultProducer results, TimeProvider clock)
 {
     /// <returns>Each job's admission, or null for a job that was rejected.</returns>

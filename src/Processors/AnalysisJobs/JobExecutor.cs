@@ -39,8 +39,8 @@ sealed class JobExecutor(
     public bool IsLong(AnalysisRequest? request) => request is not null && engine.CostOf(request) > settings.LongFrom;
 
     /// <summary>
-    /// Held while jobs from the topic run. If it is acquired alone, no other such job runs in this process, so a crash
-    /// can be attributed to this one.
+    /// Acquires the permit that is held while jobs from the topic run. An exclusive permit blocks all other such jobs
+    /// in this process, so that a crash can be attributed to one job.
     /// </summary>
     public Task<Turns.Turn> AcquireAsync(bool alone, CancellationToken stop) => _isolation.TakeAsync(alone, stop);
 

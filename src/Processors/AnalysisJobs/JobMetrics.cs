@@ -22,7 +22,7 @@ sealed class JobMetrics
         );
     }
 
-    /// <summary>Starts reporting jobs that were lost on their way.</summary>
+    /// <summary>Adds the gauge of overdue jobs, which may have been lost.</summary>
     public void Observe(JobCleanupWorker cleanup) =>
         _meter.CreateObservableGauge(
             "pipeline_analysis_overdue_tasks",

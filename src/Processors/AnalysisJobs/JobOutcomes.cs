@@ -12,7 +12,7 @@ namespace Pipeline.Processors.AnalysisJobs;
 /// <summary>Converts the engine's outcomes to results and dead letters.</summary>
 static class JobOutcomes
 {
-    /// <summary>The value of the record in the results topic.</summary>
+    /// <summary>Serializes an outcome as the value of a record in the results topic.</summary>
     public static byte[] Result(JobKey key, AnalysisOutcome outcome, int attempts)
     {
         var buffer = new ArrayBufferWriter<byte>(outcome.Result.Length + 256);
@@ -31,8 +31,8 @@ static class JobOutcomes
     }
 
     /// <summary>
-    /// The error that the client sees for a dead letter. It has the engine's code if there is one, otherwise the dead
-    /// letter's.
+    /// Returns the error that the client sees for a dead letter. It has the engine's error code if there is one, and
+    /// otherwise the dead letter's reason.
     /// </summary>
     public static JobError Error(FailureCause cause)
     {
@@ -42,7 +42,7 @@ static class JobOutcomes
             : fingerprint.StartsWith(Fingerprint, StringComparison.Ordinal) ? fingerprint[Fingerprint.Length..]
             : fingerprint == NoQueue ? "rabbitmq_not_configured"
             : new EventFault(cause.Reason).Code;
-        // Cause() puts the path before the message.
+        // ToCause puts the path before the message.
         var colon = cause.Message.StartsWith('/') ? cause.Message.IndexOf(": ", StringComparison.Ordinal) : -1;
         return colon > 0
             ? new JobError(code, cause.Message[(colon + 2)..], cause.Message[..colon])
@@ -82,8 +82,8 @@ static class JobOutcomes
         );
 
     /// <summary>
-    /// A request that was read after its job was abandoned. Its dead letter keeps the bytes. No error is produced,
-    /// because the job has finished, or has started over after the client sent it again.
+    /// The cause for a request that was read after its job was abandoned. The dead letter keeps the request. No error
+    /// is produced, because the job has finished, or has started over after the client sent it again.
     /// </summary>
     public static FailureCause TooLate { get; } =
         new(
@@ -95,8 +95,8 @@ static class JobOutcomes
         );
 
     /// <summary>
-    /// A request that reuses another request's id gets only a dead letter, because the result with this id belongs to
-    /// the other one.
+    /// The cause for a request that reuses another request's id. No error is produced, because the result with this id
+    /// belongs to the other request.
     /// </summary>
     public static FailureCause Conflict { get; } =
         new(
@@ -111,7 +111,7 @@ static class JobOutcomes
     const string Remedy =
         "Set Pipeline__RabbitMq__Uri for the processors and submit the job again with a new request_id";
 
-    /// <summary>Without retry queues, a transient failure is final.</summary>
+    /// <summary>Makes a transient failure final, because there are no retry queues.</summary>
     public static FailureCause WithoutRetry(FailureCause cause) =>
         cause.Kind != FailureCause.Transient
             ? cause
@@ -121,7 +121,7 @@ static class JobOutcomes
                 Message = $"{cause.Message} The job was not retried because RabbitMQ is not configured. {Remedy}.",
             };
 
-    /// <summary>A long job, when there is no queue for it.</summary>
+    /// <summary>Returns the cause for a long job that can't be queued because RabbitMQ isn't configured.</summary>
     public static FailureCause WithoutQueue(TimeSpan longFrom) =>
         new(
             "processing",
@@ -131,7 +131,7 @@ static class JobOutcomes
             NoQueue
         );
 
-    /// <summary>A second process crashed while it was running only this job.</summary>
+    /// <summary>The cause for a job that crashed a second process while it ran in isolation.</summary>
     public static FailureCause Killed { get; } =
         new(
             "processing",

@@ -10,7 +10,7 @@ using Pipeline.Sinks.Envelopes;
 
 namespace Pipeline.Processors.AnalysisJobs;
 
-/// <summary>A parsed record of <c>analysis.requests</c>: a request, or why it is invalid.</summary>
+/// <summary>A parsed record of <c>analysis.requests</c>. It holds either a request or a validation error.</summary>
 /// <param name="Record">Everything needed to hand the record over to RabbitMQ or to the dead letters.</param>
 /// <param name="Request">Null if there is a fault.</param>
 sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Request, AnalysisFault? Fault)
@@ -27,8 +27,8 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
     );
 
     /// <summary>
-    /// The id comes from the request, or else from the record's key, or else from its position, so a record that is
-    /// read again is the same job.
+    /// Parses a record. The job's id comes from the request, or else from the record's key, or else from its position,
+    /// so a redelivered record is the same job.
     /// </summary>
     public static JobRecord Read(FailedRecord record)
     {
@@ -51,8 +51,8 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
     }
 
     /// <summary>
-    /// The reader should never throw. If it does, everything that reads these bytes again, including the dead letter's
-    /// handling, must survive.
+    /// Parses the request. An unexpected exception becomes a fault, because it would otherwise also break all other
+    /// code that parses these bytes, including dead-letter handling.
     /// </summary>
     /// <param name="value">
     /// The record's value. It is replaced by the request if that is in an envelope, so that both have the same digest.
@@ -91,7 +91,9 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
             : null;
     }
 
-    /// <summary>The tenant from the header if the topic trusts headers, otherwise the topic's tenant.</summary>
+    /// <summary>
+    /// Gets the tenant from the header if the topic's headers are trusted, and otherwise from the topic.
+    /// </summary>
     /// <returns>False if a trusted header is unreadable, so that the tenant is unknown.</returns>
     public static bool TryGetTenant(TopicOptions topic, Confluent.Kafka.Headers? headers, out string tenant)
     {

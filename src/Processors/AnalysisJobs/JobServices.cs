@@ -17,7 +17,9 @@ namespace Pipeline.Processors.AnalysisJobs;
 
 static class JobServices
 {
-    /// <summary>The role analysis: runs jobs from the topic, and with RabbitMQ their retries and long jobs.</summary>
+    /// <summary>
+    /// Adds the analysis role, which runs jobs from the topic. With RabbitMQ, it also runs retries and long jobs.
+    /// </summary>
     public static void AddAnalysisJobs(this IServiceCollection services, bool withRabbitMq)
     {
         services.AddResultProducer();
@@ -27,7 +29,7 @@ static class JobServices
             p.GetRequiredService<AnalysisSettings>().Lease
         )
         {
-            // Without RabbitMQ there is no message that could be lost and would need replacing.
+            // Without RabbitMQ there is no isolation message that could be lost, so this never needs to expire.
             IsolationMemory = withRabbitMq ? TimeSpan.FromMinutes(10) : TimeSpan.FromDays(3650),
         });
         services.AddSingleton<JobClaims>().AddSingleton<JobAdmitter>().AddSingleton<JobAbandoner>();
@@ -41,7 +43,7 @@ static class JobServices
         services.AddSingleton<IJobTopics, KafkaJobTopics>().AddJobReplays(ProcessName.New());
     }
 
-    /// <summary>The role schedules.</summary>
+    /// <summary>Adds the schedules role.</summary>
     public static void AddScheduledJobs(this IServiceCollection services, IReadOnlySet<string> roles, bool withInflux)
     {
         services.TryAddSingleton<TopicProducer>();
@@ -67,7 +69,7 @@ static class JobServices
         services.AddSingleton<FairJobLimiter>().AddHostedService<JobReceiver>();
     }
 
-    /// <summary>The role results-postgres: stores results, and cleans up old jobs and cached results.</summary>
+    /// <summary>Adds the results-postgres role, which stores results and deletes old jobs and cached results.</summary>
     public static void AddResultsPostgres(this IServiceCollection services)
     {
         services.AddAnalysisSettings();
@@ -84,7 +86,7 @@ static class JobServices
         services.AddHostedService<CacheCleanupWorker>();
     }
 
-    /// <summary>The role failures: produces the errors of jobs that became dead letters.</summary>
+    /// <summary>Adds the part of the failures role that produces the errors of dead-lettered jobs.</summary>
     public static void AddDeadJobReporter(this IServiceCollection services)
     {
         services.AddResultProducer();

@@ -14,8 +14,8 @@ sealed class JobTriage
     public List<JobRecord> Long { get; } = [];
 
     /// <summary>
-    /// Jobs that were running in a process that died, and may have crashed it. <c>WasIsolated</c> means that it was
-    /// running only this job.
+    /// Jobs that were running when a process crashed, and may be the cause. <c>WasIsolated</c> means that the process
+    /// was running only this job.
     /// </summary>
     public List<(JobRecord Request, bool WasIsolated)> Suspected { get; } = [];
 
@@ -43,11 +43,11 @@ sealed class JobTriage
                 Failed.Add((request, JobOutcomes.TooLate));
                 return "too_late";
             case Admission.InterruptedInIsolation:
-                // That process died before this record's offset was committed.
+                // The process that isolated the job crashed before this record's offset was committed.
                 Suspected.Add((request, true));
                 return "set_aside_before";
             case Admission.Interrupted:
-                // Run it in isolation. If it crashes that process too, it becomes a dead letter.
+                // Run the job in isolation. If it causes another crash, it becomes a dead letter.
                 Suspected.Add((request, false));
                 return "set_aside";
             case var _ when request.Fault is { } fault:

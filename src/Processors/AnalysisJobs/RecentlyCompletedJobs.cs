@@ -12,7 +12,7 @@ sealed class RecentlyCompletedJobs(int capacity = 20_000)
     readonly HashSet<JobKey> _jobs = [];
     readonly Queue<JobKey> _order = new();
 
-    /// <summary>Call it after the broker has acknowledged the results.</summary>
+    /// <summary>Adds jobs whose results the broker has acknowledged.</summary>
     public void Add(IEnumerable<JobKey> jobs)
     {
         lock (_sync)
@@ -25,8 +25,8 @@ sealed class RecentlyCompletedJobs(int capacity = 20_000)
     }
 
     /// <summary>
-    /// These jobs are about to run, so an earlier result with the same id belongs to a deleted job, for example from
-    /// before an erasure.
+    /// Removes jobs that are about to run. An earlier result with the same id belongs to a job that was deleted, for
+    /// example by an erasure.
     /// </summary>
     public void Remove(IEnumerable<JobKey> jobs)
     {

@@ -28,14 +28,16 @@ sealed class RequestsProcessor(
     public IReadOnlyList<string> TopicNames { get; } = [.. kafka.Requests.Select(t => t.Name)];
 
     /// <summary>
-    /// A client is waiting for each job. Under load, the records that arrive during one batch form the next.
+    /// Zero, because a client is waiting for each job. Under load, the records that arrive during one batch form the
+    /// next.
     /// </summary>
     public TimeSpan? Linger => TimeSpan.Zero;
 
     public int? ConcurrentBatchesMax => settings.ConcurrentBatchesMax;
 
     /// <summary>
-    /// Without RabbitMQ, waits for Python. Otherwise every start would abandon the jobs that need it.
+    /// Waits for the queues to be declared. Without RabbitMQ, waits for Python instead, so that Python jobs aren't
+    /// abandoned during startup.
     /// </summary>
     public Task ReadyAsync(CancellationToken stop) => fallback.ReadyAsync(python, stop);
 
@@ -89,7 +91,7 @@ sealed class RequestsPartition(
         await Verifier.VerifyAsync(batch, stop);
         for (var from = 0; from < batch.Records.Count; from += BatchSize)
         {
-            // A stop waits only for the current jobs. The next consumer reads the rest.
+            // A shutdown waits only for the current jobs. The partition's next owner reads the rest.
             if (from > 0 && stopping.Refusing.IsCancellationRequested)
                 return batch.Records[from].Offset.Value;
             var records = Enumerable

@@ -22,7 +22,7 @@ sealed class ResultProducer(TopicProducer producer, TopicConfigReader topics, Ka
         if (tooLarge.Count == 0)
             return;
         var limit = ProducerBatchSize.DescribeLimit(topic, (await topics.ReadCachedAsync(topic, stop)).BatchBytesMax);
-        // An error is too large only if its tenant is. PostgreSQL rejects such a job, so it already has a dead letter.
+        // Only a huge tenant name makes an error too large. PostgreSQL rejects such a job, so it has a dead letter.
         await producer.TryProduceAsync(topic, [.. tooLarge.Select(m => Message(TooLarge(messages[m], limit)))], stop);
     }
 

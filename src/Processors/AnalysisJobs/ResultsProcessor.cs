@@ -80,8 +80,8 @@ sealed class ResultsPartition(
         var results = await reading.TogetherAsync(_partition!.ToString(), () => Read(batch.Records, deadLetters), stop);
         var stored = await WriteAsync(results, stop);
         await deadLetterStore.WriteAsync(_partition!, deadLetters, stop);
-        // Last, so that a replica whose history has these offsets also has their results. A result is right whichever
-        // generation it is from.
+        // Verify last, so that a PostgreSQL replica whose history has these offsets also has their results. This is
+        // safe because a result is valid in any generation of the partition.
         await Verifier.VerifyAsync(batch, stop);
         metrics.ResultsRead("stored", stored);
         metrics.ResultsRead("known", results.Count - stored);
@@ -96,8 +96,8 @@ sealed class ResultsPartition(
     readonly record struct ResultRecord(JobResult Result, ConsumeResult<byte[], byte[]> Record);
 
     /// <summary>
-    /// If PostgreSQL rejects the data, the batch is halved until the bad result is alone. That becomes a dead letter,
-    /// and its job is abandoned with an error.
+    /// Stores the results. If PostgreSQL rejects the data, the batch is bisected to find the invalid result. That
+    /// result becomes a dead letter, and its job is abandoned with an error.
     /// </summary>
     async Task<int> WriteAsync(IReadOnlyList<ResultRecord> results, CancellationToken stop)
     {
@@ -125,7 +125,10 @@ sealed class ResultsPartition(
         }
     }
 
-    /// <summary>Apart from the id and the tenant, the replacement contains only our own text.</summary>
+    /// <summary>
+    /// Replaces a result that PostgreSQL rejected with an error. Of the original text, only the id and the tenant
+    /// remain.
+    /// </summary>
     static JobResult Rejected(JobResult result, Exception e) =>
         result with
         {

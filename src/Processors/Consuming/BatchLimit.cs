@@ -4,8 +4,8 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// Shrinks a partition's batches after a failure that the same batch might repeat forever, such as a timeout. They
-/// grow again while they succeed.
+/// Halves a partition's batch size after a failure that might repeat forever at the same size, such as a timeout. The
+/// size grows again while batches succeed.
 /// </summary>
 sealed class BatchLimit
 {

@@ -5,18 +5,19 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <param name="TopicId">The id of the generation at that offset.</param>
-/// <param name="Offset">From where to consume.</param>
-/// <param name="End">The log's end when it was asked.</param>
-/// <param name="Lost">Offsets between the group's place and the log's start.</param>
+/// <summary>The position at which a consumer starts to read a partition.</summary>
+/// <param name="TopicId">The id of the partition's generation at the start offset.</param>
+/// <param name="Offset">The first offset to consume.</param>
+/// <param name="End">The partition's end offset at the time of the lookup.</param>
+/// <param name="Lost">The number of offsets that Kafka deleted before the group read them.</param>
 readonly record struct FoundPlace(string TopicId, long Offset, long End, long Lost);
 
 /// <summary>
-/// Where a consumer goes on whose offsets live in Kafka: where its group stopped, or at the log's start where it never
-/// was. Kafka forgets the offsets of a group that was without members for a week, so that they are noted in PostgreSQL
-/// too. A place that is no longer in the log is logged and counted.
+/// Finds the start offset for a consumer that commits its offsets to Kafka. That is the group's committed offset, or
+/// the earliest offset for a new group. Kafka deletes the offsets of a group that has had no members for a week, so
+/// they are also saved in PostgreSQL. An offset that is out of range is logged and counted.
 /// </summary>
-/// <param name="consumer">Its role.</param>
+/// <param name="consumer">The consumer's role.</param>
 sealed class CommittedPlace(
     [ServiceKey] string consumer,
     KafkaOptions kafka,
@@ -28,7 +29,7 @@ sealed class CommittedPlace(
 {
     readonly ConcurrentDictionary<TopicPartition, (ConsumerPartition Place, int Generation)> _found = new();
 
-    /// <param name="followsDatabase">Whether to read again what PostgreSQL has lost by going back in time.</param>
+    /// <param name="followsDatabase">Whether to rewind if PostgreSQL has lost data in a restore or failover.</param>
     public async Task<FoundPlace> FindAsync(
         TopicPartition partition,
         IRecordSource source,
@@ -38,7 +39,7 @@ sealed class CommittedPlace(
     )
     {
         var topicId = await logs.ReadIdAsync(partition.Topic);
-        // Before the history, whose head is then at least this offset.
+        // Read the committed offset before the history, so that the history isn't older than the offset.
         var committed = await source.CommittedAsync(partition, stop);
         var (history, extent) = await verifier.OpenAsync(topicId, stop);
         var place = new ConsumerPartition(kafka.GroupOf(consumer), partition.Topic, topicId, partition.Partition.Value);
@@ -49,14 +50,14 @@ sealed class CommittedPlace(
             offset = Math.Min(offset, Math.Max(extent.Start, saved?.NextOffset ?? 0));
         if (offset >= extent.Start && offset <= extent.End)
             return new FoundPlace(history.IdAt(offset), offset, extent.End, 0);
-        // Of another log nobody can count what is missing.
+        // An offset past the end belongs to an earlier topic with this name, so its lost records can't be counted.
         var lost = Math.Max(0, extent.Start - offset);
         metrics.PlaceLost(consumer, lost);
         log.PlaceLost(consumer, partition.ToString(), offset, extent.Start, extent.End);
         return new FoundPlace(history.IdAt(extent.Start), extent.Start, extent.End, lost);
     }
 
-    /// <summary>Notes how far a partition is processed that was found here.</summary>
+    /// <summary>Saves a partition's progress in PostgreSQL. Does nothing before <see cref="FindAsync"/>.</summary>
     public Task KeepAsync(TopicPartition partition, long nextOffset, CancellationToken stop) =>
         _found.TryGetValue(partition, out var found)
             ? kept.SaveAsync(found.Place, found.Generation, nextOffset, stop)

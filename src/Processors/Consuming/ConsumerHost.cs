@@ -8,8 +8,8 @@ using Pipeline.Sinks.Postgres.Schema;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// Runs one processor for the life of the process: its poll thread, its workers, and their end in order. If the
-/// Kafka client is stuck, they end in the same order and start again with a new client.
+/// Runs the poll thread and partition workers of one processor, and shuts them down gracefully. If the Kafka client is
+/// stuck, they are shut down in the same way and restarted with a new client.
 /// </summary>
 sealed class ConsumerHost(
     IProcessor processor,
@@ -71,7 +71,7 @@ sealed class ConsumerHost(
             IsPaused = p => rules.IsPaused(Name, p.Topic, p.Partition.Value),
         };
         metrics.Begin(Name);
-        // What is behind by intention is no figure to watch.
+        // A processor with its own failure handler is a replay. Its lag is expected, so it is left out of the gauges.
         if (processor.OnFailure is null)
             metrics.Watch(this);
         log.Consuming(Name, string.Join(", ", processor.TopicNames));
@@ -117,9 +117,9 @@ sealed class ConsumerHost(
         {
             settings.Fail(e);
         }
-        // 1. Batches being written end, or are broken off when the budget is spent: nothing of a broken one counts.
+        // 1. Wait for the batches in progress. They are aborted, and not committed, when the shutdown timeout expires.
         await poller.EndedAsync();
-        // 2. Only then the group is left, with the last offsets committed.
+        // 2. Commit the final offsets and leave the group.
         await Task.WhenAll(LeaveAsync(poller), KeepPlacesAsync(poller.Last));
         return polling.IsCompletedSuccessfully;
     }
@@ -134,12 +134,12 @@ sealed class ConsumerHost(
         }
         catch (Exception e) when (e is NpgsqlException or OperationCanceledException)
         {
-            // Kafka has them, and the next time they are noted again.
+            // Kafka still has the offsets, and the next timer tick saves them again.
         }
     }
 
     /// <summary>
-    /// A broker that hangs is not waited for: the group misses this member when its session has timed out.
+    /// Leaves the consumer group, with a timeout. If the broker hangs, it removes this member when the session expires.
     /// </summary>
     async Task LeaveAsync(RecordPoller poller)
     {

@@ -10,8 +10,8 @@ namespace Pipeline.Processors.Consuming;
 
 static class ConsumingServices
 {
-    /// <summary>What consumers share, whichever run here.</summary>
-    /// <param name="roles">Of this process: they decide which topics it needs.</param>
+    /// <summary>Adds the services that all consumers share.</summary>
+    /// <param name="roles">The roles of this process, which determine the topics that it needs.</param>
     public static void AddConsuming(this IServiceCollection services, IReadOnlySet<string> roles)
     {
         services
@@ -39,7 +39,10 @@ static class ConsumingServices
         services.AddSingleton<ProcessEnd>();
     }
 
-    /// <summary>A default would let one tenant write events of another, where the broker does not stop it.</summary>
+    /// <summary>
+    /// Checks that every topic sets <c>TrustHeaders</c> if API keys are required. Without broker ACLs, the default
+    /// would let one tenant write events as another.
+    /// </summary>
     static bool SaysWhoseHeadersCount(KafkaOptions kafka, IConfiguration settings) =>
         !AccessServices.AsksForKeys(settings)
         || new[] { nameof(KafkaOptions.EventTopics), nameof(KafkaOptions.RequestTopics) }
@@ -48,7 +51,7 @@ static class ConsumingServices
                 topics.Count > 0 && topics.TrueForAll(t => t[nameof(TopicOptions.TrustHeaders)] is { Length: > 0 })
             );
 
-    /// <summary>Runs this processor on its topics, as a consumer group of its own.</summary>
+    /// <summary>Adds a hosted service that runs this processor in its own consumer group.</summary>
     public static void AddConsumer<T>(this IServiceCollection services)
         where T : class, IProcessor
     {

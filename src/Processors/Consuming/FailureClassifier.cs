@@ -9,34 +9,36 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>What is to be done about a failure.</summary>
+/// <summary>The category of a failure, which determines how it is handled.</summary>
 public enum FailureKind
 {
-    /// <summary>A dependency is down, slow or in conflict with itself: the same works later.</summary>
+    /// <summary>A dependency is unavailable or slow, or a transaction had a conflict. A retry can succeed.</summary>
     Transient,
 
-    /// <summary>This record can never work: a dead letter at once, never a pause.</summary>
+    /// <summary>The record can never be stored. It becomes a dead letter immediately, without a retry.</summary>
     Invalid,
 
-    /// <summary>Another owner has the log, or the outcome of a commit is open: acquire it again.</summary>
+    /// <summary>
+    /// The partition has another owner, or the outcome of a commit is unknown. The worker reacquires the partition.
+    /// </summary>
     Fenced,
 
     /// <summary>
-    /// The log is not the one it was, or lacks records: the partition stops until an operator decides.
+    /// The topic was recreated, or records are missing or unreadable. The partition stops until an operator acts.
     /// </summary>
     Stopped,
 
-    /// <summary>A bug or a wrong set-up: stop, do not commit.</summary>
+    /// <summary>A bug or a configuration error. The process stops without committing the batch.</summary>
     Fatal,
 }
 
-/// <param name="Dependency">Which dependency failed, one of <see cref="Dependencies"/>; null where it was none.</param>
-/// <param name="Classified">False where nothing is known about the exception: then it is taken for a bug.</param>
+/// <param name="Dependency">The dependency that failed (one of <see cref="Dependencies"/>), or null.</param>
+/// <param name="Classified">False for an unrecognized exception, which is treated as a bug.</param>
 public readonly record struct Failure(FailureKind Kind, string? Dependency = null, bool Classified = true);
 
 /// <summary>
-/// Decides what an exception means for a partition. Analyses have rules of their own: <see
-/// cref="AnalysisJobs.JobOutcomes"/> and <see cref="Retries.MessageHandling"/>.
+/// Classifies the exceptions of a partition's processor. Analysis jobs have their own rules, in
+/// <see cref="AnalysisJobs.JobOutcomes"/> and <see cref="Retries.MessageHandling"/>.
 /// </summary>
 public static class FailureClassifier
 {
@@ -60,9 +62,9 @@ public static class FailureClassifier
         };
 
     /// <summary>
-    /// Whether a failure speaks of the state of its dependency, so that a breaker counts it. A record that the store
-    /// refuses, a lost fence, an unknown topic or a partition without a leader (which the client reports as its own
-    /// error, <c>Local_NoEnt</c>) says that the dependency works.
+    /// Returns whether a circuit breaker should count the exception as a failure of its dependency. A rejected record,
+    /// a fenced write, an unknown topic and a partition without a leader don't count, because the dependency did
+    /// respond. The client reports a missing leader as the local error <c>Local_NoEnt</c>.
     /// </summary>
     public static bool CountsForBreaker(Exception exception) =>
         exception switch

@@ -3,8 +3,8 @@ using Confluent.Kafka;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// Records that made a processor throw become dead letters, one by one. Where many do, the fault is the processor's: it
-/// stops rather than pour a topic into the dead letters. Counts what was noted within the last minute.
+/// Limits how many records per minute may become dead letters because of an unexpected exception. Many such failures
+/// indicate a bug in the processor, so the process stops instead of dead-lettering a whole topic.
 /// </summary>
 sealed class FailureLimit(int max, TimeProvider clock)
 {
@@ -14,10 +14,8 @@ sealed class FailureLimit(int max, TimeProvider clock)
     readonly Queue<(long At, TopicPartitionOffset Record)> _noted = new();
     readonly HashSet<TopicPartitionOffset> _records = [];
 
-    /// <param name="record">Counted once, however often it is read again because its batch could not be stored.</param>
-    /// <exception cref="ProcessorFaultyException">
-    /// More than the limit were noted within a minute, this one included.
-    /// </exception>
+    /// <param name="record">The failed record. It counts only once, even if its batch is retried.</param>
+    /// <exception cref="ProcessorFaultyException">This failure exceeds the limit.</exception>
     public void Note(TopicPartitionOffset record, Exception cause)
     {
         lock (_sync)
@@ -37,6 +35,7 @@ sealed class FailureLimit(int max, TimeProvider clock)
 }
 
 /// <summary>
-/// Too many records failed for it to be their fault: the process stops, and nothing of the batch counts.
+/// Thrown when so many records fail that the processor must be the cause. The process stops without committing the
+/// batch.
 /// </summary>
 public sealed class ProcessorFaultyException(string message, Exception inner) : Exception(message, inner);

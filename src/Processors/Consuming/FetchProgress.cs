@@ -3,7 +3,7 @@ using Pipeline.Hosting.Kafka.Watchdog;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>What a consumer has received from one partition. One thread writes it, and the watchdog reads it.</summary>
+/// <summary>Tracks a consumer's fetches from one partition. One thread updates it, and the watchdog reads it.</summary>
 sealed class FetchProgress
 {
     volatile bool _isWanted;

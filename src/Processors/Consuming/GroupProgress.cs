@@ -4,7 +4,7 @@ using Pipeline.Hosting.Kafka.Watchdog;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>Reports to the watchdog what a member of a consumer group is waiting for.</summary>
-/// <param name="topic">One of its topics. A consumer doesn't join its group until a topic exists.</param>
+/// <param name="topic">One of the subscribed topics. A consumer doesn't join its group until a topic exists.</param>
 sealed class GroupProgress(ConsumerConfig config, string topic)
 {
     long _steadyChecks,

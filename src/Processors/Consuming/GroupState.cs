@@ -5,27 +5,28 @@ using Confluent.Kafka;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// A consumer's place in its group, as the client tells it: a rebalance is seen where it begins, and not only by what
-/// it moved.
+/// A consumer's group membership, from the Kafka client's statistics. It shows a rebalance from the start, before any
+/// partition has moved.
 /// </summary>
 /// <param name="JoinState">
-/// librdkafka's word (STATISTICS.md, <c>cgrp.join_state</c>): <c>steady</c> while it has its assignment;
-/// <c>wait-join</c> while the group waits for its members, which a dead one holds until its session ends.
+/// librdkafka's <c>cgrp.join_state</c> (see its STATISTICS.md). It is <c>steady</c> while the consumer has its
+/// assignment, and <c>wait-join</c> while the group waits for its members. A dead member prolongs that wait until its
+/// session expires.
 /// </param>
-/// <param name="Rebalances">How often partitions were assigned or revoked; one rebalance may do both.</param>
-/// <param name="Assigned">Partitions that it has.</param>
-/// <param name="Reason">Why it joined anew last, in the client's words.</param>
+/// <param name="Rebalances">How often partitions were assigned or revoked. One rebalance may do both.</param>
+/// <param name="Assigned">The number of assigned partitions.</param>
+/// <param name="Reason">The reason that the client reports for the last rebalance.</param>
 sealed record GroupState(string JoinState, long Rebalances, int Assigned, string Reason)
 {
     public const string Steady = "steady";
 
-    /// <summary>The client reports its statistics twice a second.</summary>
+    /// <summary>Equals two minutes, because the client reports its statistics twice a second.</summary>
     const int ReportsWithoutCoordinatorMax = 240;
 
-    /// <summary>Before the client has said anything.</summary>
+    /// <summary>The state before the client's first report.</summary>
     public static GroupState Unknown { get; } = new("init", 0, 0, "");
 
-    /// <summary>One past the last record of each partition's log, as the client knows it.</summary>
+    /// <summary>The high watermark of each partition, as last seen by the client.</summary>
     [JsonIgnore]
     public IReadOnlyDictionary<TopicPartition, long> LogEnds { get; init; } = new Dictionary<TopicPartition, long>();
 
@@ -51,7 +52,9 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
             }
             : this;
 
-    /// <summary>Keeps a rejection until the consumer has joined.</summary>
+    /// <summary>
+    /// Returns the state after a statistics report. A rejection is kept until the consumer has joined.
+    /// </summary>
     public GroupState After(string statistics) =>
         Read(statistics) is { } next
             ? next with
@@ -63,7 +66,7 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
 
     public bool IsJoining => JoinState != Steady;
 
-    /// <summary>Reads the client's statistics; what has no group in it tells nothing new.</summary>
+    /// <summary>Parses the client's statistics. Returns null if they contain no consumer group.</summary>
     public static GroupState? Read(string statistics)
     {
         using var json = JsonDocument.Parse(statistics);
@@ -88,7 +91,7 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
             return ends;
         foreach (var topic in topics.EnumerateObject())
         foreach (var partition in topic.Value.GetProperty("partitions").EnumerateObject())
-            // −1001 where the client has not heard of it; −1 stands for no partition.
+            // Skip librdkafka's internal partition -1, and unknown offsets, which it reports as -1001.
             if (
                 partition.Value.GetProperty("partition").GetInt32() is >= 0 and var number
                 && partition.Value.GetProperty("hi_offset").GetInt64() is >= 0 and var end

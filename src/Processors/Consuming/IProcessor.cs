@@ -3,91 +3,97 @@ using Pipeline.Processors.Verification;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>What happens with the records of a topic's partitions. Each processor is one consumer group.</summary>
+/// <summary>Processes the records of one or more topics. Each processor has its own consumer group.</summary>
 interface IProcessor
 {
-    /// <summary>The role, the name of the consumer group without its prefix, and the label of its metrics.</summary>
+    /// <summary>The processor's role. It is also the label of its metrics and its default group name.</summary>
     string Name { get; }
 
-    /// <summary>The consumer group without its prefix, where several have the same name.</summary>
+    /// <summary>The consumer group's name without the prefix. Processors that share a name override it.</summary>
     string Group => Name;
 
     IReadOnlyList<string> TopicNames { get; }
 
-    /// <summary>
-    /// Told of a failure that going on would repeat, instead of the process, which ends; null for that end.
-    /// </summary>
+    /// <summary>The handler for fatal errors. If it is null, a fatal error stops the process.</summary>
     Action<Exception>? OnFailure => null;
 
-    /// <summary>How long a batch that is not full waits for more records; null for the configured time.</summary>
+    /// <summary>How long a partial batch waits for more records, or null to use the configured time.</summary>
     TimeSpan? Linger => null;
 
-    /// <summary>How often a partition is tended; null for once an hour.</summary>
+    /// <summary>How often <see cref="IPartitionProcessor.TendAsync"/> is called, or null for once an hour.</summary>
     TimeSpan? TendEvery => null;
 
-    /// <summary>Batches that are under way at a time; null for the configured number.</summary>
+    /// <summary>The maximum number of concurrent batches, or null to use the configured number.</summary>
     int? ConcurrentBatchesMax => null;
 
-    /// <summary>Completes when records may come. The topics and the schema are there by then.</summary>
+    /// <summary>Waits until the processor can accept records. The host calls it after the schema is ready.</summary>
     Task ReadyAsync(CancellationToken stop) => Task.CompletedTask;
 
-    /// <param name="source">Where the partition's records will come from.</param>
+    /// <summary>Creates the processor for a newly assigned partition.</summary>
     IPartitionProcessor Open(TopicPartition partition, IRecordSource source);
 
     /// <summary>
-    /// Notes now and then how far a partition is processed, where the offsets live in Kafka; others do it themselves.
+    /// Saves a backup of the committed offset. The host calls it periodically. Only processors that keep their offsets
+    /// in Kafka implement it.
     /// </summary>
     Task KeepPlaceAsync(TopicPartition partition, long nextOffset, CancellationToken stop) => Task.CompletedTask;
 }
 
 /// <summary>
-/// One partition while it is assigned to this process. Calls come one at a time, never from the poll thread. Every
-/// method may wait for its database; the partition is paused meanwhile if its queue fills.
+/// Processes one partition while it is assigned to this process. Calls are sequential and never run on the poll thread.
+/// Any method may wait for a database, because fetching pauses when the partition's queue is full.
 /// </summary>
 interface IPartitionProcessor : IAsyncDisposable
 {
-    /// <summary>Becomes the owner and says from which offset to consume. Called again after every failure.</summary>
-    /// <exception cref="LogMismatchException">The partition stops until an operator decides.</exception>
+    /// <summary>
+    /// Takes ownership of the partition and returns the first offset to consume. The worker calls it again after every
+    /// failure.
+    /// </summary>
+    /// <exception cref="LogMismatchException">The partition must stop until an operator resumes it.</exception>
     Task<long> AcquireAsync(CancellationToken stop);
 
-    /// <summary>The processor opens it and passes each batch to it. The worker starts it.</summary>
+    /// <summary>
+    /// The verifier that detects records lost by Kafka. The processor opens it and passes each batch to it, and the
+    /// worker starts it.
+    /// </summary>
     PartitionVerifier? Verifier => null;
 
     /// <summary>
-    /// Called every few seconds without a batch. It throws if PostgreSQL has lost what was stored before this offset.
+    /// Throws if PostgreSQL has lost data that was stored before this offset. The worker calls it every few seconds
+    /// while the partition is idle.
     /// </summary>
     Task CheckAsync(long nextOffset, CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Whether somebody waits for this partition: then no batch waits to fill.</summary>
+    /// <summary>Whether other work is waiting for this partition. If so, batches don't linger.</summary>
     bool IsAwaited => false;
 
     /// <summary>
-    /// Waits until records from this offset on may be processed. The partition has no turn yet, and may be revoked or tended
-    /// meanwhile.
+    /// Waits until the records from this offset on may be processed. The worker holds no batch permit yet, and cancels
+    /// the wait if the partition is revoked or a periodic check is due.
     /// </summary>
     /// <returns>
-    /// The offset from which on they may not; if that is no greater than <paramref name="from"/>, the partition is acquired
-    /// again.
+    /// The first offset that may not be processed. If it isn't greater than <paramref name="from"/>, the worker
+    /// reacquires the partition.
     /// </returns>
     Task<long> LimitAsync(long from, CancellationToken stop) => Task.FromResult(long.MaxValue);
 
     /// <summary>
-    /// Returns the offset up to which every offset of the batch has its outcome recorded for good: only then may the
-    /// next batch come. If that is less than the batch's end, the rest is consumed again. After an exception the
-    /// partition is acquired again, and consumed from the offset that then holds.
+    /// Processes a batch and durably records the outcome of its offsets. After an exception, the worker reacquires the
+    /// partition and continues from the stored offset.
     /// </summary>
-    /// <param name="batch">Its list of records can be read only until the returned task completes.</param>
+    /// <param name="batch">The batch. Its records are valid only until the returned task completes.</param>
+    /// <returns>
+    /// The first offset without a recorded outcome. If that is before the batch's end, the rest is consumed again.
+    /// </returns>
     Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop);
 
-    /// <summary>
-    /// What has to be done at times, whether records come or not. Called between batches, as often as the processor says.
-    /// </summary>
+    /// <summary>Runs periodic maintenance between batches, even if no records arrive.</summary>
     Task TendAsync(CancellationToken stop) => Task.CompletedTask;
 
-    /// <summary>What happened since this partition was assigned that an operator should see.</summary>
+    /// <summary>The counts of unusual outcomes since the partition was assigned.</summary>
     PartitionCounts Counts { get; }
 
-    /// <summary>Tells the next owner that this one ends in order.</summary>
+    /// <summary>Releases the partition, so that the next owner doesn't assume a crash.</summary>
     Task ReleaseAsync(CancellationToken stop) => Task.CompletedTask;
 
     ValueTask IAsyncDisposable.DisposeAsync() => ValueTask.CompletedTask;

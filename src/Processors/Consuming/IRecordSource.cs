@@ -3,28 +3,28 @@ using Confluent.Kafka;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// Where a partition's records come from: Kafka's poll thread, or the simulator's log. Only the last call waits.
+/// Supplies records to partition workers, from Kafka or from the simulator. All methods except
+/// <see cref="CommittedAsync"/> return immediately.
 /// </summary>
 interface IRecordSource
 {
     /// <summary>
-    /// Consumes the partition from this offset on, into its worker's queue. Called after the worker has acquired the
-    /// log.
+    /// Starts filling the worker's queue from this offset. The worker must have acquired the partition.
     /// </summary>
     void Start(PartitionWorker worker, long offset);
 
     /// <summary>
-    /// Reads no further until the partition is started again: what waits for PostgreSQL or an operator waits in the
-    /// log.
+    /// Stops fetching until the next <see cref="Start"/>, so that records stay in Kafka while the worker waits for
+    /// PostgreSQL or an operator.
     /// </summary>
     void Suspend(PartitionWorker worker);
 
     /// <summary>Resumes a partition that was paused because its queue was full.</summary>
     void Resume(PartitionWorker worker);
 
-    /// <summary>Notes how far the partition is processed.</summary>
+    /// <summary>Stores the offset for the consumer group's next commit.</summary>
     void Store(PartitionWorker worker, long nextOffset);
 
-    /// <summary>The offset that the consumer group committed last; null for none.</summary>
+    /// <summary>Returns the consumer group's committed offset, or null if there is none.</summary>
     Task<long?> CommittedAsync(TopicPartition partition, CancellationToken stop);
 }

@@ -3,14 +3,15 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>Which log stands behind a topic's name, and what it holds: as Kafka says, or the simulator.</summary>
+/// <summary>Reads topic ids, offset ranges and partition counts from Kafka or from the simulator.</summary>
 interface ITopicLogs
 {
-    /// <summary>The topic's id, by a request that is sent after this call.</summary>
-    /// <exception cref="TopicUnavailableException">The cluster does not say.</exception>
+    /// <summary>Returns the topic's id. It always comes from a request that is sent after this call starts.</summary>
+    /// <exception cref="TopicUnavailableException">The topic is missing, or the cluster doesn't respond.</exception>
     Task<string> ReadIdAsync(string topic);
 
-    /// <inheritdoc cref="ReadIdAsync"/>
+    /// <summary>Returns the partition's current start and end offsets.</summary>
+    /// <exception cref="TopicUnavailableException">The topic is missing, or the cluster doesn't respond.</exception>
     Task<PartitionExtent> ReadExtentAsync(TopicPartition partition);
 
     /// <exception cref="TopicUnavailableException">The topic is missing, or the cluster doesn't respond.</exception>

@@ -3,7 +3,7 @@ using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>Tells missing topics from an unavailable Kafka.</summary>
+/// <summary>Finds the required topics that don't exist, and distinguishes that from a Kafka outage.</summary>
 static class MissingTopics
 {
     /// <exception cref="KafkaException">Kafka is unavailable.</exception>

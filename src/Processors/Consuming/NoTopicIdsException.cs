@@ -3,7 +3,8 @@ using Confluent.Kafka;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// Without topic ids a recreated topic looks like the old one, and its first records would be skipped.
+/// Thrown if the broker doesn't support topic ids. Without them, a recreated topic looks like the old one, and its
+/// first records would be skipped.
 /// </summary>
 sealed class NoTopicIdsException(string topic)
     : KafkaException(

@@ -1,21 +1,16 @@
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>
-/// What is out of the ordinary about one partition, counted since it was assigned; shown in /health beside the metrics
-/// of the whole process.
-/// </summary>
+/// <summary>The counts of a partition's unusual outcomes since it was assigned. <c>/health</c> shows them.</summary>
 /// <param name="DeadLetters">Records that became dead letters.</param>
-/// <param name="Duplicates">
-/// Records whose event was stored already: a client's retry, a redelivery, a replayed stretch.
-/// </param>
-/// <param name="HandedOver">Failed records given to RabbitMQ, to be tried again.</param>
-/// <param name="HalvedWrites">Writes that the store refused as a whole and that were cut in two.</param>
-/// <param name="LostOffsets">Offsets that left the log before this consumer had read them.</param>
+/// <param name="Duplicates">Records that were already stored, for example after a client retry or a redelivery.</param>
+/// <param name="HandedOver">Records that were published to RabbitMQ to be processed later.</param>
+/// <param name="HalvedWrites">Writes that were split in half because the database rejected them.</param>
+/// <param name="LostOffsets">Offsets that Kafka deleted before this consumer read them.</param>
 /// <param name="UntrustedHeaders">
 /// Records whose <c>ingest</c> header was ignored, because their topic's headers are not trusted.
 /// </param>
 /// <remarks>
-/// Replaced as a whole by the partition's worker alone, so that another thread never reads half of it.
+/// The type is immutable and only the worker replaces it, so other threads never see a partial update.
 /// </remarks>
 public sealed record PartitionCounts(
     long DeadLetters = 0,

@@ -5,12 +5,15 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// The records between the poll thread and a partition's worker. Adding never blocks; above the high mark the poll
-/// thread pauses the partition, below half of it the worker asks for more. One producer, one consumer.
+/// A single-producer, single-consumer queue of records between the poll thread and a partition's worker. Adding never
+/// blocks. The poll thread pauses the partition when the queue is full, and the worker resumes it when the queue is at
+/// most half full.
 /// </summary>
 sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
 {
-    /// <summary>Key, headers and the objects around a record, roughly, on top of its value.</summary>
+    /// <summary>
+    /// The approximate memory that a record needs in addition to its value, for its key, headers and objects.
+    /// </summary>
     public const int RecordOverheadBytes = 700;
 
     readonly Lock _sync = new();
@@ -26,7 +29,8 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
     Exception? _failureAtEnd;
 
     /// <summary>
-    /// Empties the queue and keeps it empty: what still comes belongs to a stretch that is acquired again.
+    /// Empties the queue and discards new records until <see cref="Restart"/>. They are fetched again after the
+    /// partition is reacquired.
     /// </summary>
     public void Suspend()
     {
@@ -39,8 +43,8 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
         }
     }
 
-    /// <summary>Opens the queue; the next record is expected at or after <paramref name="position"/>.</summary>
-    /// <param name="anchor">Where the client starts, if that is before the position.</param>
+    /// <summary>Reopens the queue for records at or after <paramref name="position"/>.</summary>
+    /// <param name="anchor">The earlier record that the client reads first, to verify that it hasn't changed.</param>
     public void Restart(long position, Anchor? anchor = null)
     {
         lock (_sync)
@@ -56,7 +60,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
         }
     }
 
-    /// <returns>True when the queue is above its high mark and the partition is to be paused.</returns>
+    /// <returns>True if the queue is full, so that the caller must pause the partition.</returns>
     public bool Add(ConsumeResult<byte[], byte[]> record)
     {
         lock (_sync)
@@ -90,11 +94,13 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
     /// <summary>Whether <see cref="Rewind"/> must be called. For the poll thread only.</summary>
     public bool NeedsRewind => _overlap.NeedsRewind;
 
-    /// <summary>Expects the last record again before any other. For the poll thread only.</summary>
+    /// <summary>Prepares the queue to receive the last record again and verify it. For the poll thread only.</summary>
     /// <returns>The offset to seek to.</returns>
     public long Rewind() => _overlap.Rewind();
 
-    /// <summary>The log cannot be read on from here: the worker is to acquire it again.</summary>
+    /// <summary>
+    /// Signals that the partition can't be read from the current offset, so the worker must reacquire it.
+    /// </summary>
     public void Break()
     {
         lock (_sync)
@@ -123,7 +129,9 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
         }
     }
 
-    /// <summary>The broker's time of the record that waits longest, in unix ms; null when none does.</summary>
+    /// <summary>
+    /// The timestamp of the oldest queued record in Unix milliseconds, or null if the queue is empty.
+    /// </summary>
     public long? OldestMs
     {
         get
@@ -143,7 +151,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
     }
 
     /// <summary>
-    /// Waits until offsets are there to be processed, then up to <paramref name="linger"/> for a batch to fill.
+    /// Waits until there are offsets to process, and then up to <paramref name="linger"/> for a full batch.
     /// </summary>
     /// <exception cref="TopicUnavailableException">The partition has to be acquired again.</exception>
     public async Task FilledAsync(int batchRecordsMax, long batchBytesMax, TimeSpan linger, CancellationToken stop)
@@ -175,8 +183,8 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
         }
     }
 
-    /// <summary>The next stretch, as long as it may be. To be called after <see cref="FilledAsync"/>.</summary>
-    /// <param name="before">The offset at which it ends at the latest.</param>
+    /// <summary>Dequeues the largest batch that the limits allow. Call it after <see cref="FilledAsync"/>.</summary>
+    /// <param name="before">The exclusive upper bound of the batch's offsets.</param>
     /// <exception cref="TopicUnavailableException">The partition has to be acquired again.</exception>
     public RecordBatch Take(int batchRecordsMax, long batchBytesMax, long before = long.MaxValue)
     {
@@ -208,7 +216,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
     {
         if (lingerEnds == long.MaxValue)
         {
-            // Not Task.WaitAsync: it passes through a thread of the pool, which the simulator does not order.
+            // Avoid Task.WaitAsync, because it goes through the thread pool, which the simulator can't schedule.
             using (
                 stop.UnsafeRegister(
                     static (changed, token) => ((TaskCompletionSource)changed!).TrySetCanceled(token),
@@ -240,7 +248,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
             bytes += Size(record);
         }
         _bytes -= bytes;
-        // Offsets after the last record belong to this batch only when no record waits that may be in it.
+        // If no queued record is left below the limit, the batch also covers the empty offsets after its last record.
         _position =
             _records.TryPeek(out var next) && next.Offset < before ? records[^1].Offset + 1 : Math.Min(_end, before);
         return new RecordBatch(new QueuedRecord.Reader(records), from, _position);

@@ -1,16 +1,16 @@
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>What a partition is doing, for people: shown in /health.</summary>
+/// <summary>The state of a partition's worker, as shown in <c>/health</c>.</summary>
 public enum PartitionState
 {
     Acquiring,
     Running,
     Waiting,
 
-    /// <summary>An operator's switch holds it.</summary>
+    /// <summary>An operator has paused the partition with a traffic rule.</summary>
     Paused,
     Stopped,
 }
 
-/// <param name="Last">The latest one's message.</param>
+/// <param name="Last">The message of the most recent failure.</param>
 public sealed record PartitionFailures(long Count, string? Last, DateTimeOffset? LastAt);

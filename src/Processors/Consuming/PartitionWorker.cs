@@ -6,8 +6,8 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// Takes one assigned partition through its life: acquire the log, consume from there, process batch after batch, and
-/// after any failure acquire again. It ends only when the partition is revoked, or the process stops.
+/// Runs one assigned partition. The worker acquires the partition, processes batches from its queue, and reacquires it
+/// after a failure. It runs until the partition is revoked or the process stops.
 /// </summary>
 sealed class PartitionWorker(
     TopicPartition partition,
@@ -31,15 +31,13 @@ sealed class PartitionWorker(
 
     public FetchProgress Fetch { get; } = new();
 
-    /// <summary>Whether records are wanted: set and read by the poll thread alone.</summary>
+    /// <summary>Whether fetched records are added to the queue. For the poll thread only.</summary>
     public bool Started { get; set; }
 
-    /// <summary>
-    /// Whether the client has given up reading since the last start: set and read by the poll thread alone.
-    /// </summary>
+    /// <summary>Whether the client has stopped fetching because of an error. For the poll thread only.</summary>
     public bool Unreadable { get; set; }
 
-    /// <summary>Counts the acquisitions, so that a start asked for by an earlier one is known to be stale.</summary>
+    /// <summary>The number of acquisition attempts. The poller uses it to ignore stale start requests.</summary>
     public int Attempt { get; private set; }
 
     public PartitionState State
@@ -48,11 +46,12 @@ sealed class PartitionWorker(
         private set;
     } = PartitionState.Acquiring;
 
-    /// <summary>What the partition waits for now; null while it runs.</summary>
+    /// <summary>The error that is blocking the partition, or null while it is running.</summary>
     public string? LastError { get; private set; }
 
     /// <summary>
-    /// Failures since the partition was assigned; kept when it runs again, so that a short one is seen.
+    /// The failures since the partition was assigned. They are kept after recovery, so that brief failures stay
+    /// visible.
     /// </summary>
     public PartitionFailures Failures { get; private set; } = new(0, null, null);
 
@@ -66,19 +65,20 @@ sealed class PartitionWorker(
     public BusyTime Busy { get; } = new(settings.Clock);
 
     /// <summary>
-    /// The broker's time of the oldest record that is queued or being processed, in unix ms; null when nothing waits.
+    /// The timestamp of the oldest record that is queued or being processed, in Unix milliseconds, or null if there is
+    /// none.
     /// </summary>
     public long? OldestMs => _processingMs ?? Queue.OldestMs;
 
     public long NextOffset { get; private set; }
 
-    /// <summary>Where the client starts to read after the last acquisition.</summary>
+    /// <summary>The record before the start offset, which the client reads again to verify it.</summary>
     public Anchor Anchor { get; private set; }
 
-    /// <summary>Whether <see cref="NextOffset"/> is known: from the first acquisition on, also after failures.</summary>
+    /// <summary>Whether <see cref="NextOffset"/> is known. It stays true after the first acquisition.</summary>
     public bool HasPlace { get; private set; }
 
-    /// <summary>The partition is being read from where its log was acquired.</summary>
+    /// <summary>Records that the client has started fetching from the acquired offset.</summary>
     public void NoteRunning()
     {
         State = PartitionState.Running;
@@ -87,11 +87,13 @@ sealed class PartitionWorker(
 
     public void Begin() => _running = settings.StartAsync(RunAsync);
 
-    /// <summary>Ends after the batch being written, or breaks it off when the budget is spent.</summary>
+    /// <summary>
+    /// Stops the worker after its current batch. The batch is aborted if the shutdown timeout expires.
+    /// </summary>
     public async Task EndAsync()
     {
-        // Not by the caller: what waits for the store may have much to do when it is cancelled, and the caller is the
-        // poll thread.
+        // Cancel on the workers' scheduler, because cancellation callbacks can be slow and the caller is the poll
+        // thread.
         await settings.StartAsync(() =>
         {
             _end.Cancel();
@@ -100,7 +102,9 @@ sealed class PartitionWorker(
         await _running;
     }
 
-    /// <summary>No worker ends unseen: what even surviving a failure did not expect stops the process.</summary>
+    /// <summary>
+    /// Runs the retry loop. An exception from the loop itself is fatal, so that a partition never stalls unnoticed.
+    /// </summary>
     async Task RunAsync()
     {
         try
@@ -149,8 +153,8 @@ sealed class PartitionWorker(
     }
 
     /// <summary>
-    /// Batch after batch, until the partition has to be acquired again. Between them the consumer is tended, also while
-    /// no record comes.
+    /// Processes batches until the partition must be reacquired. Checks and maintenance run between batches, even if no
+    /// records arrive.
     /// </summary>
     async Task ProcessAsync(Action succeeded)
     {
@@ -158,7 +162,7 @@ sealed class PartitionWorker(
         while (true)
         {
             var from = NextOffset;
-            // A check restarts the linger, so it must leave time for a whole one.
+            // A check restarts the linger timer, so the interval includes one full linger period.
             var interval = settings.CheckEvery + settings.Linger ?? Timeout.InfiniteTimeSpan;
             using var due = new CancellationTokenSource(interval, settings.Clock);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(due.Token, _end.Token);
@@ -174,7 +178,7 @@ sealed class PartitionWorker(
         }
     }
 
-    /// <returns>False where the partition has to be acquired again.</returns>
+    /// <returns>True if a periodic check is due, or false if the partition must be reacquired.</returns>
     async Task<bool> ProcessUntilAsync(CancellationToken due, Action succeeded)
     {
         var options = settings.Options;
@@ -186,8 +190,8 @@ sealed class PartitionWorker(
             {
                 due.ThrowIfCancellationRequested();
                 await WaitWhilePausedAsync(due);
-                // Records stay in the bounded queue until it is this partition's turn, so that waiting partitions hold
-                // nothing besides it.
+                // Records stay in the bounded queue until this partition gets a permit, so that waiting partitions use
+                // no extra memory.
                 await Queue.FilledAsync(
                     _limit.Apply(options.BatchEventsMax),
                     options.BatchBytesMax,
@@ -211,8 +215,8 @@ sealed class PartitionWorker(
                 _limit.Started(batch.Records.Count);
                 if (Queue.BelowLowMark)
                     source.Resume(this);
-                // Not cancelled by a revocation: the batch ends in milliseconds, and the fence decides whether it still
-                // counts.
+                // A revocation doesn't cancel the batch. It takes only milliseconds, and fencing rejects its write if
+                // the partition has a new owner.
                 _processingMs = batch.Records.Count > 0 ? batch.Records[0].Message.Timestamp.UnixTimestampMs : null;
                 NextOffset = await ProcessTimedAsync(batch);
                 _processingMs = null;
@@ -238,8 +242,8 @@ sealed class PartitionWorker(
     }
 
     /// <summary>
-    /// Waits for as long as an operator pauses the partition. Its records stay in the queue, and the client fetches no more
-    /// when that is full.
+    /// Waits while an operator has paused the partition. Records stay in the queue, and the client stops fetching when
+    /// the queue is full.
     /// </summary>
     async Task WaitWhilePausedAsync(CancellationToken stop)
     {
@@ -248,10 +252,10 @@ sealed class PartitionWorker(
     }
 
     /// <summary>
-    /// What a failure means for the partition. Nothing of the failed batch counts, so that trying again is always
-    /// right.
+    /// Records a failure and waits before the next attempt. A retry is always safe, because it starts from the stored
+    /// offset.
     /// </summary>
-    /// <returns>False when the process has to stop.</returns>
+    /// <returns>False if the failure is fatal.</returns>
     async Task<bool> SurviveAsync(Exception e, int failures)
     {
         // pipeline doctor chooses its advice by this code.
@@ -300,7 +304,7 @@ sealed class PartitionWorker(
         }
         catch (OperationCanceledException)
         {
-            // The loop sees it.
+            // The retry loop checks for cancellation.
         }
     }
 
@@ -308,13 +312,13 @@ sealed class PartitionWorker(
     {
         try
         {
-            // Also where the process stops for a bug or a wrong set-up: counted as deaths, six such stops would make a
-            // dead letter of a record that did nothing.
+            // Release the partition after a fatal error too. Otherwise the exit would count as a crash, and six crashes
+            // would turn a valid record into a dead letter.
             await processor.ReleaseAsync(settings.Abort);
         }
         catch (Exception e)
         {
-            // The next owner counts this one as vanished; its fence holds all the same.
+            // The next owner counts this as a crash. Fencing still works.
             settings.Log.NotReleased(settings.Consumer, partition.ToString(), e.Message);
         }
         finally

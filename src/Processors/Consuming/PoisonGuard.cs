@@ -3,48 +3,52 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// How the next records of a log are to be read: the more closely, the more owners vanished while they read them.
+/// The mode in which a partition's next records are parsed. Each crash narrows the search for a poison record by moving
+/// to a later mode.
 /// </summary>
 public enum Reading
 {
-    /// <summary>In batches, as always.</summary>
+    /// <summary>Records are parsed in normal batches.</summary>
     Together,
 
-    /// <summary>In batches, after it was committed which records they hold.</summary>
+    /// <summary>
+    /// Each batch is marked before it is parsed, which means that its offsets are committed to PostgreSQL.
+    /// </summary>
     Marked,
 
-    /// <summary>Likewise, a few at a time.</summary>
+    /// <summary>Records are marked and parsed in small parts of a batch.</summary>
     InParts,
 
-    /// <summary>One by one, after it was committed which one it is, with nobody else at work in the process.</summary>
+    /// <summary>Records are marked and parsed one at a time, while the process parses nothing else.</summary>
     Alone,
 
-    /// <summary>Not at all: it ended every process that read it.</summary>
+    /// <summary>The record isn't parsed, because it has crashed every process that tried.</summary>
     Never,
 }
 
 /// <summary>
-/// Finds the record that kills whatever process reads it, and slows down no others. An owner that vanishes casts
-/// suspicion only on the records that it had marked: a batch of them is read in small parts next time, a part record by
-/// record, and a record that three more owners did not survive is not read again. Pure; the counts and the marks are
-/// the log's row.
+/// Finds a poison record, which crashes every process that parses it, without slowing down other records. After a
+/// crash, only the records that the owner had marked are suspected. A suspected batch is parsed in small parts, and a
+/// suspected part one record at a time. A record that then causes three more crashes is never parsed again.
 /// </summary>
+/// <remarks>
+/// This class does no I/O. The crash count and the marks are stored in the partition's <c>offsets</c> row. See
+/// docs/failure-handling.md.
+/// </remarks>
 sealed class PoisonGuard(int batchRecordsMax)
 {
-    /// <summary>
-    /// Owners that vanished, one after the other, before a record that was read alone is held to be the cause.
-    /// </summary>
+    /// <summary>The number of consecutive crashes after which an isolated record counts as a poison record.</summary>
     public const int TriesMax = 2 * CrashMarks.TriesBeforeAlone;
 
     /// <summary>
-    /// Of the first batch after a death. A process reads slowly at first, while its code is compiled, and if it is
-    /// killed then for other reasons, it is to have little in hand.
+    /// The size of the first batch after a crash. A new process is slow during JIT compilation, and if it is killed for
+    /// another reason then, few records should become suspects.
     /// </summary>
     readonly int _firstRecordsMax = (batchRecordsMax + 4) / 5;
 
     /// <summary>
-    /// So that a batch has as many parts as a part has records: each part costs a transaction, and after one more death
-    /// each of its records.
+    /// The square root of the batch size, which minimizes the number of transactions. Each part needs one, and after
+    /// another crash, so does each record of the suspected part.
     /// </summary>
     readonly int _partRecordsMax = (int)Math.Ceiling(Math.Sqrt(batchRecordsMax));
 
@@ -58,21 +62,19 @@ sealed class PoisonGuard(int batchRecordsMax)
     long _never = -1;
     IReadOnlySet<long> _killed = new HashSet<long>();
 
-    /// <summary>
-    /// Takes in where the log stands, how its last owners ended, and where the log ends: no batch that they read went
-    /// beyond.
-    /// </summary>
-    /// <param name="killed">Records that are known from elsewhere to end processes.</param>
+    /// <summary>Initializes the search from the partition's stored crash count and marks.</summary>
+    /// <param name="end">The partition's end offset. No earlier owner can have read past it.</param>
+    /// <param name="killed">The offsets of poison records that are already known.</param>
     public void Acquired(Fence fence, long end, IReadOnlySet<long>? killed = null)
     {
         _killed = killed ?? _killed;
         var suspected = fence.Tries > 0 || fence.Trying is not null;
-        // Acquired again by the same process after some progress, it goes on where it was.
+        // If this process reacquires the partition after making progress, the search keeps its state.
         if (!suspected && fence.LogId == _logId)
             return;
         (_logId, _tries, _suspectsWriting) = (fence.LogId, fence.Tries, fence.Tries >= CrashMarks.TriesBeforeWriting);
-        // Of the batch that an owner read without a mark only its length is known. Counted in records: it reaches over
-        // any number of offsets that hold none.
+        // For an unmarked batch, only the maximum size is known. It is measured in records, because a batch can span
+        // any number of offsets without a record.
         (_markedLeft, _markedBefore) = (suspected ? batchRecordsMax : 0, end);
         _closely =
             fence.Trying is not null || fence.Tries >= CrashMarks.TriesBeforeAlone ? Reading.Alone
@@ -88,10 +90,10 @@ sealed class PoisonGuard(int batchRecordsMax)
         : _markedLeft > 0 && offset < _markedBefore ? Reading.Marked
         : Reading.Together;
 
-    /// <summary>Whether records from this offset on are marked before they are read.</summary>
+    /// <summary>Returns whether the search for a poison record is still active at this offset.</summary>
     public bool IsLooking(long next) => Of(next) != Reading.Together;
 
-    /// <summary>How the first of these records is to be read, and how many with it.</summary>
+    /// <summary>Returns the mode for the batch's first record, and how many records to parse in that mode.</summary>
     public (Reading Reading, int Count) First(RecordBatch records)
     {
         if (records.Records.Count == 0)
@@ -104,7 +106,7 @@ sealed class PoisonGuard(int batchRecordsMax)
             Reading.Marked when _tries > 0 => _firstRecordsMax,
             _ => int.MaxValue,
         };
-        // Whatever is looked at comes first: behind it all are read together.
+        // Suspected records always come first, so the rest of the batch is parsed normally too.
         if (reading == Reading.Together && _killed.Count == 0)
             return (reading, records.Records.Count);
         var count = 1;
@@ -114,12 +116,12 @@ sealed class PoisonGuard(int batchRecordsMax)
     }
 
     /// <summary>
-    /// The count that a batch's mark gives way to once the batch is read: whoever kills processes for other reasons
-    /// mostly meets them while they write. Null where so many owners vanished with nothing marked that writing may be
-    /// what ends them; then the mark stands until the batch is stored.
+    /// The crash count to restore when a batch has been parsed and its mark is cleared. Unrelated crashes mostly happen
+    /// during the write, so they shouldn't count against the records. Null if so many owners crashed without a mark
+    /// that the write may be the cause. The mark then stays until the batch is stored.
     /// </summary>
     public int? TriesOnceRead => _suspectsWriting ? null : _tries;
 
-    /// <summary>So many more records have their outcome.</summary>
+    /// <summary>Advances the search past records whose outcomes have been stored.</summary>
     public void Passed(int records) => (_markedLeft, _tries) = (_markedLeft - Math.Min(_markedLeft, records), 0);
 }

@@ -4,15 +4,15 @@ using static Npgsql.PostgresErrorCodes;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>Stops the process where going on would repeat a bug for ever.</summary>
+/// <summary>Stops the process after an error that retrying can't fix.</summary>
 sealed class ProcessEnd(IHostApplicationLifetime lifetime, ILogger<ProcessEnd> log)
 {
-    /// <param name="consumer">Whose failures they are.</param>
+    /// <summary>Returns the handler for a consumer's fatal errors.</summary>
     public Action<Exception> OnFailure(string consumer) =>
         e =>
         {
-            // An orderly end would tell the next owners that nothing happened, and whoever met it need not be who took
-            // the memory.
+            // Crash, because a graceful shutdown wouldn't start the search for a poison record. The record that used up
+            // the memory may belong to any consumer, not only the one that got the exception.
             if (e is OutOfMemoryException)
                 ProcessingDeadline.EndProcess($"{consumer}: {e.Message}");
             if (e is PostgresException { SqlState: UndefinedTable or InvalidSchemaName } missing)

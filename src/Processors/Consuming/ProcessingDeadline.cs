@@ -3,18 +3,19 @@ using Pipeline.Hosting;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// Bounds how long records may be read and computed on. Code that does not come back cannot be cancelled, so the
-/// process ends, and the next owner of the log finds the record by <see cref="PoisonGuard"/>. Waiting for a store is
-/// not bounded here. The time is counted in parts that pass one after the other: a process that was stopped, or its
-/// machine suspended, meets one of them when it goes on and not the end of all.
+/// Limits the time for parsing a batch, not including database calls. Code that hangs can't be canceled, so the process
+/// is killed, and the partition's next owner finds the record with <see cref="PoisonGuard"/>.
 /// </summary>
+/// <remarks>
+/// The timeout is split into consecutive intervals, so that a suspended process or machine uses up only one of them.
+/// </remarks>
 sealed class ProcessingDeadline(TimeSpan max, TimeProvider clock, Action<string>? end = null)
 {
     const int Parts = 10;
 
     readonly Action<string> _end = end ?? EndProcess;
 
-    /// <summary>Ends the process unless what this returns is disposed in time.</summary>
+    /// <summary>Starts a timer that kills the process unless it is disposed before the deadline.</summary>
     public ITimer Start(string what)
     {
         var left = Parts;
@@ -36,8 +37,8 @@ sealed class ProcessingDeadline(TimeSpan max, TimeProvider clock, Action<string>
     }
 
     /// <summary>
-    /// At once and by no orderly way: what would be released in order would not count as vanished. Written to the
-    /// console, because the log's own thread would not come to it.
+    /// Kills the process without releasing its partitions, so that their next owners detect a crash. The reason goes
+    /// straight to the console, because the logger's background thread wouldn't have time to write it.
     /// </summary>
     public static void EndProcess(string why)
     {

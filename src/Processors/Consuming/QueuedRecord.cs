@@ -8,10 +8,10 @@ using Pipeline.Sinks;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// A record that waits for its batch. The Kafka client makes ten objects of each record, and the garbage collector
-/// would move all of them while they wait. So small records are copied into pooled chunks, and read in place.
+/// A record in a partition's queue. The Kafka client allocates ten objects per record, and the garbage collector would
+/// have to move them while they are queued. Small records are therefore copied into pooled chunks and read in place.
 /// </summary>
-/// <remarks>The segments that it returns are valid only until its batch has been processed.</remarks>
+/// <remarks>The returned array segments are valid only until the record's batch has been processed.</remarks>
 readonly struct QueuedRecord
 {
     readonly RecordChunk? _chunk;
@@ -111,11 +111,13 @@ readonly struct QueuedRecord
     {
         const int RecordBytesMax = RecordChunk.Size / 8;
 
-        /// <summary>The full chunks, oldest first. The records of each are before its <c>End</c> offset.</summary>
+        /// <summary>
+        /// The full chunks, oldest first. <c>End</c> is the exclusive upper bound of a chunk's offsets.
+        /// </summary>
         readonly Queue<(RecordChunk Chunk, long End)> _full = new();
         RecordChunk? _chunk;
 
-        /// <summary>Returns the chunks to the pool that have only records before this offset.</summary>
+        /// <summary>Returns a full chunk to the pool if all its records are before this offset.</summary>
         public void Release(long before)
         {
             while (_full.TryPeek(out var oldest) && oldest.End <= before)

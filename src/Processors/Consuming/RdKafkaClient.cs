@@ -6,9 +6,9 @@ using Pipeline.Hosting.Kafka;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// A client of librdkafka itself, for the one question that Confluent.Kafka (2.16) cannot put at all times: where a
-/// partition has no replica in sync, that reads a list in the answer which is not there, never answers, and may take
-/// the process with it when it is disposed.
+/// Calls librdkafka's DescribeTopics directly, to work around a bug in Confluent.Kafka 2.16. If a partition has no
+/// in-sync replica, that library reads a missing list in the response, never completes the call, and may crash the
+/// process when it is disposed.
 /// </summary>
 sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
 {
@@ -22,13 +22,13 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
 
     static RdKafkaClient() => RdKafkaLibrary.Resolve(typeof(RdKafkaClient).Assembly);
 
-    /// <summary>What the client said last of its connections; empty while they work.</summary>
+    /// <summary>The client's last connection error, or an empty string while it is connected.</summary>
     string _trouble = "";
 
     RdKafkaClient(nint client)
         : base(ownsHandle: true) => SetHandle(client);
 
-    /// <param name="settings">As for Confluent.Kafka; those of that library alone are left out.</param>
+    /// <param name="settings">Confluent.Kafka settings. Those that start with <c>dotnet.</c> are ignored.</param>
     public static RdKafkaClient Open(IEnumerable<KeyValuePair<string, string>> settings)
     {
         var error = new byte[ErrorBytes];
@@ -45,21 +45,21 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
         return client != 0 ? new RdKafkaClient(client) : throw new InvalidOperationException(Text(error));
     }
 
-    /// <summary>The ids of topics, by name. A question by name makes no topic.</summary>
-    /// <exception cref="KafkaException">The cluster does not say in time, or does not know a topic.</exception>
+    /// <summary>Returns the topics' ids by name. The request never auto-creates a topic.</summary>
+    /// <exception cref="KafkaException">The request timed out, or a topic doesn't exist.</exception>
     public IReadOnlyDictionary<string, string> TopicIds(IReadOnlyCollection<string> topics, TimeSpan timeout)
     {
         var held = false;
-        // Disposed meanwhile, it would be freed under the question.
+        // Prevent a concurrent Dispose from freeing the client during the request.
         DangerousAddRef(ref held);
         var queue = rd_kafka_queue_new(this);
         try
         {
-            // Tokens of SASL/OAUTHBEARER are fetched within this call.
+            // Polling refreshes SASL/OAUTHBEARER tokens.
             _ = rd_kafka_poll(this, 0);
             FindBrokers(timeout);
             Ask(topics, timeout, queue);
-            // Longer than the client's own limit, within which it answers in any case.
+            // Wait longer than the request timeout, within which the client always returns a result.
             var answer = rd_kafka_queue_poll(queue, (int)timeout.TotalMilliseconds * 2);
             try
             {
@@ -78,7 +78,7 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
     }
 
     /// <summary>
-    /// The broker that was to answer may be gone; by itself the client looks for another one only after minutes.
+    /// Refreshes the list of brokers. If a broker is gone, the client would otherwise take minutes to choose another.
     /// </summary>
     void FindBrokers(TimeSpan timeout)
     {
@@ -93,8 +93,8 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
     }
 
     /// <summary>
-    /// The answer says that no broker can be reached; why, such as a refused password, the client tells apart, and seldom
-    /// twice.
+    /// Appends the cause of a connection failure, such as a rejected password. A failed request reports only that no
+    /// broker is reachable. The client reports the cause in a separate event, and rarely repeats it.
     /// </summary>
     string Explained(string reason)
     {

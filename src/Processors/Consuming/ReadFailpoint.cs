@@ -3,8 +3,8 @@ using Pipeline.Sinks;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// Where a record's value is read. Tests hang something there that throws, hangs or ends the process for some values;
-/// in operation nothing does.
+/// A test hook that is called when a record's value is processed. Tests use it to throw, hang or crash for certain
+/// values. It does nothing in production.
 /// </summary>
 static class ReadFailpoint
 {

@@ -2,31 +2,27 @@ using Confluent.Kafka;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>A partition's records in offset order, and where the log went on.</summary>
-/// <param name="From">First offset of the stretch: where the last batch ended.</param>
-/// <param name="Next">
-/// One past the last offset of the stretch, which may lie beyond the last record where offsets hold none.
-/// </param>
+/// <summary>A range of a partition's offsets, with its records in offset order.</summary>
+/// <param name="From">The first offset of the range, which is where the previous batch ended.</param>
+/// <param name="Next">The exclusive end of the range. The last offsets before it may have no record.</param>
 public sealed record RecordBatch(IReadOnlyList<ConsumeResult<byte[], byte[]>> Records, long From, long Next)
 {
-    /// <summary>
-    /// Whether offsets of the stretch hold no record: markers of transactions, or records that are gone.
-    /// </summary>
+    /// <summary>Whether some offsets have no record, because of transaction markers or deleted records.</summary>
     public bool HasGaps => Next - From != Records.Count;
 
-    /// <summary>Whether offsets without a record are known to have none: nobody has to look again.</summary>
+    /// <summary>Whether the gaps are known to be real, so that they needn't be confirmed by a second read.</summary>
     public bool IsComplete { get; init; }
 
-    /// <summary>One of the records, without the copy that <see cref="Records"/> makes of a queued one.</summary>
+    /// <summary>Returns a record without copying it. Indexing <see cref="Records"/> copies a queued record.</summary>
     internal QueuedRecord InPlace(int index) =>
         Records is QueuedRecord.Reader queued ? queued.InPlace(index) : new QueuedRecord(Records[index]);
 
-    /// <summary>The first records with the offsets before each of them, and what comes behind them.</summary>
+    /// <summary>Splits the batch right after its first <paramref name="count"/> records.</summary>
     public (RecordBatch First, RecordBatch Others) Split(int count)
     {
         if (count >= Records.Count)
             return (this, new RecordBatch([], Next, Next) { IsComplete = IsComplete });
-        // A view of the same records: a stretch that is read one by one would be copied for each of them.
+        // Both parts share one array. Otherwise, splitting off one record at a time would copy the rest each time.
         var records = Records as ArraySegment<ConsumeResult<byte[], byte[]>>? ?? new([.. Records]);
         var next = records[count - 1].Offset.Value + 1;
         return (

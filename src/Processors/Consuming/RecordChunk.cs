@@ -4,7 +4,7 @@ using Confluent.Kafka;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>A pooled array of byte strings, each after its length. The length of null is -1.</summary>
+/// <summary>A pooled buffer of length-prefixed byte strings. A length of -1 means null.</summary>
 sealed class RecordChunk(string topic, Partition partition)
 {
     public const int Size = 32 * 1024;

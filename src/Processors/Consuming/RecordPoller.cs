@@ -5,15 +5,15 @@ using Pipeline.Processors.Verification;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// The one thread that polls a Kafka consumer and does nothing else: it hands records to the partitions' queues and
-/// pauses what is full, so that the group never waits for a store. Everything that changes the consumer runs here,
-/// between two polls.
+/// Polls a Kafka consumer on a dedicated thread. It adds records to the partitions' queues and pauses partitions whose
+/// queue is full, so that a slow database never blocks the consumer group. Workers change the consumer's state by
+/// queuing commands, which run on this thread between polls.
 /// </summary>
 sealed class RecordPoller : IRecordSource, IDisposable
 {
     static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>About five seconds of trying to seek; then the partition is acquired again.</summary>
+    /// <summary>Allows about five seconds of failed seeks before the partition is reacquired.</summary>
     const int SeeksMax = 250;
 
     readonly IProcessor _processor;
@@ -55,14 +55,14 @@ sealed class RecordPoller : IRecordSource, IDisposable
 
     public IEnumerable<PartitionWorker> Workers => _workers.Values;
 
-    /// <summary>Those that it had when it was stopped.</summary>
+    /// <summary>The workers that were assigned when polling stopped.</summary>
     public IReadOnlyList<PartitionWorker> Last => _last;
 
     public GroupState Group => _group;
 
     public GroupProgress Progress { get; }
 
-    /// <summary>Polls until stopped, then gives every partition up. Runs on a thread of its own.</summary>
+    /// <summary>Polls until canceled, and then stops all workers. Call it on a dedicated thread.</summary>
     public void Run(CancellationToken stop)
     {
         _consumer.Subscribe(_processor.TopicNames);
@@ -83,16 +83,16 @@ sealed class RecordPoller : IRecordSource, IDisposable
         }
     }
 
-    /// <summary>Completes when every worker has ended. After it the consumer may be closed.</summary>
+    /// <summary>Waits until all workers have stopped. Call it before <see cref="Close"/>.</summary>
     public Task EndedAsync() => Task.WhenAll(_ending.Values);
 
     /// <summary>
-    /// Commits how far each partition came and leaves the group at once, so that others take over without waiting for a
+    /// Commits the final offsets and leaves the group, so that other members take over without waiting for the session
     /// timeout.
     /// </summary>
     public void Close()
     {
-        // The client commits what it is told, also the 0 of a partition that was never acquired.
+        // Skip partitions that were never acquired, or the client would commit offset 0 for them.
         foreach (var worker in _last.Where(w => w.HasPlace))
             TryStore(worker, worker.NextOffset);
         _consumer.Close();
@@ -118,12 +118,12 @@ sealed class RecordPoller : IRecordSource, IDisposable
                 return;
             _consumer.Resume([worker.Partition]);
             // If all of a broker's partitions were paused, librdkafka's thread for that broker sleeps for up to a
-            // second. Resuming doesn't wake it, but seeking does. A seek clears the leader epoch, so it is
-            // OverlapCheck and the verifier that detect a truncated partition, and not the client.
+            // second. Resuming doesn't wake it, but seeking does. A seek clears the leader epoch, so the client can't
+            // detect a truncated partition. OverlapCheck and the verifier do that instead.
             Seek(worker, worker.Fetch.Position);
         });
 
-    /// <summary>The client commits it to Kafka every second.</summary>
+    /// <summary>Stores the offset in the client, which commits to Kafka every second.</summary>
     public void Store(PartitionWorker worker, long nextOffset) =>
         _commands.Enqueue(() =>
         {
@@ -139,13 +139,14 @@ sealed class RecordPoller : IRecordSource, IDisposable
         }
         catch (KafkaException)
         {
-            // Revoked meanwhile. For events-postgres the offset is information only; events-influx writes the stretch
-            // once more.
+            // The partition was revoked. This is harmless, because events-postgres keeps its offsets in PostgreSQL, and
+            // the other consumers can safely process the records again.
         }
     }
 
     /// <summary>
-    /// The offset that the group committed last, or null. Waits for the coordinator; not for the poll thread.
+    /// Returns the group's committed offset, or null. It waits for the coordinator, so don't call it on the poll
+    /// thread.
     /// </summary>
     public Task<long?> CommittedAsync(TopicPartition partition, CancellationToken stop) =>
         Task.Run<long?>(
@@ -200,8 +201,8 @@ sealed class RecordPoller : IRecordSource, IDisposable
 
     void Survive(ConsumeException e)
     {
-        // What is wrong with the group or its coordinator comes without a topic, and such a partition cannot be looked
-        // up. The client goes on by itself.
+        // Errors of the group or its coordinator have no topic, so there is no worker to look up. The client recovers
+        // from them automatically.
         if (e.ConsumerRecord?.TopicPartition is not { Topic: not null } partition)
         {
             NoteError(e.Error);
@@ -210,8 +211,8 @@ sealed class RecordPoller : IRecordSource, IDisposable
         _workers.TryGetValue(partition, out var worker);
         if (worker is { Started: false })
         {
-            // What the group committed last is nothing or no longer in the log; the worker brings the offset that
-            // counts.
+            // The group's committed offset is missing or out of range. The worker supplies the right offset when it
+            // starts.
             worker.Unreadable = true;
             return;
         }
@@ -222,8 +223,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
             Pause(worker);
             return;
         }
-        // The offset is outside the log, or the partition cannot be read: acquiring it again finds out which and says
-        // so.
+        // The offset is out of range, or the partition is unreadable. Reacquiring it finds and reports the cause.
         if (worker is not null)
             Halt(worker);
     }
@@ -242,9 +242,9 @@ sealed class RecordPoller : IRecordSource, IDisposable
             return new TopicPartitionOffset(partition, Offset.Unset);
         var worker = _newWorker(partition, this);
         _workers[partition] = worker;
-        // Nothing is read before the log is acquired: the partition waits, paused after this callback. It waits where
-        // the group stopped and not at a logical offset: when the answer to such a query comes after a seek, librdkafka
-        // asks once more and jumps there, over unread records.
+        // Pause the partition after this callback, until the worker has acquired it. Assign the committed offset and
+        // not a logical one, such as the end. If the lookup of a logical offset completes after a seek, librdkafka
+        // repeats the lookup and jumps there, skipping unread records.
         _unpaused.Add(partition);
         _commands.Enqueue(() =>
         {
@@ -286,15 +286,15 @@ sealed class RecordPoller : IRecordSource, IDisposable
         worker.Queue.Restart(offset, worker.Anchor);
         worker.Started = true;
         worker.NoteRunning();
-        // Never a partition that runs: resuming it makes the client forget what it has fetched and start again from its
-        // last seek.
+        // Resume only a paused partition. For a running one, the client would discard what it has fetched and restart
+        // from its last seek.
         if (_unpaused.Add(worker.Partition))
             _consumer.Resume([worker.Partition]);
     }
 
     /// <summary>
-    /// After an offset outside the log the client's fetcher of the partition has ended; it refuses to seek, so it is
-    /// made anew.
+    /// Reassigns the partition to recreate its fetcher. After an out-of-range offset, the fetcher has stopped and
+    /// rejects seeks.
     /// </summary>
     void Reassign(TopicPartitionOffset from)
     {

@@ -5,8 +5,8 @@ using Pipeline.Hosting;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// What is kept around code that reads records, which may throw, hang or end the process. One for the whole process,
-/// because what one consumer reads can end all of them.
+/// Guards the code that parses records, which may throw, hang or crash the process. All consumers share the guard,
+/// because a poison record in one of them crashes them all.
 /// </summary>
 sealed class RecordReading(Turns turns, ProcessingDeadline deadline, FailureLimit failures)
 {
@@ -20,12 +20,12 @@ sealed class RecordReading(Turns turns, ProcessingDeadline deadline, FailureLimi
         );
 
     /// <summary>
-    /// For a consumer that reads the same partitions again: it takes turns with the others, and what it suspects is its
-    /// own affair. It meets the failures of years within a minute, so that any number of records may throw.
+    /// Creates a guard for a replay. It shares the permits and the deadline, but tracks suspected partitions
+    /// separately. It has no failure limit, because a replay can read years of failing records within a minute.
     /// </summary>
     public RecordReading Apart(TimeProvider clock) => new(turns, deadline, new FailureLimit(int.MaxValue, clock));
 
-    /// <summary>Says whether a record of this partition is looked for that ends processes.</summary>
+    /// <summary>Sets whether the partition is being searched for a poison record.</summary>
     public void Suspect(TopicPartition partition, bool suspected)
     {
         if (suspected)
@@ -37,33 +37,33 @@ sealed class RecordReading(Turns turns, ProcessingDeadline deadline, FailureLimi
     public bool IsSuspected(TopicPartition partition) => _suspected.ContainsKey(partition);
 
     /// <summary>
-    /// A turn among others, or one that keeps every other waiting until it is disposed. Only so a death of the process
-    /// speaks against the one record that is being read alone, and never against another partition's.
+    /// Acquires a shared or exclusive permit to parse records. An exclusive permit blocks all other partitions, so that
+    /// a crash can be attributed to a single record.
     /// </summary>
     public Task<Turns.Turn> TurnAsync(bool alone, CancellationToken stop) => turns.TakeAsync(alone, stop);
 
-    /// <summary>Reads among others, under the deadline.</summary>
+    /// <summary>Runs the parsing code with a shared permit and the deadline.</summary>
     public async Task<T> TogetherAsync<T>(string what, Func<T> read, CancellationToken stop)
     {
         using (await TurnAsync(alone: false, stop))
             return WithinDeadline(what, read);
     }
 
-    /// <summary>Reads under the deadline; the caller has its turn.</summary>
+    /// <summary>Runs the parsing code with the deadline. The caller must hold a permit.</summary>
     public T WithinDeadline<T>(string what, Func<T> read)
     {
         using (deadline.Start(what))
             return read();
     }
 
-    /// <summary>Whether a record that threw may become a dead letter.</summary>
+    /// <summary>Counts an unexpected exception. If this method returns, the record may become a dead letter.</summary>
     /// <param name="isRedriven">
-    /// It was one before: whoever redrives many at once must not stop the process.
+    /// Whether the record is a redriven dead letter. Those don't count, so that a bulk redrive can't stop the process.
     /// </param>
-    /// <exception cref="ProcessorFaultyException">Too many did.</exception>
+    /// <exception cref="ProcessorFaultyException">Too many records have failed.</exception>
     public void Threw(TopicPartitionOffset record, Exception cause, bool isRedriven = false)
     {
-        // A record that takes all memory is not done with by leaving it: whatever runs beside it may be hit as well.
+        // Skipping the record isn't enough, because running out of memory may also have affected concurrent work.
         if (cause is OutOfMemoryException)
             ProcessingDeadline.EndProcess(cause.Message);
         if (!isRedriven)

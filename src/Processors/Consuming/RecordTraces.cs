@@ -5,13 +5,15 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>What records carry of the traces that they are part of; most carry nothing.</summary>
+/// <summary>Reads the <c>traceparent</c> headers of records. Most records have none.</summary>
 static class RecordTraces
 {
     public static IEnumerable<byte[]> TracesOf(this IEnumerable<KeyValuePair<string, byte[]?>> headers) =>
         headers.Where(h => h.Key == Topics.TraceHeaderName).Select(h => h.Value).OfType<byte[]>();
 
-    /// <summary>The same of one record, and without an allocation: every result is asked.</summary>
+    /// <summary>
+    /// Returns one record's trace header, or null. It doesn't allocate, because it runs for every result.
+    /// </summary>
     public static byte[]? TraceOf(this IReadOnlyList<KeyValuePair<string, byte[]?>> headers)
     {
         for (var i = 0; i < headers.Count; i++)
@@ -27,7 +29,7 @@ static class RecordTraces
             .Select(h => h.GetValueBytes())
             .OfType<byte[]>();
 
-    /// <param name="records">How many of them are processed together.</param>
+    /// <param name="records">The number of records that are processed together.</param>
     public static MessageSource Traced(this ConsumerPartition log, int records) =>
         new(log.Topic, log.Consumer, log.Partition, records);
 }

@@ -2,7 +2,7 @@ using Confluent.Kafka;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>A consumer for assigned partitions. It joins no group and commits nothing.</summary>
+/// <summary>Creates consumers for manually assigned partitions. They join no group and commit nothing.</summary>
 static class StandaloneConsumer
 {
     public static IConsumer<byte[], byte[]> Create(KafkaOptions kafka, string name)

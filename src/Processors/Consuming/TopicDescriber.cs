@@ -2,12 +2,13 @@ using Confluent.Kafka;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>Asks which topics stand behind names. Several questions may be under way at a time.</summary>
+/// <summary>Looks up topic ids in Kafka. It supports concurrent requests.</summary>
 sealed class TopicDescriber(AdminClientConfig settings) : IDisposable
 {
     /// <summary>
-    /// After connection timeouts, a client may find no broker for minutes although a new client does. It is replaced
-    /// after this many such failures in a row, which leaves a slow connection time to succeed.
+    /// The number of consecutive connection failures after which the client is replaced. After timeouts, a client may
+    /// find no broker for minutes although a new client would. Allowing several failures gives a slow connection time
+    /// to succeed.
     /// </summary>
     const int FailuresMax = 5;
 
@@ -16,8 +17,8 @@ sealed class TopicDescriber(AdminClientConfig settings) : IDisposable
     int _failures;
     bool _isDisposed;
 
-    /// <summary>The topics' ids, by name.</summary>
-    /// <exception cref="KafkaException">The cluster does not say, or does not know a topic.</exception>
+    /// <summary>Returns the topics' ids by name.</summary>
+    /// <exception cref="KafkaException">The cluster doesn't respond, or a topic doesn't exist.</exception>
     public Task<IReadOnlyDictionary<string, string>> ReadIdsAsync(
         IReadOnlyCollection<string> topics,
         TimeSpan timeout,
@@ -45,7 +46,10 @@ sealed class TopicDescriber(AdminClientConfig settings) : IDisposable
         }
     }
 
-    /// <summary>The reference keeps a client that is replaced meanwhile alive until the caller releases it.</summary>
+    /// <summary>
+    /// Returns the client with an added reference, which keeps it alive even if it is replaced. The caller must release
+    /// the reference.
+    /// </summary>
     RdKafkaClient Acquire()
     {
         lock (_sync)

@@ -8,8 +8,8 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// Which log stands behind a topic's name. A topic that was deleted and made again has another id, and its offsets mean
-/// other records.
+/// Reads topic ids and offset ranges from Kafka. A topic that is deleted and recreated gets a new id, and its offsets
+/// refer to different records.
 /// </summary>
 sealed class TopicLogs(
     SharedClient<IAdminClient> admin,
@@ -24,8 +24,8 @@ sealed class TopicLogs(
     readonly Dictionary<string, (Task<string> Running, Task<string>? Waiting)> _reads = [];
 
     /// <summary>
-    /// The topic's id by a question that is asked after this call. Callers that come while one is under way share the
-    /// next one, so that any number of partitions costs one metadata request at a time.
+    /// Returns the topic's id from a request that is sent after this call starts. Callers that arrive during a request
+    /// share the next one, so each topic has at most one request in flight.
     /// </summary>
     public Task<string> ReadIdAsync(string topic)
     {
@@ -43,13 +43,13 @@ sealed class TopicLogs(
         }
     }
 
-    /// <summary>Each consumer counts its own wait, although several may share the request.</summary>
+    /// <summary>Measures the wait time separately for each consumer, although several may share the request.</summary>
     Task<string> ITopicLogs.ReadIdAsync(string topic) =>
         ServerWaits.TimeAsync(Dependencies.Kafka, () => ReadIdAsync(topic));
 
     async Task<string> AfterAsync(Task<string> running, string topic)
     {
-        // Never within the caller's lock, even if what is under way has ended by now.
+        // Yield so that the rest never runs inside the caller's lock, even if the running request has completed.
         await Task.Yield();
         await running.ContinueWith(_ => { }, TaskScheduler.Default);
         Task<string> asked;
@@ -86,8 +86,8 @@ sealed class TopicLogs(
         }
         catch (Exception e) when (e is KafkaException or TimeoutException)
         {
-            // The client remembers each partition's leader, and asks one that is no longer it again and again, until
-            // something brings it newer metadata.
+            // The client caches each partition's leader, and keeps calling a former leader until its metadata is
+            // refreshed.
             await Task.Run(() => RefreshLeaders(partition.Topic));
             throw new TopicUnavailableException($"{partition.Topic}[{partition.Partition.Value}]: {Reason(e)}", e);
         }
@@ -101,7 +101,7 @@ sealed class TopicLogs(
         }
         catch (KafkaException)
         {
-            // The cluster does not answer; the next failure asks again.
+            // The cluster isn't responding. The next failure triggers another refresh.
         }
     }
 
@@ -131,7 +131,7 @@ sealed class TopicLogs(
         {
             return (await describer.ReadIdsAsync([topic], Timeout, CancellationToken.None))[topic];
         }
-        // Without the client the process is at its end, which is no failure.
+        // The client is disposed only during shutdown, so that must not be a fatal error.
         catch (Exception e) when (e is KafkaException or ObjectDisposedException)
         {
             throw new TopicUnavailableException($"{topic}: {e.Message}", e);

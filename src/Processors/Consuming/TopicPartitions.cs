@@ -8,9 +8,10 @@ static class TopicPartitions
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>How many partitions a topic has now.</summary>
+    /// <summary>Returns the topic's current number of partitions.</summary>
     /// <exception cref="TopicUnavailableException">
-    /// None: it is being made anew, or the cluster does not know it yet. That is no reason to do without its partitions.
+    /// The topic is being recreated, or the cluster doesn't know it yet. Returning 0 would make callers skip its
+    /// partitions.
     /// </exception>
     public static Task<int> CountPartitionsAsync(this SharedClient<IAdminClient> admin, string topic) =>
         Task.Run(() =>

@@ -5,9 +5,9 @@ using Pipeline.Hosting.Kafka;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// Makes the consumed topics where they are missing. Log-append time, because the ledger's memory is counted in the
-/// broker's time; three replicas of which two must have a record where there are three brokers, because "accepted" is
-/// to survive the loss of one.
+/// Creates missing topics. They use LogAppendTime, because the ledger's retention is measured in broker time. With
+/// three or more brokers, they get three replicas and <c>min.insync.replicas=2</c>, so that an accepted record survives
+/// the loss of one broker.
 /// </summary>
 sealed class TopicSetup(
     SharedClient<IAdminClient> admin,
@@ -21,13 +21,16 @@ sealed class TopicSetup(
         LogAppendTime = "LogAppendTime",
         MinInSync = "min.insync.replicas";
 
-    /// <summary>With so many replicas a record must be on two of them before it counts as accepted.</summary>
+    /// <summary>The default replication factor, and the lowest one that gets <c>min.insync.replicas=2</c>.</summary>
     const short SafeReplicas = 3;
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10),
         Pause = TimeSpan.FromSeconds(2);
 
-    /// <summary>Returns when every topic is there. Waits for a cluster that does not answer.</summary>
+    /// <summary>
+    /// Creates missing topics if that is enabled, retrying while Kafka is unavailable. Then warns about unsafe
+    /// settings.
+    /// </summary>
     public async Task EnsureAsync(CancellationToken stop)
     {
         while (topics.Options.CreateTopics)
@@ -50,8 +53,8 @@ sealed class TopicSetup(
     }
 
     /// <summary>
-    /// The cluster itself says how many replicas it can hold: it counts brokers that are down just now, which no list
-    /// of its brokers shows.
+    /// Creates the topics, lowering the default replication factor until the cluster accepts it. Counting the brokers
+    /// in the metadata wouldn't work, because it omits brokers that are temporarily down.
     /// </summary>
     async Task CreateAsync()
     {
@@ -60,7 +63,7 @@ sealed class TopicSetup(
             replicas--;
     }
 
-    /// <returns>False where the cluster has fewer brokers.</returns>
+    /// <returns>False if the cluster has too few brokers for this replication factor.</returns>
     async Task<bool> TryCreateAsync(short replicas, bool isLast)
     {
         var configuration = new Dictionary<string, string>
@@ -88,7 +91,7 @@ sealed class TopicSetup(
         }
         catch (CreateTopicsException e)
         {
-            // Another host was first, or the topics were there.
+            // The topics may already exist, for example because another host has just created them.
             var failed = e
                 .Results.Select(r => r.Error.Code)
                 .Where(c => c is not (ErrorCode.NoError or ErrorCode.TopicAlreadyExists))
@@ -100,8 +103,8 @@ sealed class TopicSetup(
     }
 
     /// <summary>
-    /// The embedded broker has no admin API; its topics are made with it. Elsewhere the right to make topics may be
-    /// somebody else's.
+    /// Returns whether consumers can start although creating the topics failed. The embedded broker has no admin API
+    /// and starts with its topics. On other clusters, Pipeline may lack the permission to create topics.
     /// </summary>
     async Task<bool> CanStartAsync(KafkaException failure)
     {
@@ -121,9 +124,7 @@ sealed class TopicSetup(
         }
     }
 
-    /// <summary>
-    /// A topic that others made may be less safe than one of ours; it is used all the same, and said.
-    /// </summary>
+    /// <summary>Logs a warning for each topic that doesn't use LogAppendTime. The topic is still used.</summary>
     async Task WarnOfSettingsAsync()
     {
         try
@@ -141,11 +142,13 @@ sealed class TopicSetup(
         }
         catch (KafkaException)
         {
-            // No right to read it, or no admin API: nothing depends on it.
+            // The check is optional, so ignore a missing permission or admin API.
         }
     }
 
-    /// <summary>A topic keeps the replicas that it was made with, also where brokers were added since.</summary>
+    /// <summary>
+    /// Logs a warning for each topic with too few replicas. Adding brokers doesn't add replicas to a topic.
+    /// </summary>
     async Task WarnOfReplicasAsync()
     {
         try
@@ -165,10 +168,10 @@ sealed class TopicSetup(
         }
         catch (KafkaException)
         {
-            // It does not answer just now; the next start looks again.
+            // Kafka isn't responding. The check runs again at the next startup.
         }
     }
 }
 
-/// <param name="Names">What this process consumes and produces to.</param>
+/// <param name="Names">The topics that this process consumes or produces to.</param>
 sealed record NeededTopics(KafkaOptions Options, IReadOnlyList<string> Names);

@@ -3,10 +3,10 @@ using Pipeline.Hosting;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>What all workers of one consumer share.</summary>
-/// <param name="Turns">Bounds the batches under way.</param>
-/// <param name="Abort">Cancelled when the budget of a stop is spent.</param>
-/// <param name="Fail">Stops the process: going on would repeat a bug for ever.</param>
+/// <summary>The settings and services that all workers of one consumer share.</summary>
+/// <param name="Turns">Limits the number of concurrent batches.</param>
+/// <param name="Abort">Canceled when the shutdown timeout expires.</param>
+/// <param name="Fail">Handles an error that retrying can't fix, normally by stopping the process.</param>
 sealed record WorkerSettings(
     string Consumer,
     ProcessorsOptions Options,
@@ -18,24 +18,27 @@ sealed record WorkerSettings(
     Action<Exception> Fail
 )
 {
-    /// <summary>Where workers run: the thread pool, or the simulator's own order.</summary>
+    /// <summary>
+    /// The scheduler for workers. The simulator replaces the thread pool with a deterministic scheduler.
+    /// </summary>
     public TaskScheduler Scheduler { get; init; } = TaskScheduler.Default;
 
     public Random Random { get; init; } = Random.Shared;
 
-    /// <summary>Whether an operator holds a partition.</summary>
+    /// <summary>Returns whether an operator has paused a partition.</summary>
     public Func<TopicPartition, bool> IsPaused { get; init; } = _ => false;
 
-    /// <summary>How often an idle partition is checked. Null for never.</summary>
+    /// <summary>How often an idle partition is checked, or null to disable the check.</summary>
     public TimeSpan? CheckEvery { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How often a partition is tended.</summary>
     public TimeSpan TendEvery { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>Null for the option, which the auto-tuner may change while the consumer runs.</summary>
+    /// <summary>
+    /// Overrides the <c>BatchLinger</c> option, which the auto-tuner may change while the consumer runs.
+    /// </summary>
     public TimeSpan? OwnLinger { get; init; }
 
-    /// <summary>How long a batch that is not full waits for more.</summary>
+    /// <summary>How long a partial batch waits for more records.</summary>
     public TimeSpan Linger => OwnLinger ?? Options.BatchLinger;
 
     public ServerWaits? Waits { get; init; }

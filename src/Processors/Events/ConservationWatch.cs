@@ -8,8 +8,8 @@ using Pipeline.Sinks.Postgres.Schema;
 namespace Pipeline.Processors.Events;
 
 /// <summary>
-/// Publishes <c>difference</c> of the view <c>pipeline.conservation</c> for alerts. It is 0 when every consumed offset
-/// has an outcome.
+/// Publishes the <c>difference</c> column of the view <c>pipeline.conservation</c> as a metric for alerts. It is 0 if
+/// every consumed offset has an outcome.
 /// </summary>
 sealed class ConservationWatch(
     NpgsqlDataSource database,

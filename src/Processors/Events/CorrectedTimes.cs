@@ -3,39 +3,38 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Processors.Events;
 
 /// <summary>
-/// When events happened whose sender's clock was wrong, for one partition of events-influx. Such a time depends on the
-/// receipt, so that a copy of the event that is received later has another one. A point takes the first, which
-/// PostgreSQL stores, so that the copy overwrites it. Only corrected events are looked up; what events-postgres may not
-/// have stored yet is remembered here, and with it a copy is known that came so late that its sender's clock does not
-/// look wrong any more.
+/// Gives all copies of an event the same corrected time, for one partition of events-influx. If a sender's clock is
+/// wrong, the corrected time depends on when the event was received, so a resent copy would get a different time. Using
+/// the first copy's time, which PostgreSQL stores, makes later copies overwrite the same point.
 /// </summary>
-/// <param name="start">The offset from which on this owner reads the log.</param>
+/// <remarks>
+/// Only corrected events are looked up. Their times are cached, because events-postgres may not have stored them yet.
+/// The cache also recognizes a copy that arrives so late that the sender's clock no longer looks wrong.
+/// </remarks>
+/// <param name="start">The offset at which this owner started to read the partition.</param>
 sealed class CorrectedTimes(EventsPostgresState postgres, TimeProvider clock, ConsumerPartition log, long start)
 {
     const int RememberedMax = 10_000;
 
-    /// <summary>
-    /// How long events-postgres may stand still before its word is no longer waited for: PostgreSQL does not hold
-    /// InfluxDB.
-    /// </summary>
+    /// <summary>Limits the wait for events-postgres, so that its lag can't block writes to InfluxDB.</summary>
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     readonly Dictionary<(string Tenant, Guid EventId), long> _times = [];
 
-    /// <summary>Ids whose time has to be asked for, with the one that the first copy here has.</summary>
+    /// <summary>The events whose time must be looked up, each with the time of its first copy in this batch.</summary>
     readonly Dictionary<(string Tenant, Guid EventId), long> _asked = [];
 
-    /// <summary>What was corrected from here on is remembered.</summary>
+    /// <summary>The cache contains all corrected events from this offset on.</summary>
     long _since = start;
 
-    /// <summary>Whether events-postgres has stored all before <see cref="_since"/>.</summary>
+    /// <summary>Whether the wait for events-postgres to reach <see cref="_since"/> is over.</summary>
     bool _isPassed;
 
-    /// <summary>Before a batch is read: one that failed comes again.</summary>
+    /// <summary>Clears the pending lookups, which may be left over from a failed attempt at the same batch.</summary>
     public void Begin() => _asked.Clear();
 
-    /// <summary>Gives the event that was just read its first time.</summary>
-    /// <returns>False where that has to be asked for first, see <see cref="FindAsync"/>.</returns>
+    /// <summary>Sets the current event's time to that of its first copy, if necessary.</summary>
+    /// <returns>False if the time must first be looked up with <see cref="FindAsync"/>.</returns>
     public bool TryResolve(EventRecord record)
     {
         var origin = record.Origin;
@@ -52,7 +51,7 @@ sealed class CorrectedTimes(EventsPostgresState postgres, TimeProvider clock, Co
         return !_asked.ContainsKey(id);
     }
 
-    /// <summary>Finds the times that <see cref="TryResolve"/> could not tell.</summary>
+    /// <summary>Looks up the times that <see cref="TryResolve"/> didn't find in the cache.</summary>
     /// <param name="from">The offset at which the batch begins.</param>
     public async Task FindAsync(long from, CancellationToken stop)
     {
@@ -65,14 +64,14 @@ sealed class CorrectedTimes(EventsPostgresState postgres, TimeProvider clock, Co
             _isPassed = true;
             await AskAsync(stop);
         }
-        // Nobody stored it before: this copy is the first, and events-postgres will read the same time from it.
+        // If an event isn't stored yet, this copy is the first, and events-postgres will compute the same time for it.
         foreach (var (id, occurredAtUs) in _asked)
             _times.TryAdd(id, occurredAtUs);
     }
 
     /// <summary>
-    /// Times may be others where another revision became live. None is forgotten: a copy whose clock does not look wrong
-    /// any more is known by them alone.
+    /// Reloads the cached times, which may change when another revision becomes live. No entry is removed, because only
+    /// the cache can recognize a copy whose clock no longer looks wrong.
     /// </summary>
     public async Task RenewAsync(CancellationToken stop)
     {
@@ -90,7 +89,8 @@ sealed class CorrectedTimes(EventsPostgresState postgres, TimeProvider clock, Co
     }
 
     /// <summary>
-    /// Not for as long as events-postgres needs for a backlog: the batch holds one of the few places there are.
+    /// Waits briefly for events-postgres to reach the cached range. It doesn't wait for a whole backlog, because the
+    /// batch holds one of the few batch permits.
     /// </summary>
     async Task PassedAsync(CancellationToken stop)
     {
@@ -102,7 +102,7 @@ sealed class CorrectedTimes(EventsPostgresState postgres, TimeProvider clock, Co
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            // The time that the record itself gives is taken.
+            // Fall back to the time that was computed from the record itself.
         }
     }
 

@@ -10,9 +10,12 @@ using Pipeline.Sinks.Envelopes;
 
 namespace Pipeline.Processors.Events;
 
-/// <summary>What a record says beyond its event: who sent it, when, and its id if the event names none.</summary>
-/// <param name="ReceivedAtUs">The header's time of receipt, else the record's own time.</param>
-/// <param name="LoggedAtUs">The broker's time of the record, or ours where the topic takes the producer's.</param>
+/// <summary>The metadata of an event, such as its tenant, id and times.</summary>
+/// <param name="ReceivedAtUs">
+/// The time of receipt from the <c>ingest</c> header, or else the record's timestamp.
+/// </param>
+/// <param name="LoggedAtUs">The broker's append time, or this process's time if the topic uses CreateTime.</param>
+/// <param name="Corrected">Whether the event's time was corrected for the sender's clock.</param>
 readonly record struct EventOrigin(
     string Tenant,
     string? Tool,
@@ -24,23 +27,23 @@ readonly record struct EventOrigin(
     ArraySegment<byte> Header
 )
 {
-    /// <summary>The sender's clock when it sent the batch.</summary>
+    /// <summary>The time at which the batch was sent, according to the sender's clock.</summary>
     public long? SentAtUs { get; init; }
 
-    /// <summary>What the header <c>attempt-sent-at</c> says.</summary>
+    /// <summary>The value of the <c>attempt-sent-at</c> header.</summary>
     public long? AttemptSentAtMs { get; init; }
 
     /// <summary>How far the sender's clock is known to be ahead.</summary>
     public long SkewUs { get; init; }
 
-    /// <summary>Which dead letter the event was; null for most.</summary>
+    /// <summary>Identifies the dead letter that this event was redriven from, if any.</summary>
     public RedriveHeader? Redriven { get; init; }
 
-    /// <summary>Whether the topic's headers are believed.</summary>
+    /// <summary>Whether the topic's headers are trusted.</summary>
     public bool HeadersTrusted { get; init; }
 }
 
-/// <summary>A record that comes from PostgreSQL again, where it stands when it was logged.</summary>
+/// <summary>A Kafka record that was rebuilt from its row in PostgreSQL, with its original append time.</summary>
 sealed class StoredResult : ConsumeResult<byte[], byte[]>
 {
     public long LoggedAtUs { get; init; }
@@ -52,11 +55,12 @@ sealed class StoredResult : ConsumeResult<byte[], byte[]>
     public long? GrownUs { get; init; }
 
     /// <summary>
-    /// What live knew of its topic, where the topic is not configured any more; null where today's settings count.
+    /// The topic's settings at the time when the record was stored. Null if the topic is still configured, in which
+    /// case the current settings apply.
     /// </summary>
     public TopicOptions? Settings { get; init; }
 
-    /// <param name="isConfigured">Whether its topic still has settings.</param>
+    /// <param name="isConfigured">Whether the record's topic is still configured.</param>
     public static StoredResult Of(TopicPartition partition, StoredRecord record, bool isConfigured = true)
     {
         var headers = new Headers();
@@ -88,26 +92,29 @@ sealed class StoredResult : ConsumeResult<byte[], byte[]>
 }
 
 /// <summary>
-/// Reads records of one partition, the same way for every consumer, so that all of them agree on ids, times and faults.
+/// Parses the event records of one partition. Every event consumer uses this class, so that they agree on ids, times
+/// and validation errors.
 /// </summary>
 sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
 {
     readonly IngestHeader.Parser _headers = new();
 
-    /// <summary>The event as places in <see cref="Bytes"/>. Valid until the next record is read.</summary>
+    /// <summary>
+    /// The current event's fields, as positions in <see cref="Bytes"/>. Valid until the next record is read.
+    /// </summary>
     public ParsedEvent Parsed;
 
     /// <summary>The event's bytes: the record's value without its envelopes.</summary>
     public ArraySegment<byte> Bytes { get; private set; }
 
-    /// <summary>The dead letter's message, if there is more to say than the fault's own sentence.</summary>
+    /// <summary>A detailed message for the dead letter, or null to use the fault's default message.</summary>
     public string? FaultMessage { get; private set; }
 
     public EventOrigin Origin { get; private set; }
 
     /// <returns>
-    /// The fault that keeps the record from being stored, or none. <see cref="Origin"/> holds at least tenant and times
-    /// either way.
+    /// The reason why the record can't be stored, or <see cref="EventFault.None"/>. In both cases, <see cref="Origin"/>
+    /// has at least the tenant and the record's times.
     /// </returns>
     public EventFault Read(in QueuedRecord record)
     {
@@ -115,7 +122,7 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
         FaultMessage = null;
         if (!TryReadRedrive(record, out var redriven))
             return new EventFault(FaultReason.InvalidHeader, Topics.RedriveHeaderName);
-        // Before anything else can fail: the dead letter that the event was gets the attempt, whatever fails.
+        // Set this first, so that any later failure is recorded as an attempt on the original dead letter.
         if (redriven is not null)
             Origin = Origin with { Redriven = redriven };
         var recordUs = Origin.ReceivedAtUs;
@@ -153,8 +160,8 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
             !OccurredAt.TryCorrect(Parsed.TimestampUs, Origin.SkewUs, receivedUs, out var occurredUs, out var corrected)
         )
         {
-            // If the event's time is possible by our own clock, the producer gave the record a wrong timestamp. The
-            // event's time replaces it, because that is the same for every consumer and replay.
+            // If the event's time is plausible by the server's clock, the producer gave the record a wrong timestamp.
+            // Use the event's time instead, because it is the same for every consumer and replay.
             if (
                 header is not null
                 || !OccurredAt.TryCorrect(Parsed.TimestampUs, 0, Origin.LoggedAtUs, out occurredUs, out corrected)
@@ -174,11 +181,12 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
             ? []
             : [.. headers.Select(h => new KeyValuePair<string, byte[]?>(h.Key, h.GetValueBytes()))];
 
-    /// <summary>The event happened at this time, as another copy of it says.</summary>
+    /// <summary>Replaces the event's time with the corrected time of an earlier copy.</summary>
     public void TakeTime(long occurredAtUs) => Origin = Origin with { OccurredAtUs = occurredAtUs, Corrected = true };
 
     /// <summary>
-    /// What is known of a record before anything of it is read: the topic's tenant and the broker's time.
+    /// Returns the metadata that is available without parsing the record, which is the topic's tenant and the record's
+    /// times.
     /// </summary>
     public EventOrigin OriginUnread(in QueuedRecord record)
     {
@@ -203,17 +211,24 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
         };
     }
 
-    /// <summary>Until the year 9000, so that sums of times never overflow.</summary>
+    /// <summary>
+    /// The start of the year 9000. Timestamps are clamped to it, so that time arithmetic can't overflow.
+    /// </summary>
     const long MsMax = 221_845_392_000_000;
 
-    /// <summary>Whether the record has a header that would say how it came in, of which nothing is believed.</summary>
+    /// <summary>
+    /// Returns whether the record has an <c>ingest</c> header that is ignored because it isn't trusted.
+    /// </summary>
     public bool IgnoresHeaderOf(ConsumeResult<byte[], byte[]> record) =>
         !topic.TrustHeaders
         && record.Message.Headers is { Count: > 0 } headers
         && headers.TryGetLastBytes(Topics.IngestHeaderName, out _);
 
-    /// <summary>A redriven event has the header <c>ingest</c> besides; most records have no second one.</summary>
-    /// <returns>False where the header cannot be read.</returns>
+    /// <summary>
+    /// Reads the redrive header. A redriven record also has an <c>ingest</c> header, so the lookup is skipped in the
+    /// common case of a single header.
+    /// </summary>
+    /// <returns>False if the header is malformed.</returns>
     bool TryReadRedrive(in QueuedRecord record, out RedriveHeader? redriven)
     {
         redriven = null;
@@ -235,7 +250,7 @@ sealed class EventRecord(TopicOptions topic, string topicId, TimeProvider clock)
             return EventFault.None;
         if (record.FindHeader(Topics.IngestHeaderName) is { } ingest && !_headers.TryParse(bytes = ingest, out header))
             return new EventFault(FaultReason.InvalidHeader, Topics.IngestHeaderName);
-        // Most records have the one header, and looking for another by its name costs as much as reading it.
+        // Most records have only the ingest header. Skip the second lookup for them, which costs as much as the first.
         if (
             (header is not null && record.HeaderCount == 1)
             || record.FindHeader(Topics.AttemptHeaderName) is not { } attempt

@@ -24,7 +24,7 @@ static class EventServices
 {
     public const string Sessions = "events-postgres";
 
-    /// <summary>Role events-postgres, and what keeps its tables in order.</summary>
+    /// <summary>Adds the events-postgres role, with the background workers that maintain its tables.</summary>
     public static void AddEventsPostgres(this IServiceCollection services)
     {
         services.AddFloodReporter();
@@ -47,8 +47,11 @@ static class EventServices
         services.AddHostedService<ReplayConsumers>().AddReplays();
     }
 
-    /// <summary>The owner of a log is one session, and every owner has a name of its own.</summary>
-    /// <param name="replay">The revision that a replay writes to; null for the live one.</param>
+    /// <summary>
+    /// Creates a factory for event stores, with a unique owner name. Each partition is owned through one PostgreSQL
+    /// session.
+    /// </summary>
+    /// <param name="replay">The revision that a replay writes to, or null for the live revision.</param>
     public static NewEventStore StoreOf(IServiceProvider services, string? replay = null)
     {
         var (sessions, kafka, armed) = (
@@ -68,7 +71,8 @@ static class EventServices
     }
 
     /// <summary>
-    /// Role events-influx. Without InfluxDB it consumes nothing, and erasures learn that nobody may have it any more.
+    /// Adds the events-influx role. Without InfluxDB, it consumes nothing, and only keeps erasures from waiting forever
+    /// for a store that no processor uses.
     /// </summary>
     public static void AddEventsInflux(this IServiceCollection services, bool withInflux)
     {

@@ -7,8 +7,8 @@ using Pipeline.Processors.Verification;
 namespace Pipeline.Processors.Events;
 
 /// <summary>
-/// Writes each valid event as a point, at least once; a point written again overwrites itself. Offsets live in Kafka.
-/// Invalid events are skipped and counted here, because events-postgres makes them dead letters.
+/// Writes each valid event to InfluxDB at least once. A repeated point overwrites itself. Offsets are stored in Kafka.
+/// Invalid events are only skipped and counted, because events-postgres stores their dead letters.
 /// </summary>
 sealed class EventsInfluxProcessor(
     KafkaOptions kafka,

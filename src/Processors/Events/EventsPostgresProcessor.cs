@@ -10,7 +10,8 @@ using Pipeline.Sinks.Postgres.Events;
 namespace Pipeline.Processors.Events;
 
 /// <summary>
-/// Keeps the promise: every offset of the events topics becomes a row, a duplicate or a dead letter, once.
+/// Stores events in PostgreSQL exactly once. Every offset of the event topics gets one outcome, such as a row, a
+/// duplicate or a dead letter.
 /// </summary>
 /// <param name="postgres">The circuit breaker that every use of PostgreSQL goes through.</param>
 /// <param name="reporter">Null for a replay, whose batches don't count in any metric.</param>
@@ -34,10 +35,10 @@ sealed class EventsPostgresProcessor(
 
     public IReadOnlyList<string> TopicNames { get; } = [.. kafka.Events.Select(t => t.Name)];
 
-    /// <summary>For a replay: what the live revision did with the same records.</summary>
+    /// <summary>The outcomes of the same records in the live revision. Null unless this is a replay.</summary>
     public LiveOutcomes? Live { get; init; }
 
-    /// <summary>A processor that stores the same events in a replay's revision.</summary>
+    /// <summary>Creates a processor that stores the same events in a replay's revision.</summary>
     public EventsPostgresProcessor ForReplay(NewEventStore replayStore, LiveOutcomes live) =>
         new(kafka, logs, replayStore, postgres, reader.Apart(clock), options, clock, logger) { Live = live };
 

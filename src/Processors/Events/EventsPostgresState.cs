@@ -9,8 +9,7 @@ using Pipeline.Sinks.Undo;
 namespace Pipeline.Processors.Events;
 
 /// <summary>
-/// What events-influx has to know of events-postgres' work: which records end processes, who was erased, which time a
-/// copy of an event has.
+/// Reads the data that events-influx needs from PostgreSQL: poison records, erasures and the stored times of events.
 /// </summary>
 sealed class EventsPostgresState(
     PoisonRecords killed,
@@ -20,15 +19,14 @@ sealed class EventsPostgresState(
     ProcessorsOptions options
 )
 {
-    /// <summary>
-    /// How long events-postgres of the same process may stand still while a log is acquired after a death.
-    /// </summary>
+    /// <summary>How long to wait after a crash if events-postgres makes no progress.</summary>
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Records that this log must not be asked for. After a death, events-postgres of the same process goes ahead
-    /// through what the log holds: it alone finds a record that ends processes, and read here first each time, the
-    /// process would die of it without end. The wait is bounded, so that PostgreSQL does not hold InfluxDB.
+    /// Returns the offsets of the poison records to skip. After a crash, it first waits until events-postgres in this
+    /// process has passed the range. Only that consumer can find a poison record, so the process would crash forever if
+    /// events-influx always parsed the record first. The wait has a timeout, so that PostgreSQL can't block writes to
+    /// InfluxDB.
     /// </summary>
     public async Task<IReadOnlySet<long>> KilledAsync(
         ConsumerPartition log,
@@ -44,7 +42,7 @@ sealed class EventsPostgresState(
     }
 
     /// <summary>
-    /// Waits until events-postgres has passed every offset before <paramref name="end"/>, or has stood still for
+    /// Waits until events-postgres has passed every offset before <paramref name="end"/>, or has made no progress for
     /// <paramref name="patience"/>.
     /// </summary>
     public Task PassedAsync(

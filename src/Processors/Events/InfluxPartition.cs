@@ -14,7 +14,7 @@ using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Processors.Events;
 
-/// <summary>One partition on its way to InfluxDB.</summary>
+/// <summary>Writes the events of one partition to InfluxDB.</summary>
 sealed class InfluxPartition(
     TopicPartition partition,
     TopicOptions topic,
@@ -78,7 +78,8 @@ sealed class InfluxPartition(
     {
         using var trace = MessageTraces.Process(_log!.Traced(records.Records.Count), records.Records.TracesOf());
         await verifier.VerifyAsync(records, cancellationToken);
-        // A write of points that were read before a tombstone came ends within its timeout: the erasure waits for that.
+        // A tombstone may be added after this refresh. The erasure then waits for one write timeout, so it also deletes
+        // the points of the next write.
         if (await postgres.RefreshAsync(_tombstones, cancellationToken))
             await _times!.RenewAsync(cancellationToken);
         _switches = rules.Events;
@@ -90,8 +91,8 @@ sealed class InfluxPartition(
         }
         foreach (var (i, stretch) in (await ArrangedAsync(batch, cancellationToken)).Index())
         {
-            // An erasure waits for one write, and this may come long after the look above: the batch begins again, and its
-            // points stay one.
+            // An erasure waits for only one write, and this write may start long after the refresh above. If the
+            // tombstones have changed, restart the batch. Points that are written twice overwrite themselves.
             if ((i > 0 || _untimed.Count > 0) && await postgres.RefreshAsync(_tombstones, cancellationToken))
             {
                 await _times!.RenewAsync(cancellationToken);
@@ -123,7 +124,7 @@ sealed class InfluxPartition(
             );
     }
 
-    /// <summary>At the end alone: a batch that failed comes again with the same headers.</summary>
+    /// <summary>Counts ignored headers. It runs last, so that a retried batch isn't counted twice.</summary>
     void CountUntrusted(RecordBatch records)
     {
         var untrusted = topic.TrustHeaders ? 0 : records.Records.Count(_record!.IgnoresHeaderOf);
@@ -153,7 +154,8 @@ sealed class InfluxPartition(
     }
 
     /// <summary>
-    /// Faults that events-postgres meets as well are its dead letters; what only the point meets becomes one here.
+    /// Parses a record and adds its point. A parsing error is skipped, because events-postgres stores its dead letter.
+    /// An exception while the point is built becomes a dead letter here.
     /// </summary>
     void Read(in QueuedRecord record, int index, PointBatch batch)
     {
@@ -240,9 +242,10 @@ sealed class InfluxPartition(
     }
 
     /// <summary>
-    /// Of a user who was erased, what came after the tombstone may be new, or a resend of what was erased.
+    /// Removes the points of erased and undone events, and groups the rest by tenant. If an erased user's event arrives
+    /// after the tombstone, only a lookup of its id shows whether it is new or was sent again.
     /// </summary>
-    /// <returns>What is to be written, a stretch for each bucket.</returns>
+    /// <returns>One range of points for each tenant's bucket.</returns>
     async Task<IReadOnlyList<PointStretch>> ArrangedAsync(PointBatch batch, CancellationToken cancellationToken)
     {
         foreach (var tenant in _suspects.GroupBy(s => s.Tenant))

@@ -8,15 +8,18 @@ using Pipeline.Sinks.Postgres.Events;
 namespace Pipeline.Processors.Events;
 
 /// <summary>
-/// The lines of one batch. A point refers to its record by index, and the record is read again only if InfluxDB rejects
-/// the point. Keeping each record's objects during a write would make the garbage collector move all of them.
+/// The points of one batch, in InfluxDB's line protocol. A point refers to its record by index, and the record is
+/// parsed again only if InfluxDB rejects the point. Keeping each record's objects during a write would make the garbage
+/// collector move all of them.
 /// </summary>
 sealed class PointBatch
 {
     LineProtocol _lines = new(),
         _arranged = new();
 
-    /// <summary>The line being made, so that one that fails halfway leaves nothing between the others.</summary>
+    /// <summary>
+    /// A scratch buffer for the current line, so that a failure can't leave a partial line in the batch.
+    /// </summary>
     readonly LineProtocol _line = new();
     List<(int End, int RecordIndex, EventOrigin Origin)> _points = [];
     IReadOnlyList<ConsumeResult<byte[], byte[]>> _records = [];
@@ -56,7 +59,9 @@ sealed class PointBatch
         _line.Raw("\n"u8);
     }
 
-    /// <summary>The point with the fields of the contract alone. Valid until the next call.</summary>
+    /// <summary>
+    /// Returns a point's line without its custom fields. The memory is valid until the next line is written.
+    /// </summary>
     public ReadOnlyMemory<byte> Reduced(int index)
     {
         var (record, origin) = (_records[_points[index].RecordIndex], _points[index].Origin);
@@ -72,10 +77,10 @@ sealed class PointBatch
     int BeginOf(int index) => index == 0 ? 0 : _points[index - 1].End;
 
     /// <summary>
-    /// Takes points out and lays those of each tenant side by side. Tenant <c>default</c> is the first: its points wait
-    /// for no other bucket.
+    /// Removes the excluded points and groups the rest by tenant. The <c>default</c> tenant comes first, so that its
+    /// points never wait for another bucket.
     /// </summary>
-    /// <returns>A stretch for each tenant.</returns>
+    /// <returns>One range for each tenant.</returns>
     public IReadOnlyList<PointStretch> Arrange(IReadOnlySet<int> without)
     {
         if (_points.Count == 0)
@@ -106,7 +111,7 @@ sealed class PointBatch
         return stretches;
     }
 
-    /// <summary>Which dead letters they were before.</summary>
+    /// <summary>Returns the redrive headers of the range's points that came from dead letters.</summary>
     public IReadOnlyList<RedriveHeader> Redriven(PointStretch stretch)
     {
         var headers = new List<RedriveHeader>();

@@ -1,7 +1,7 @@
 namespace Pipeline.Processors.Events;
 
 /// <summary>
-/// Points of one tenant that lie side by side in a batch, from the first to the one before the last: one write.
+/// A range of one tenant's points in a batch, which is sent in one write. The end index is exclusive.
 /// </summary>
 readonly record struct PointStretch(string Tenant, int First, int Last)
 {

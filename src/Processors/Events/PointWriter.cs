@@ -7,21 +7,21 @@ using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors.Events;
 
-/// <summary>Stores the points of batches, and apart from them those that InfluxDB refuses.</summary>
+/// <summary>Writes batches of points to InfluxDB, and stores rejected points as dead letters.</summary>
 sealed class PointWriter(InfluxPoints influx, DeadLetterStore deadLetters, ProcessorMetrics metrics)
 {
     const string Consumer = Roles.EventsInflux;
 
     /// <summary>
-    /// Stores a stretch of points. InfluxDB refuses a batch for one bad line and may have kept the others, so
-    /// a refused stretch is halved until the bad line is alone; sending the others twice changes nothing.
+    /// Writes a range of points. One invalid line makes InfluxDB reject the whole request, so a rejected range is
+    /// bisected to find that line. InfluxDB may have stored the other lines, but sending them again is harmless.
     /// </summary>
     /// <param name="count">
-    /// Told at once of what was refused for good and of each halving: what comes after it may fail.
+    /// Called immediately for each dead letter and each split, because a later write may fail.
     /// </param>
     /// <param name="unerased">
-    /// Asked before each further write, because an erasure waits for one alone. It throws where somebody was erased since the
-    /// points were read.
+    /// Throws if events were erased since the points were built. It is called before each additional write, because an
+    /// erasure waits for only one write.
     /// </param>
     public async Task WriteAsync(
         ConsumerPartition place,
@@ -71,7 +71,7 @@ sealed class PointWriter(InfluxPoints influx, DeadLetterStore deadLetters, Proce
         }
     }
 
-    /// <returns>How many were stored; null where their tenant has no bucket that takes any.</returns>
+    /// <returns>The number of stored points, or null if the tenant has no usable bucket.</returns>
     int? Count(WrittenPoints written, int sent)
     {
         if (written.Refusal is not null)
@@ -84,8 +84,7 @@ sealed class PointWriter(InfluxPoints influx, DeadLetterStore deadLetters, Proce
     }
 
     /// <summary>
-    /// A field that nobody asked for must not cost the others: the point is stored without those that the contract does
-    /// not know.
+    /// Retries a point without its custom fields, so that a rejected custom field doesn't lose the standard fields.
     /// </summary>
     async Task<bool> TryReducedAsync(string tenant, ReadOnlyMemory<byte> line, CancellationToken stop)
     {

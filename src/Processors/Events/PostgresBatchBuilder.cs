@@ -8,7 +8,8 @@ using Pipeline.Sinks.Postgres.Events;
 namespace Pipeline.Processors.Events;
 
 /// <summary>
-/// Turns the records of one partition into what PostgreSQL is given: rows of valid events, dead letters of the others.
+/// Converts a partition's records to a batch for PostgreSQL. Valid events become rows, and other records become dead
+/// letters.
 /// </summary>
 sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordReading reading, TimeProvider clock)
 {
@@ -25,7 +26,7 @@ sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordRead
         return batch;
     }
 
-    /// <summary>The stretch with its one record as a dead letter, although nothing of the record was read.</summary>
+    /// <summary>Builds a batch that stores a single poison record as a dead letter, without parsing it.</summary>
     public EventBatch Unread(RecordBatch records, string message)
     {
         var batch = new EventBatch(records.From, topic.Tenant) { Next = records.Next };
@@ -41,7 +42,7 @@ sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordRead
         return batch;
     }
 
-    /// <summary>How many records of the batch have an <c>ingest</c> header that was ignored.</summary>
+    /// <summary>Counts the batch's records whose <c>ingest</c> header was ignored.</summary>
     public int UntrustedHeaders(EventBatch batch) =>
         topic.TrustHeaders
             ? 0
@@ -62,7 +63,7 @@ sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordRead
         }
         catch (Exception e)
         {
-            // A bug of ours that one record meets must not keep the others back.
+            // A bug that one record triggers must not block the other records.
             reading.Threw(record.Read().TopicPartitionOffset, e, _record.Origin.Redriven is not null);
             batch.DeadLetters.Add(
                 DeadLetter(
@@ -100,7 +101,7 @@ sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordRead
             Headers = EventRecord.HeadersOf(record),
             HeadersTrusted = origin.HeadersTrusted,
             Redriven = origin.Redriven,
-            // An erasure goes by this time, and the event was received long before it was redriven.
+            // Erasures compare this time, so a redriven event uses its original time of receipt.
             LoggedAtUs = origin.Redriven is null ? origin.LoggedAtUs : origin.ReceivedAtUs,
         };
 

@@ -14,8 +14,8 @@ using Pipeline.Sinks.TrafficRules;
 
 namespace Pipeline.Processors.Events;
 
-/// <summary>One partition on its way to PostgreSQL.</summary>
-/// <param name="live">For a replay: what the live revision did with the same records.</param>
+/// <summary>Writes the events of one partition to PostgreSQL.</summary>
+/// <param name="live">The outcomes of the same records in the live revision. Null unless this is a replay.</param>
 sealed class PostgresPartition(
     TopicPartition partition,
     TopicOptions topic,
@@ -37,7 +37,7 @@ sealed class PostgresPartition(
     PostgresBatchBuilder? _builder;
     ConsumerPartition? _log;
 
-    /// <summary>Where the first gap was met, until it is met again; then this log is known to have gaps.</summary>
+    /// <summary>The offset of an unconfirmed gap. If a second read finds it too, all later gaps are trusted.</summary>
     long? _firstGap;
     bool _hasGaps;
 
@@ -52,7 +52,7 @@ sealed class PostgresPartition(
             ? (null, await logs.ReadExtentAsync(partition))
             : await verifier.OpenAsync(topicId, stop);
         int? partitions = history is { StoredTo: 0 } ? await logs.CountPartitionsAsync(partition.Topic) : null;
-        // Asked again, so that the extent is known to be that of this log and not of one made in between.
+        // Read the id again, to make sure that the offsets don't belong to a topic that was recreated in between.
         await AssertIsTopicsAsync(topicId);
         var log = new ConsumerPartition(Roles.EventsPostgres, partition.Topic, topicId, partition.Partition.Value);
         if (history?.Losses.FirstOrDefault(loss => loss.StopsPartition) is { } unsafeLoss)
@@ -82,14 +82,15 @@ sealed class PostgresPartition(
         }
         catch (LogMismatchException e) when (e.Code == "offset_beyond_end")
         {
-            // While the row was waited for, its owner may have gone on past the end that was read before.
+            // While this process waited for the row lock, the previous owner may have passed the end offset that was
+            // read.
             extent = await logs.ReadExtentAsync(partition);
             return await postgres.RunAsync(s => writer.AcquireAsync(log, extent, s), stop);
         }
         catch (LogMismatchException e) when (e.StoredTopicId is { } stored)
         {
-            // Asked once more, now that the stored one is known: whichever of the two is the topic's now is the
-            // newer. We may have been slow, and our log the one that was deleted.
+            // The stored topic id differs. Check that this process has the current id before replacing the stored one.
+            // If this process was slow, its own id may belong to the deleted topic.
             await AssertIsTopicsAsync(log.TopicId);
             return await postgres.RunAsync(s => writer.AcquireAsync(log with { Replaces = stored }, extent, s), stop);
         }
@@ -103,7 +104,7 @@ sealed class PostgresPartition(
 
     public async Task<long> ProcessAsync(RecordBatch records, CancellationToken stop)
     {
-        // Asked after the last record was fetched: the same id now means that all of them came from this log.
+        // The id is requested after the last record was fetched. If it is unchanged, the topic wasn't recreated.
         var topicId = logs.ReadIdAsync(partition.Topic);
         if (records is { HasGaps: true, IsComplete: false })
             records = await ReadableAsync(records);
@@ -125,7 +126,7 @@ sealed class PostgresPartition(
         return records.Next;
     }
 
-    /// <summary>Records that are read in one way.</summary>
+    /// <summary>Parses and stores records that all have the same <see cref="Reading"/> mode.</summary>
     async Task ProcessAsync(RecordBatch records, Reading reading, CancellationToken stop)
     {
         if (reading == Reading.Never)
@@ -153,13 +154,12 @@ sealed class PostgresPartition(
     }
 
     /// <summary>
-    /// The caller has its turn: marked before it, records would be suspected of what another one did while they
-    /// waited.
+    /// Builds the batch, after marking its records if they are suspected. The caller must hold a permit. Records that
+    /// were marked while waiting for a permit could be blamed for another partition's crash.
     /// </summary>
     async Task<EventBatch> ReadAsync(RecordBatch records, Reading reading, CancellationToken stop)
     {
-        // 1. Which records they are. A death from here on speaks against them until step 3, or else until they are
-        // stored: their commit takes the mark away.
+        // 1. Mark the records. A crash counts against them until step 3 or their commit clears the mark.
         if (reading == Reading.Alone)
             await postgres.RunAsync(s => writer.MarkTryingAsync(records.Records[0].Offset, s), stop);
         else if (reading != Reading.Together)
@@ -172,25 +172,28 @@ sealed class PostgresPartition(
                     ),
                 stop
             );
-        // 2. They are read.
+        // 2. Parse the records and apply the traffic rules.
         var batch = reader.WithinDeadline($"{_log}@{records.From}", () => _builder!.Build(records));
         TrafficRuleFilter.Apply(batch, await TrafficRulesAsync(batch, stop));
         if (live is not null)
             await live.ApplyAsync(_log!, batch, stop);
-        // 3. A batch that could be read is not suspected of what happens while it is written.
+        // 3. Clear the mark, so that a crash during the write isn't blamed on records that were parsed successfully.
         if (reading == Reading.Marked && _guard.TriesOnceRead is { } tries)
             await postgres.RunAsync(s => writer.MarkTryingBeforeAsync(records.From, tries, s), stop);
         return batch;
     }
 
-    /// <summary>Those in force now; for a replay, those that were when live stored the same offsets.</summary>
+    /// <summary>
+    /// Returns the current traffic rules or, for a replay, the rules that the live consumer applied to these offsets.
+    /// </summary>
     async Task<IReadOnlyList<TrafficRuleRange>> TrafficRulesAsync(EventBatch batch, CancellationToken stop) =>
         live is not null
             ? await live.TrafficRulesAsync(_log!, batch, stop)
             : [.. rules?.Events.Select(s => new TrafficRuleRange(s, batch.From, batch.Next)) ?? []];
 
     /// <summary>
-    /// Stores the batch; one that the store refuses as data is halved until the record is alone that it refuses.
+    /// Stores the batch. If PostgreSQL rejects the data, the batch is bisected to find the invalid record, which
+    /// becomes a dead letter.
     /// </summary>
     async Task WriteAsync(EventBatch batch, CancellationToken stop)
     {
@@ -233,11 +236,14 @@ sealed class PostgresPartition(
     }
 
     /// <summary>
-    /// An offset without a record is an absent one only where the log still reaches back to it. Most logs have
-    /// none, so that the first one is believed only when it is read twice: a record that the client passed over
-    /// would otherwise be lost in silence. Until then the stretch ends before the gap, and what comes after it is
-    /// consumed again.
+    /// Returns the whole batch if its gaps are confirmed, and otherwise the records before the first gap. The rest is
+    /// then consumed again.
     /// </summary>
+    /// <remarks>
+    /// A gap before the partition's start offset is never accepted, because its records may have expired. Most
+    /// partitions have no gaps, so the first gap must be seen twice. Otherwise, a record that the client skipped would
+    /// be lost silently.
+    /// </remarks>
     async Task<RecordBatch> ReadableAsync(RecordBatch records)
     {
         var whole = 0;

@@ -3,8 +3,8 @@ using System.Text;
 namespace Pipeline.Processors.Events;
 
 /// <summary>
-/// One string for equal bytes: users, projects and tools repeat all the time. Bounded by starting anew. Not for several
-/// threads at once.
+/// Interns strings that are decoded from UTF-8, because the same users, projects and tools occur in many events. The
+/// pool is cleared when it is full. It isn't thread-safe.
 /// </summary>
 sealed class Utf8Strings
 {

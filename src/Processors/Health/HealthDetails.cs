@@ -13,8 +13,10 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.Health;
 
-/// <summary>Describes this process from memory, for <c>/health</c> and the heartbeat.</summary>
-/// <param name="services">Resolves what depends on the hosted services, because the heartbeat is one of them.</param>
+/// <summary>Builds the health report for <c>/health</c> and the heartbeat, without any I/O.</summary>
+/// <param name="services">
+/// Resolves hosted services lazily. The heartbeat is a hosted service itself, so injecting them would be circular.
+/// </param>
 sealed class HealthDetails(
     Readiness readiness,
     DependencyWatch watch,
@@ -69,7 +71,7 @@ sealed class HealthDetails(
             stuck_kafka_clients = stuck,
             groups = consumers.ToDictionary(c => c.Name, c => c.Group),
             shared_groups = services.GetRequiredService<SharedGroupMonitor>().Groups,
-            // The field's name is older than the word consumer.
+            // The partitions of each consumer. The field's name is part of the released API.
             roads = partitions,
             failures = services.GetService<FailureWork>()?.States,
             retention = services.GetService<RetentionStatus>()?.State,

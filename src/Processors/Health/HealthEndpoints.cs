@@ -20,8 +20,9 @@ static class HealthEndpoints
     static JsonSerializerOptions Json => HealthDetails.Json;
 
     /// <summary>
-    /// live = the process answers; ready = its dependencies answer and the schema is this version's; health = each
-    /// dependency, its breaker, each consumer group and assigned partition, and the work on failures.
+    /// Maps the health endpoints. <c>health/live</c> succeeds while the process responds. <c>health/ready</c> also
+    /// requires healthy dependencies and a current schema. <c>health</c> reports on each dependency, circuit breaker,
+    /// consumer group and assigned partition, and on failure handling.
     /// </summary>
     public static void MapHealth(this IEndpointRouteBuilder app)
     {
@@ -60,7 +61,7 @@ static class HealthEndpoints
             )
             .Needs(Scope.Metrics, forAllTenants: true);
 
-    /// <summary>What an engine tells Ingest, for those who watch it there.</summary>
+    /// <summary>Maps the endpoints from which Ingest reads the state of this engine's workers and queues.</summary>
     public static void MapEngineState(this IEndpointRouteBuilder app)
     {
         app.MapGet("analysis/workers", (IServiceProvider services) => TypedResults.Json(StateOf(services), Json));
@@ -80,7 +81,8 @@ static class HealthEndpoints
 }
 
 /// <summary>
-/// Whether this process works: it is not stopping, its dependencies answer, and the schema is this version's.
+/// The readiness check. The process is ready if it isn't stopping, its dependencies are healthy, and the schema is
+/// current.
 /// </summary>
 sealed class Readiness(DependencyWatch watch, SchemaReady schema, IHostApplicationLifetime lifetime) : IHealthCheck
 {

@@ -3,7 +3,9 @@ using Pipeline.Processors.Consuming;
 
 namespace Pipeline.Processors.Health;
 
-/// <summary>Runs from the start, so it rejects a broker without topic ids as soon as that responds.</summary>
+/// <summary>
+/// Checks that Kafka responds and has the required topics. It stops the process if the broker has no topic ids.
+/// </summary>
 sealed class KafkaProbe(TopicDescriber describer, NeededTopics topics, ProcessEnd end)
 {
     /// <summary>Describes the missing topics that the process can work without.</summary>

@@ -21,7 +21,9 @@ sealed class SharedGroupMonitor(
     ILogger<SharedGroupMonitor> log
 ) : PeriodicWorker(clock, log)
 {
-    /// <summary>A crash, a rebalance or a new partition looks the same, but not in this many checks in a row.</summary>
+    /// <summary>
+    /// A crash, a rebalance or a new partition also looks like a shared group, but not for this many checks in a row.
+    /// </summary>
     const int ChecksMin = 4;
 
     Dictionary<string, int> _checks = [];

@@ -7,10 +7,10 @@ using Pipeline.Sinks.TrafficRules;
 
 namespace Pipeline.Processors.Replays;
 
-/// <summary>What the live revision made of the records that a replay reads again.</summary>
+/// <summary>Reads the outcomes that a replay's records had in the live revision.</summary>
 sealed class LiveOutcomes(StoredRecords records, PoisonRecords killed, TrafficRuleReader switches, LiveCopies copies)
 {
-    /// <summary>Gives the batch's records the outcomes that only the live revision knows.</summary>
+    /// <summary>Applies the outcomes that can't be derived from the records themselves.</summary>
     public async Task ApplyAsync(ConsumerPartition log, EventBatch batch, CancellationToken cancellationToken)
     {
         await DropErasedAsync(log, batch, cancellationToken);
@@ -18,11 +18,11 @@ sealed class LiveOutcomes(StoredRecords records, PoisonRecords killed, TrafficRu
         await KeepGrowthAsync(log, batch, cancellationToken);
     }
 
-    /// <summary>Records that ended every process that read them: a replay does not try them once more.</summary>
+    /// <summary>Returns the offsets of known poison records, which a replay doesn't parse again.</summary>
     public Task<IReadOnlySet<long>> KilledAsync(ConsumerPartition log, long from, CancellationToken stop) =>
         killed.ReadAsync(log, from, stop);
 
-    /// <summary>Where in the batch live applied which switches: it has stored all of these offsets.</summary>
+    /// <summary>Returns the traffic rules that the live consumer applied when it stored the batch's offsets.</summary>
     public Task<IReadOnlyList<TrafficRuleRange>> TrafficRulesAsync(
         ConsumerPartition log,
         EventBatch batch,
@@ -30,8 +30,8 @@ sealed class LiveOutcomes(StoredRecords records, PoisonRecords killed, TrafficRu
     ) => switches.ReadRangesAsync(log, batch.From, batch.Next, stop);
 
     /// <summary>
-    /// What an object's total grew from may have no row any more, so that events which tell totals keep the durations that
-    /// live found out.
+    /// Copies the live revision's durations to events that report a running total. They can't be recomputed, because
+    /// the row with the previous total may have been deleted.
     /// </summary>
     async Task KeepGrowthAsync(ConsumerPartition log, EventBatch batch, CancellationToken stop)
     {
@@ -45,8 +45,8 @@ sealed class LiveOutcomes(StoredRecords records, PoisonRecords killed, TrafficRu
     }
 
     /// <summary>
-    /// Whose an unreadable record was, nobody can tell any more: if live has neither a row nor a dead letter of it, it was
-    /// erased, and stays so.
+    /// Keeps erased dead letters erased. The user of an invalid record can't be determined, so the record counts as
+    /// erased if the live revision has neither a row nor a dead letter for it.
     /// </summary>
     async Task DropErasedAsync(ConsumerPartition log, EventBatch batch, CancellationToken stop)
     {
@@ -56,7 +56,7 @@ sealed class LiveOutcomes(StoredRecords records, PoisonRecords killed, TrafficRu
         foreach (var deadLetter in batch.DeadLetters.Where(d => gone.Contains(d.Offset)))
             deadLetter.IsErased =
                 deadLetter.Redriven is not { } first
-                // What was redriven and failed again is a dead letter where it failed first.
+                // If a redriven record failed again, its dead letter is stored under its original offset.
                 || (
                     await records.FindUnstoredAsync(
                         log with

@@ -8,8 +8,8 @@ using Pipeline.Sinks.Postgres.Schema;
 namespace Pipeline.Processors.Replays;
 
 /// <summary>
-/// Consumes the events topics for every revision that is written to besides the live one: looks each second which there
-/// are. What ends such a consumer is shown as its replay's error and ends nothing else; it is tried again later.
+/// Runs a consumer for each running replay, and polls for changes every second. A fatal error in such a consumer
+/// becomes the replay's error and doesn't stop the process. The consumer is restarted later.
 /// </summary>
 sealed class ReplayConsumers(
     IServiceProvider services,
@@ -35,7 +35,7 @@ sealed class ReplayConsumers(
 
     protected override TimeSpan Interval => TimeSpan.FromSeconds(1);
 
-    // Consumers that are running wait for PostgreSQL and Kafka by themselves.
+    // Running consumers are unaffected, because they handle PostgreSQL and Kafka outages themselves.
     protected override string FailureMessage =>
         "Checking for replays failed. New replays won't start until it succeeds.";
 
@@ -61,7 +61,7 @@ sealed class ReplayConsumers(
         }
         foreach (var replay in wanted.Values.Where(r => !_running.ContainsKey(r.Revision) && !IsResting(r)))
         {
-            // First, because its partitions may say at once what they lack.
+            // Clear the error before starting, because a partition may report a new error immediately.
             await replays.SetErrorAsync(replay.Revision, null, cancellationToken);
             _running.Add(replay.Revision, await StartAsync(replay, cancellationToken));
         }
@@ -69,7 +69,10 @@ sealed class ReplayConsumers(
             await running.Processor.ShareAsync(running.Host.Workers.Count());
     }
 
-    /// <summary>After a promotion live consumers take up the other revision first.</summary>
+    /// <summary>
+    /// Returns whether the replay failed or was replaced too recently to start. After a promotion, the live consumers
+    /// switch to the new revision first.
+    /// </summary>
     bool IsResting(Replay replay) =>
         _failedAt.TryGetValue(replay.Revision, out var at) && Clock.GetElapsedTime(at) < AfterFailure
         || replay.ReplacedAt is { } replaced && (Clock.GetUtcNow() - replaced).Duration() < AfterPromotion;

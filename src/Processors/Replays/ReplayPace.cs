@@ -4,24 +4,25 @@ using Pipeline.Sinks.Postgres.Queues;
 namespace Pipeline.Processors.Replays;
 
 /// <summary>
-/// Leaves the stores to live events. With a rate, a replay keeps to that. Without one it takes all that is there while
-/// nothing arrives, and gives way while live events are stored: small parts, one at a time, with rests between them.
+/// Throttles a replay so that it doesn't slow down live events. If a rate is set, the replay is limited to that rate.
+/// Otherwise it runs at full speed while no live events arrive. While they do, it yields by storing one small part of a
+/// batch at a time, with pauses in between.
 /// </summary>
-/// <param name="live">Null where nothing has to be given way to.</param>
+/// <param name="live">The live consumer's load, or null to never yield.</param>
 sealed class ReplayPace(TimeProvider clock, LiveWork? live = null)
 {
     /// <summary>
-    /// Of a batch, while it gives way: live events wait behind it in PostgreSQL and for a core. More where that is less than
-    /// what arrives in <see cref="PartTime"/>.
+    /// The size of a part while the replay yields. It is small because live events compete with it for PostgreSQL and
+    /// the CPU. If more live events than this arrive within <see cref="PartTime"/>, that number is used instead.
     /// </summary>
     const int PartRecords = 250;
 
-    /// <summary>Rests last so many times as long as the part before them, at most.</summary>
+    /// <summary>The longest pause, as a multiple of the time that the previous part took.</summary>
     const double Rest = 4;
 
     /// <summary>
-    /// However long it rests, it is so many times as fast as live stores events: else it would never catch up. Not while live
-    /// has a backlog, which it stores as fast as it can.
+    /// The replay's minimum speed as a multiple of the live rate, so that it eventually catches up. This doesn't apply
+    /// while the live consumer is working through a backlog at full speed.
     /// </summary>
     const double FasterThanLive = 2;
 
@@ -33,19 +34,21 @@ sealed class ReplayPace(TimeProvider clock, LiveWork? live = null)
     readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     DateTimeOffset _next;
 
-    /// <summary>Records a second; null for giving way.</summary>
+    /// <summary>The limit in records per second, or null to yield to live events instead.</summary>
     public double? Rate { get; set; }
 
-    /// <summary>Live waits for the replay, or is about to.</summary>
+    /// <summary>
+    /// Whether the live consumer is waiting for the replay, or is about to. This disables throttling.
+    /// </summary>
     public bool IsAwaited { get; set; }
 
     bool GivesWay => Rate is null && !IsAwaited && live?.IsUnderWay == true && !_ended.Task.IsCompleted;
 
-    /// <summary>Lets everybody go on who waits: the batch in hand is the last.</summary>
+    /// <summary>Ends all waits, so that the current batches can finish before the replay stops.</summary>
     public void End() => _ended.TrySetResult();
 
-    /// <param name="records">How many wait to be stored.</param>
-    /// <param name="store">Stores so many of them.</param>
+    /// <param name="records">The number of records that are ready to be stored.</param>
+    /// <param name="store">Stores the given number of records, which may be only some of them.</param>
     public async Task StoreAsync(int records, Func<int, Task> store, CancellationToken stop)
     {
         if (!GivesWay)
@@ -65,7 +68,7 @@ sealed class ReplayPace(TimeProvider clock, LiveWork? live = null)
             await WaitAsync(left < Look ? left : Look, stop);
     }
 
-    /// <summary>Waits until so many records may come, where there is a rate.</summary>
+    /// <summary>Waits until the rate limit, if any, allows this many records.</summary>
     public async Task TakeAsync(int records, CancellationToken stop)
     {
         if (IsAwaited || Rate is not { } rate || records == 0 || _ended.Task.IsCompleted)

@@ -11,12 +11,12 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Processors.Replays;
 
 /// <summary>
-/// One partition of a replay. In this order it reads the logs that the topic had before it was made anew and what Kafka
-/// has lost of today's, both from PostgreSQL's rows, and then Kafka. All of it goes through the same processor,
-/// as live records do.
+/// Replays one partition. It first reads the partition's earlier generations from PostgreSQL's rows, followed by the
+/// records that have expired in Kafka. It then continues from Kafka. All records go through the same processor as live
+/// records.
 /// </summary>
-/// <param name="open">Opens the processor for this partition, or for one that no consumer is assigned any more.</param>
-/// <param name="topics">The topics that are consumed.</param>
+/// <param name="open">Opens the processor for this partition, or for a partition that is no longer consumed.</param>
+/// <param name="topics">The configured event topics.</param>
 /// <param name="rowBatches">Limits the batches of rows in flight, across the replay's partitions.</param>
 sealed class ReplayPartition(
     TopicPartition partition,
@@ -33,11 +33,11 @@ sealed class ReplayPartition(
 ) : IPartitionProcessor
 {
     static readonly TimeSpan Look = TimeSpan.FromMilliseconds(50),
-        // Live waits as well.
+        // Used while the live consumer is waiting for the replay.
         LookWhenAwaited = TimeSpan.FromMilliseconds(10),
         LookWhenDone = TimeSpan.FromSeconds(5);
 
-    /// <summary>How often it looks for records of topics that are not configured any more.</summary>
+    /// <summary>How often to check for new rows from topics that are no longer configured.</summary>
     public static readonly TimeSpan LookForLate = TimeSpan.FromMinutes(1);
 
     readonly IPartitionProcessor _events = open(partition);
@@ -59,7 +59,7 @@ sealed class ReplayPartition(
             .ToList();
         // Earlier generations are read from their rows, which include the records that Kafka has lost.
         var log = stored.FindLast(l => PartitionHistory.KafkaIdOf(l.TopicId) == kafkaId);
-        // Before anything is read, so that live's rows of this log stay.
+        // Register the partition before reading anything, so that retention keeps its rows in the live revision.
         var span = log is null ? default : await positions.ReadAsync(replay, log, stop);
         await ReadEarlierAsync(_events, partition.Topic, stored.TakeWhile(l => l != log), stop);
         await ReadAbandonedAsync(stop);
@@ -80,14 +80,19 @@ sealed class ReplayPartition(
             );
     }
 
-    /// <summary>Live needs the processor when a replay has taken its place. A session is opened afterwards.</summary>
+    /// <summary>
+    /// Waits without opening a session if the replay has been promoted or discarded, so that it doesn't compete with
+    /// the live consumer.
+    /// </summary>
     async Task WhileOverAsync(CancellationToken stop)
     {
         while (await positions.IsStoppedAsync(replay, stop))
             await Task.Delay(Look, clock, stop);
     }
 
-    /// <summary>Where the replay ends, is held or has all that live has, it waits for as long as that lasts.</summary>
+    /// <summary>
+    /// Waits while the replay has reached its end, is on hold, or has caught up with the live consumer.
+    /// </summary>
     async Task UntilMoreAsync(StoredPartition log, long next, CancellationToken stop)
     {
         var looked = clock.GetTimestamp();
@@ -118,7 +123,8 @@ sealed class ReplayPartition(
         {
             if (
                 await positions.FindUnreadAsync(replay, log, stop) is { } lacking
-                // Without its first rows it would look whole: what is left out keeps the replay from being promoted.
+                // Skip a generation whose first rows were dropped. Reading the rest would make it look complete, while
+                // skipping it prevents the replay's promotion.
                 && await positions.TryPinRowsAsync(replay, log, stop)
             )
             {
@@ -130,8 +136,9 @@ sealed class ReplayPartition(
     }
 
     /// <summary>
-    /// A topic's first partition also reads partitions that the topic had before it was made anew with fewer: nobody is
-    /// given them. The first of all reads the topics that are not configured any more; live goes on with none of them.
+    /// Replays the partitions that Kafka assigns to no consumer. Partition 0 of each topic handles those that
+    /// disappeared when the topic was recreated with fewer partitions. Partition 0 of the first topic also handles the
+    /// topics that are no longer configured.
     /// </summary>
     async Task ReadAbandonedAsync(CancellationToken stop)
     {
@@ -143,7 +150,7 @@ sealed class ReplayPartition(
                 await ReadAbandonedAsync(topic, 0, stop);
     }
 
-    /// <param name="partitions">How many of the topic's are given to somebody.</param>
+    /// <param name="partitions">The number of the topic's partitions that are still consumed.</param>
     async Task ReadAbandonedAsync(string topic, int partitions, CancellationToken stop)
     {
         var all = await rows.PartitionsAsync(topic, stop);
@@ -155,7 +162,10 @@ sealed class ReplayPartition(
         }
     }
 
-    /// <summary>What Kafka has no more. Where live has not decided about a loss itself, the replay waits for it.</summary>
+    /// <summary>
+    /// Replays the records that have expired in Kafka from their rows. If the live consumer hasn't passed them yet, it
+    /// throws so that the worker retries.
+    /// </summary>
     async Task<long> ReadLostAsync(StoredPartition log, long next, long end, CancellationToken stop)
     {
         var start = Math.Min(end, (await logs.Kafka.ReadExtentAsync(partition.Topic, partition.Partition)).Start);
@@ -228,14 +238,16 @@ sealed class ReplayPartition(
         return await StoreAsync(_events, batch, stop);
     }
 
-    /// <summary>Also notices a new generation, whose lost records the replay must read from their rows.</summary>
+    /// <summary>
+    /// Checks the stored offset and detects a new generation, whose lost records the replay must read from their rows.
+    /// </summary>
     public async Task CheckAsync(long nextOffset, CancellationToken cancellationToken)
     {
         await verifier.CheckPositionAsync(nextOffset, cancellationToken);
         await _events.CheckAsync(nextOffset, cancellationToken);
     }
 
-    /// <summary>At its pace, which may be part after part.</summary>
+    /// <summary>Stores a batch through the throttle, which may split it into parts.</summary>
     async Task<long> StoreAsync(IPartitionProcessor to, RecordBatch batch, CancellationToken stop)
     {
         var next = batch.From;
@@ -253,8 +265,8 @@ sealed class ReplayPartition(
     }
 
     /// <summary>
-    /// Never past live, which is mostly about to store the same records, and no further than the replay is held. A log that
-    /// live does not go on with is looked at anew after a while.
+    /// Waits until the live consumer has passed this offset, which is usually imminent, and until no hold blocks it. If
+    /// the live consumer makes no progress for a while, the method returns so that the partition is reacquired.
     /// </summary>
     public async Task<long> LimitAsync(long from, CancellationToken stop)
     {
@@ -275,7 +287,8 @@ sealed class ReplayPartition(
     }
 
     /// <summary>
-    /// While hosts are replaced, an older one may consume a topic for a while that this one does not know any more.
+    /// Replays rows that were added to orphaned partitions since the last check. During a rolling update, an older host
+    /// may still consume a topic that this host isn't configured with.
     /// </summary>
     async Task ReadLateAsync(CancellationToken stop)
     {

@@ -11,8 +11,8 @@ using Pipeline.Sinks.Postgres.Queues;
 namespace Pipeline.Processors.Replays;
 
 /// <summary>
-/// Stores the events topics once more, in the revision of a replay: by the code that stores live events, and as a
-/// consumer group of its own, so that any number of processes share the work and another goes on where one ends.
+/// Stores the event topics again in a replay's revision, with the same code as for live events. Each replay has its own
+/// consumer group, so any number of processes can share the work and take over from each other.
 /// </summary>
 /// <param name="live">The processor that stores live events.</param>
 sealed class ReplayProcessor(
@@ -40,18 +40,22 @@ sealed class ReplayProcessor(
 
     public IReadOnlyList<string> TopicNames { get; } = live.TopicNames;
 
-    /// <summary>Live has the same records first.</summary>
+    /// <summary>Twice the live consumer's linger, because that consumer must store the same records first.</summary>
     public TimeSpan? Linger => 2 * options.BatchLinger;
 
-    /// <summary>A promotion waits for what another host left of a topic that is not configured any more.</summary>
+    /// <summary>
+    /// Shorter than the default, because a promotion waits for late rows from topics that are no longer configured.
+    /// </summary>
     public TimeSpan? TendEvery => ReplayPartition.LookForLate;
 
     public Action<Exception>? OnFailure => failed;
 
     public Replay Replay => replay;
 
-    /// <summary>So much of the replay's rate is this process's as it has of the partitions.</summary>
-    /// <param name="assigned">None before the group has given it any.</param>
+    /// <summary>
+    /// Sets this process's share of the replay's rate limit, in proportion to its share of the partitions.
+    /// </summary>
+    /// <param name="assigned">The number of assigned partitions, which is 0 before the first assignment.</param>
     public async Task ShareAsync(int assigned)
     {
         if (replay.RateMax is not { } rate)
@@ -62,7 +66,6 @@ sealed class ReplayProcessor(
         _pace.Rate = assigned == 0 ? rate : (double)rate * assigned / all;
     }
 
-    /// <summary>Nobody waits for its turn any more.</summary>
     public void End() => _pace.End();
 
     public IPartitionProcessor Open(TopicPartition partition, IRecordSource source)

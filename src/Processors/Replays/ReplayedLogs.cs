@@ -7,8 +7,9 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Processors.Replays;
 
 /// <summary>
-/// Which log a partition of a replay reads now, and from where to where: one that the topic had before it was made anew,
-/// of which only PostgreSQL knows, or Kafka's, which may begin later than what is stored of it.
+/// Reports the topic id and offset range of the generation that a replay is reading. That is either an earlier
+/// generation, which exists only in PostgreSQL, or the current one, whose stored rows may start before Kafka's first
+/// offset.
 /// </summary>
 sealed class ReplayedLogs(ITopicCatalog kafka) : ITopicLogs
 {
@@ -20,7 +21,7 @@ sealed class ReplayedLogs(ITopicCatalog kafka) : ITopicLogs
 
     public void ReadEarlier(StoredPartition log) => _earlier = log;
 
-    /// <param name="startsAt">Where the replay's log begins.</param>
+    /// <param name="startsAt">The replay's first offset in this generation.</param>
     public void ReadKafkas(string generationId, long startsAt) =>
         (_earlier, _generationId, _startsAt) = (null, generationId, startsAt);
 

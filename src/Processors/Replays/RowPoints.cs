@@ -5,10 +5,10 @@ using Pipeline.Processors.Events;
 
 namespace Pipeline.Processors.Replays;
 
-/// <summary>Writes points of stored events, by the code that writes those of records.</summary>
+/// <summary>Writes events from PostgreSQL to InfluxDB, with the same code as for Kafka records.</summary>
 sealed class RowPoints(PointWriter points) : IRowPointWriter
 {
-    /// <summary>Of one write, whichever comes first.</summary>
+    /// <summary>A page is written as soon as it reaches either limit.</summary>
     const int RowsMax = 5000,
         BytesMax = 4 << 20;
 
@@ -46,8 +46,8 @@ sealed class RowPoints(PointWriter points) : IRowPointWriter
     }
 
     /// <summary>
-    /// What older rules accepted and today's do not has no point, as if it came now. Of what cannot be made a point by a
-    /// bug of ours, events-influx has made a dead letter already.
+    /// Adds a row's point. An event that fails the current validation rules is skipped, as a new event would be. An
+    /// event that triggers a bug is skipped too, because events-influx has already stored its dead letter.
     /// </summary>
     void Add(TimedRow row)
     {

@@ -6,8 +6,8 @@ using Pipeline.Sinks.Influx;
 namespace Pipeline.Processors.Servers;
 
 /// <summary>
-/// Reads the version of InfluxDB, and checks that it accepts writes (a ping needs no token) and has the points of the
-/// stored events.
+/// Reads InfluxDB's version, and checks that it accepts writes and has the points of the stored events. A ping isn't
+/// enough, because it doesn't check the token.
 /// </summary>
 sealed class InfluxState(
     InfluxOptions options,

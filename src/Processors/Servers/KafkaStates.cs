@@ -5,8 +5,8 @@ using Pipeline.Hosting.Kafka;
 namespace Pipeline.Processors.Servers;
 
 /// <summary>
-/// Kafka's brokers tell how full their log directories are. The client library has no call for that, so each broker is
-/// asked directly, where it wants neither TLS nor a password.
+/// Reads the disk usage of the brokers' log directories. The client library has no API for that, so this class connects
+/// to each broker directly, which works only without TLS and SASL.
 /// </summary>
 sealed class KafkaStates(KafkaOptions kafka, SharedClient<IAdminClient> admin, TopicSettingChecks? checks = null)
     : IServerStates
@@ -55,7 +55,8 @@ sealed class KafkaStates(KafkaOptions kafka, SharedClient<IAdminClient> admin, T
     }
 
     /// <summary>
-    /// A directory each: they may be different disks. A broker that does not answer keeps nobody from those of the others.
+    /// Returns one state per log directory, because each may be on a different disk. A connection error is returned as
+    /// a problem, so that it doesn't hide the other brokers.
     /// </summary>
     internal async Task<IEnumerable<ServerState>> ReadAsync(BrokerMetadata broker, CancellationToken stop)
     {

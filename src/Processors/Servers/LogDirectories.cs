@@ -4,13 +4,13 @@ using System.Text;
 
 namespace Pipeline.Processors.Servers;
 
-/// <param name="Error">Kafka's number; 0 for none.</param>
-/// <param name="TotalBytes">Of its file system; null where the broker does not know.</param>
+/// <param name="Error">Kafka's error code, or 0 for no error.</param>
+/// <param name="TotalBytes">The size of the directory's file system, or null if the broker doesn't know it.</param>
 sealed record LogDirectory(string Path, short Error, long? TotalBytes, long? UsableBytes);
 
 /// <summary>
-/// The request DescribeLogDirs in version 4 (Kafka 3.3 and later, KIP-827), about no partition: what is asked for is the
-/// disk. Integers are big-endian; lengths are varints, one larger than they are.
+/// Sends version 4 of Kafka's DescribeLogDirs request (Kafka 3.3 and later, KIP-827). The request lists no partitions,
+/// because only the disk usage is needed. Integers are big-endian, and a length N is encoded as the varint N + 1.
 /// </summary>
 static class LogDirectories
 {
@@ -19,12 +19,14 @@ static class LogDirectories
 
     const int AnswerBytesMax = 1 << 20;
 
-    /// <summary>Of a partition: its number, size, lag and whether it is moving here.</summary>
+    /// <summary>
+    /// The size of a partition's entry, which has its index, size, offset lag and <c>is_future_key</c> flag.
+    /// </summary>
     const int PartitionBytes = 4 + 8 + 8 + 1;
 
     static readonly byte[] ClientId = Encoding.ASCII.GetBytes("pipeline-processors");
 
-    /// <exception cref="IOException">The broker refuses, or does not know the request.</exception>
+    /// <exception cref="IOException">The broker rejects the request or doesn't support it.</exception>
     public static async Task<IReadOnlyList<LogDirectory>> ReadAsync(string host, int port, CancellationToken stop)
     {
         using var client = new TcpClient();
@@ -50,7 +52,7 @@ static class LogDirectories
 
     static byte[] Request()
     {
-        // Size, request, version, correlation, client and its tags; an empty list of topics and its tags.
+        // The fields are size, API key, version, correlation id, client id, header tags, an empty topic list and tags.
         var request = new byte[4 + 2 + 2 + 4 + 2 + ClientId.Length + 1 + 1 + 1];
         BinaryPrimitives.WriteInt32BigEndian(request, request.Length - 4);
         BinaryPrimitives.WriteInt16BigEndian(request.AsSpan(4), DescribeLogDirs);
@@ -63,7 +65,7 @@ static class LogDirectories
 
     static List<LogDirectory> Read(Answer answer)
     {
-        // Correlation, its tags, and for how long the broker held the answer back.
+        // Skip the correlation id, the header's tagged fields and the throttle time.
         answer.Skip(4);
         answer.SkipTags();
         answer.Skip(4);
@@ -96,7 +98,7 @@ static class LogDirectories
 
     static long? Known(long bytes) => bytes < 0 ? null : bytes;
 
-    /// <summary>Reads one value after the other.</summary>
+    /// <summary>Reads the fields of a response in order.</summary>
     sealed class Answer(byte[] bytes)
     {
         int _at;
@@ -119,7 +121,7 @@ static class LogDirectories
 
         public string Text() => Encoding.UTF8.GetString(Take(Length()));
 
-        /// <summary>Fields that later versions add: a number and a length each.</summary>
+        /// <summary>Skips the tagged fields. Each has a tag, a length and a value.</summary>
         public void SkipTags()
         {
             for (var left = Varint(); left > 0; left--)

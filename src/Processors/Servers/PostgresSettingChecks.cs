@@ -30,7 +30,9 @@ static class PostgresSettingChecks
         new("enable_partition_pruning", "on", SlowPlans, IsNote: true),
     ];
 
-    /// <summary>Problems that the value of one setting doesn't show, each with the SQL condition that does.</summary>
+    /// <summary>
+    /// Returns the problems that no single setting reveals, each with the SQL condition that detects it.
+    /// </summary>
     static (string Sql, SettingProblem Problem)[] Conditions(NpgsqlConnection connection) =>
         [
             (

@@ -4,7 +4,9 @@ using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Processors.Servers;
 
-/// <summary>PostgreSQL tells what a database takes, and nothing of its disk.</summary>
+/// <summary>
+/// Reads PostgreSQL's version, database size and settings. PostgreSQL doesn't report free disk space.
+/// </summary>
 sealed class PostgresState(NpgsqlDataSource database) : IServerStates
 {
     public string Server => Dependencies.Postgres;

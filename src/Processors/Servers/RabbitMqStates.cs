@@ -7,13 +7,15 @@ using Pipeline.Processors.Retries.RabbitMq;
 
 namespace Pipeline.Processors.Servers;
 
-/// <summary>RabbitMQ's nodes tell their version and disk by the management API, where its address is configured.</summary>
+/// <summary>
+/// Reads the version and free disk space of RabbitMQ's nodes from the management API, if it is configured.
+/// </summary>
 sealed class RabbitMqStates(RabbitMqOptions options, RabbitMqPublisher? publisher = null) : IServerStates, IDisposable
 {
-    /// <summary>The first whose quorum queues hand messages on at least once, and after a time.</summary>
+    /// <summary>The first version whose quorum queues support at-least-once dead-lettering and message TTL.</summary>
     const string VersionMin = "3.10";
 
-    /// <summary>From this size on, a frame has room for the usual error messages.</summary>
+    /// <summary>The smallest frame size that fits typical error messages.</summary>
     const int FrameBytesMin = 16 * 1024;
 
     readonly HttpClient _http = new(
@@ -40,7 +42,7 @@ sealed class RabbitMqStates(RabbitMqOptions options, RabbitMqPublisher? publishe
                             (string?)n!["name"],
                             version,
                             VersionMin,
-                            // A node that is down has none of these.
+                            // A node that is down reports no disk statistics.
                             FreeBytes: (long?)n["disk_free"],
                             FreeBytesMin: (long?)n["disk_free_limit"],
                             Problem: (bool?)n["running"] == false ? "the node is not running" : null,

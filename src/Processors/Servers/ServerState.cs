@@ -1,12 +1,12 @@
 namespace Pipeline.Processors.Servers;
 
-/// <summary>What a server says of itself. What it does not say is null.</summary>
-/// <param name="Server">As <c>/health</c> names its dependency.</param>
-/// <param name="VersionMin">The oldest one that works.</param>
-/// <param name="DataBytes">What our database takes there.</param>
-/// <param name="FreeBytes">Of the disk that it writes to.</param>
-/// <param name="FreeBytesMin">With less it takes nothing more.</param>
-/// <param name="Problem">Why it does not say more.</param>
+/// <summary>A server's version, disk usage and problems. Values that the server doesn't report are null.</summary>
+/// <param name="Server">The dependency's name in <c>/health</c>.</param>
+/// <param name="VersionMin">The oldest supported version.</param>
+/// <param name="DataBytes">The size of Pipeline's database.</param>
+/// <param name="FreeBytes">The free space on the server's data disk.</param>
+/// <param name="FreeBytesMin">The free space below which the server stops accepting writes.</param>
+/// <param name="Problem">The error that occurred while the state was read, if any.</param>
 sealed record ServerState(
     string Server,
     string? Address,
@@ -21,13 +21,15 @@ sealed record ServerState(
 );
 
 /// <summary>A problem with a server's settings or data that only an operator can fix.</summary>
-/// <param name="IsNote">It may be a deliberate trade-off, so <c>pipeline doctor</c> shows it without failing.</param>
+/// <param name="IsNote">
+/// Whether this may be a deliberate trade-off, which <c>pipeline doctor</c> shows without failing.
+/// </param>
 sealed record SettingProblem(string Problem, string Fix, bool IsNote = false);
 
-/// <summary>Asks the servers of one kind by their own interface.</summary>
+/// <summary>Reads the state of all servers of one dependency, such as Kafka's brokers.</summary>
 interface IServerStates
 {
-    /// <summary>As <c>/health</c> names the dependency.</summary>
+    /// <summary>The dependency's name in <c>/health</c>.</summary>
     string Server { get; }
 
     Task<IReadOnlyList<ServerState>> ReadAsync(CancellationToken stop);

@@ -22,7 +22,7 @@ sealed partial class ServerStateMonitor(
 
     protected override string FailureMessage => "Reading the servers' versions and disk space failed.";
 
-    /// <summary>A finding about rejected writes must end soon after the operator has fixed the cause.</summary>
+    /// <summary>Polls more often while InfluxDB rejects writes, so that the finding clears soon after a fix.</summary>
     protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) =>
         States.Any(s => s is { Server: Dependencies.Influx, Address: not null, Problem: not null })
             ? TimeSpan.FromSeconds(5)

@@ -2,12 +2,14 @@ using Pipeline.Hosting.Health;
 
 namespace Pipeline.Processors.Servers;
 
-/// <summary>Versions and disks of all servers, asked when somebody wants to know.</summary>
+/// <summary>Reads the versions and disk usage of all servers on demand.</summary>
 static class ServerStates
 {
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>One that does not answer keeps nobody from the others.</summary>
+    /// <summary>
+    /// Queries the servers in parallel. A server that fails or times out doesn't hide the others' results.
+    /// </summary>
     public static async Task<IReadOnlyList<ServerState>> ReadAsync(
         IEnumerable<IServerStates> servers,
         TimeProvider clock,

@@ -17,7 +17,10 @@ static class StoredEventChecks
         WHERE c.outcome = 'absent' AND c.n > 0 AND o.closed_at IS NULL AND {HasNoIncident("compaction")} ORDER BY 1
         """;
 
-    /// <summary>Only a partition's first generation starts where its records did.</summary>
+    /// <summary>
+    /// The topics whose first records had expired before they were read. Only a partition's first generation counts,
+    /// because later generations start at the offset of a loss.
+    /// </summary>
     static readonly string SelectLateStarts = $"""
         SELECT o.topic, sum(o.first_offset)::bigint FROM pipeline.offsets o
         WHERE o.first_offset > 0 AND o.closed_at IS NULL AND o.topic_id = {PartitionHistory.KafkaIdSql("o.topic_id")}

@@ -5,7 +5,9 @@ using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Processors.Servers;
 
-/// <summary>Reads the settings of topics. A broker that denies the request, or doesn't support it, gives none.</summary>
+/// <summary>
+/// Reads the settings of topics. The result is empty if the broker denies or doesn't support the request.
+/// </summary>
 sealed class TopicConfigReader(SharedClient<IAdminClient> admin, TimeProvider clock)
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3),
@@ -35,7 +37,7 @@ sealed class TopicConfigReader(SharedClient<IAdminClient> admin, TimeProvider cl
         return config;
     }
 
-    /// <summary>The number of replicas with which this broker would create the topic for consumer groups.</summary>
+    /// <summary>Returns the replication factor with which this broker would create <c>__consumer_offsets</c>.</summary>
     /// <exception cref="KafkaException">Kafka is unavailable.</exception>
     public async Task<long?> ReadOffsetsReplicasAsync(int broker, CancellationToken cancellationToken) =>
         (await DescribeAsync(ResourceType.Broker, $"{broker}", cancellationToken)).Limit(

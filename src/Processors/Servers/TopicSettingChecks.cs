@@ -11,7 +11,7 @@ sealed class TopicSettingChecks(TopicConfigReader configs, NeededTopics topics)
         HourMs = 60 * MinuteMs,
         DayMs = 24 * HourMs;
 
-    /// <summary>The largest event, job or result that Pipeline produces fits into this.</summary>
+    /// <summary>An upper bound for the size of the events, jobs and results that Pipeline produces.</summary>
     const int RecordBytesMax = 1_000_000;
 
     static readonly string[] TimestampBounds =
@@ -37,7 +37,10 @@ sealed class TopicSettingChecks(TopicConfigReader configs, NeededTopics topics)
         return [.. problems.SelectMany(p => p), .. await CheckOffsetsTopicAsync(cluster, cancellationToken)];
     }
 
-    /// <summary>Kafka's default needs three brokers. With fewer, consumers wait for their group without an error.</summary>
+    /// <summary>
+    /// Checks that Kafka can create <c>__consumer_offsets</c>, which needs three brokers by default. With fewer,
+    /// consumers wait for their group without an error.
+    /// </summary>
     async Task<SettingProblem[]> CheckOffsetsTopicAsync(Metadata cluster, CancellationToken cancellationToken)
     {
         if (cluster.Brokers is not [var broker, ..] || cluster.Topics.Exists(t => t.Topic == "__consumer_offsets"))

@@ -3,8 +3,8 @@ using Confluent.Kafka;
 namespace Pipeline.Processors.Verification;
 
 /// <summary>
-/// Notices each new connection of a Kafka client before any record arrives over it. Only librdkafka's debug log does
-/// that: its error callback omits some disconnects, and its statistics come later than the records.
+/// Detects each new connection of a Kafka client before any record arrives over it. This needs librdkafka's debug log,
+/// because the error callback omits some disconnects, and statistics arrive later than the records.
 /// </summary>
 sealed class BrokerConnections
 {
@@ -21,6 +21,6 @@ sealed class BrokerConnections
             Volatile.Write(ref _isNew, true);
     }
 
-    /// <summary>Whether a connection was opened since the last call.</summary>
+    /// <summary>Returns whether a connection was opened since the last call.</summary>
     public bool TakeNew() => Volatile.Read(ref _isNew) && Interlocked.Exchange(ref _isNew, false);
 }

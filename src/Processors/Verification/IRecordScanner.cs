@@ -5,7 +5,7 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Verification;
 
-/// <summary>What identifies a record. Its value isn't parsed, because that could crash the process.</summary>
+/// <summary>The fields that identify a record. Its value isn't parsed, because that could crash the process.</summary>
 sealed record ScannedRecord(long Offset, int Checksum, Timestamp Timestamp, byte[]? IngestHeader)
 {
     public DateTime Time => RecordTime.Of(Timestamp.UnixTimestampMs);
@@ -22,7 +22,9 @@ sealed record ScannedRecord(long Offset, int Checksum, Timestamp Timestamp, byte
 /// <summary>Reads ranges of one partition in any order, from Kafka or from the simulator.</summary>
 interface IRecordScanner : IDisposable
 {
-    /// <summary>The partition's end, or the start of its first open transaction.</summary>
+    /// <summary>
+    /// Returns the last stable offset, which is the partition's end or the start of its first open transaction.
+    /// </summary>
     Task<long> ReadStableEndAsync();
 
     /// <returns>Every record of the range, in order.</returns>
@@ -30,5 +32,5 @@ interface IRecordScanner : IDisposable
     Task<List<ScannedRecord>> ReadAsync(long from, long next, CancellationToken cancellationToken);
 }
 
-/// <summary>May wait until another scanner is disposed, so a caller must not hold two.</summary>
+/// <summary>Creates a scanner. It may wait until another scanner is disposed, so a caller must not hold two.</summary>
 delegate Task<IRecordScanner> NewRecordScanner(TopicPartition partition, CancellationToken cancellationToken);

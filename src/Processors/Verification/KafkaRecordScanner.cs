@@ -5,7 +5,7 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Verification;
 
-/// <summary>Uses a new client, which can't remember a leader from before a restore.</summary>
+/// <summary>Scans a partition with a new client, so that no leader from before a restore is cached.</summary>
 sealed class KafkaRecordScanner(IConsumer<byte[], byte[]> consumer, TopicPartition partition, SemaphoreSlim permits)
     : IRecordScanner
 {

@@ -17,10 +17,12 @@ sealed partial class LossDetector(
     public int PageSize { get; init; } = 1000;
 
     /// <summary>
-    /// Reads backwards from an offset. After a difference, it continues until a page has a match and no difference, so
-    /// the work grows with the loss and not with the partition.
+    /// Compares records backwards from an offset. After a mismatch, it continues until a page has a match and no
+    /// mismatch, so the work depends on the size of the loss and not of the partition.
     /// </summary>
-    /// <returns>The last records before the offset. Null if records were lost, and the history has changed.</returns>
+    /// <returns>
+    /// The checksums of the last records before the offset, or null if a loss was found and the history has changed.
+    /// </returns>
     public async Task<ChecksumRange?> CheckAsync(
         PartitionHistory history,
         long before,
@@ -50,7 +52,7 @@ sealed partial class LossDetector(
             var matches = await CompareAsync(history, records, cancellationToken);
             if (!isLost && before < history.Head && matches.Contains(RecordMatch.InGap))
             {
-                // Only the records after a filled gap show whether it is a loss.
+                // A record has appeared where the history has a gap. Only later records show whether this is a loss.
                 if (await CheckAsync(scanner, history, history.Head, cancellationToken) is null)
                     return null;
                 matches = matches.ConvertAll(match => match == RecordMatch.InGap ? RecordMatch.Unknown : match);
@@ -100,7 +102,10 @@ sealed partial class LossDetector(
         return [.. records.Select((r, i) => matches[i] ?? Compare(r, origins[r.Offset].FirstOrDefault()))];
     }
 
-    /// <summary>A row doesn't always keep a producer's timestamp, so a different one proves nothing.</summary>
+    /// <summary>
+    /// Compares a record with its stored row. A row doesn't always keep the producer's timestamp, so a different
+    /// producer timestamp isn't a mismatch.
+    /// </summary>
     static RecordMatch Compare(ScannedRecord record, StoredOrigin? stored)
     {
         if (stored is null)

@@ -6,14 +6,16 @@ namespace Pipeline.Processors.Verification;
 /// <param name="Checksum">Null if there is no record from <paramref name="Offset"/> up to the position.</param>
 readonly record struct Anchor(long Offset, int? Checksum);
 
-/// <summary>Kafka returned other records than it did before. The partition is acquired again.</summary>
+/// <summary>
+/// Thrown if Kafka returns different records for offsets that were already read. The partition is then reacquired.
+/// </summary>
 sealed class RecordsChangedException(long offset)
     : Exception($"The records at offset {offset} differ from those read before. Checking whether Kafka has lost any.");
 
 /// <summary>
-/// Makes sure that fetched records continue those before them. If a partition loses records and grows past the
-/// consumer's position, Kafka reports no error. So the consumer reads its anchor again when it starts, and whenever the
-/// next records may come from another copy of the partition.
+/// Checks that fetched records are a continuation of those already read. If a partition loses records and then grows
+/// past the consumer's position, Kafka reports no error. The consumer therefore rereads its <see cref="Anchor"/> when
+/// it starts, and whenever the next records may come from another copy of the partition.
 /// </summary>
 sealed class OverlapCheck(Anchor anchor)
 {
@@ -34,7 +36,9 @@ sealed class OverlapCheck(Anchor anchor)
         return Anchor.Offset;
     }
 
-    /// <summary>Whether a record, or the end of the partition, comes next after <paramref name="position"/>.</summary>
+    /// <summary>
+    /// Returns whether a record or end-of-partition event validly continues from <paramref name="position"/>.
+    /// </summary>
     public bool Accepts(ConsumeResult<byte[], byte[]> record, long position)
     {
         var offset = record.Offset.Value;

@@ -5,24 +5,29 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.Verification;
 
-/// <summary>What a consumer does if its position is after the head of the partition's history.</summary>
+/// <summary>
+/// Specifies what a consumer does if its position is past the head (the end) of the partition's checksum history.
+/// </summary>
 enum BeyondHead
 {
-    /// <summary>events-postgres acquires the partition again, which brings the two together.</summary>
+    /// <summary>Reacquire the partition, which realigns the position and the head. Used by events-postgres.</summary>
     Reacquire,
 
-    /// <summary>Other consumers of events continue unchecked, and leave those offsets to events-postgres.</summary>
+    /// <summary>
+    /// Continue unchecked, and let events-postgres record the checksums. Used by other event consumers.
+    /// </summary>
     Continue,
 
-    /// <summary>The only consumer of a topic moves the head to its position when it starts.</summary>
+    /// <summary>Move the head to the consumer's start position. Used by the only consumer of a topic.</summary>
     MoveHead,
 }
 
 delegate PartitionVerifier NewPartitionVerifier(TopicPartition partition, BeyondHead beyondHead);
 
 /// <summary>
-/// Keeps one consumer of a partition in step with the partition's history (docs/architecture.md). Each acquisition
-/// calls <see cref="OpenAsync"/> and then <see cref="StartAsync"/>, and each batch <see cref="VerifyAsync"/>.
+/// Verifies the records that one consumer reads against the partition's checksum history (see docs/architecture.md).
+/// Call <see cref="OpenAsync"/> and then <see cref="StartAsync"/> for each acquisition, and <see cref="VerifyAsync"/>
+/// for each batch.
 /// </summary>
 sealed class PartitionVerifier(
     TopicPartition partition,
@@ -54,7 +59,7 @@ sealed class PartitionVerifier(
     {
         while (true)
         {
-            // In this order, so that another consumer can't have read past the end in between.
+            // Read the history first. Otherwise another consumer could extend it past the end offset in between.
             _history = await store.OpenAsync(partition.Topic, topicId, partition.Partition, cancellationToken);
             _extent = await logs.ReadExtentAsync(partition);
             var lacksChecksums = _history.StoredTo > Math.Max(_history.Head, _extent.Start);
@@ -71,7 +76,7 @@ sealed class PartitionVerifier(
         }
     }
 
-    /// <returns>What the consumer must read again before it continues at this position.</returns>
+    /// <returns>The record that the consumer must read again before it continues at this position.</returns>
     public async Task<Anchor> StartAsync(long position, CancellationToken cancellationToken)
     {
         End = _history.EndOf(_history.IdAt(position));
@@ -103,7 +108,9 @@ sealed class PartitionVerifier(
         return anchor;
     }
 
-    /// <summary>Makes the next start scan the partition. An anchor may be lost, or just removed by compaction.</summary>
+    /// <summary>
+    /// Makes the next start scan the partition, to find out whether the anchor was lost or only removed by compaction.
+    /// </summary>
     public void DistrustAnchor() => _distrustsAnchor = true;
 
     /// <summary>Compares a batch with the history and records its new part. Call it before its offsets are committed.</summary>
@@ -126,7 +133,7 @@ sealed class PartitionVerifier(
         }
     }
 
-    /// <exception cref="FencedException">The generation has changed, or PostgreSQL has gone back.</exception>
+    /// <exception cref="FencedException">The generation has changed, or PostgreSQL has lost recent data.</exception>
     public async Task CheckPositionAsync(long position, CancellationToken cancellationToken)
     {
         await ReadAsync(position, position, cancellationToken);

@@ -57,7 +57,9 @@ sealed class KafkaJobRangeReader : IJobRangeReader
         _watch = watchdog?.Watch(Name, GetWaits, () => _isStuck = true);
     }
 
-    /// <summary>An id that is derived from a job's offset depends on the generation of that offset.</summary>
+    /// <summary>
+    /// The partitions' histories. They supply the generation for a job id that is derived from an offset.
+    /// </summary>
     public Dictionary<TopicPartition, PartitionHistory> Histories { get; init; } = [];
 
     public IReadOnlyCollection<JobReplayRange> Positions => _positions.Values;

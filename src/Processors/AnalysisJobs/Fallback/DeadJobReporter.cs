@@ -4,15 +4,15 @@ using Pipeline.Processors.Retries;
 namespace Pipeline.Processors.AnalysisJobs.Fallback;
 
 /// <summary>
-/// Produces the error of every job that becomes a dead letter: because it is invalid, because its last attempt failed,
-/// or because RabbitMQ dead-lettered it after it crashed each process that tried it. If the job already has a result or
-/// was cancelled, the error is ignored.
+/// Produces an error result for every job that becomes a dead letter. That happens if the job is invalid, fails its
+/// last attempt, or crashes every process that runs it. The error is ignored if the job already has a result or was
+/// cancelled.
 /// </summary>
 sealed class DeadJobReporter(ResultProducer results)
 {
     public Task ReportAsync(FailedRecord record, CancellationToken stop)
     {
-        // The id belongs to another request, or the job starts over when the client sends it again.
+        // A conflicting id belongs to another request. A job that was read too late starts over if it is sent again.
         if (
             record.Cause.Reason == FaultReason.ConflictingDuplicate
             || record.Cause.Fingerprint == JobOutcomes.TooLate.Fingerprint

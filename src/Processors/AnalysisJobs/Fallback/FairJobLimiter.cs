@@ -27,12 +27,12 @@ sealed class FairJobLimiter(AnalysisSettings settings)
     double _now;
     int _free = settings.JobsMax;
 
-    /// <summary>The messages held for each priority. One priority alone must be able to use all permits.</summary>
+    /// <summary>The prefetch count of each priority queue. A single priority must be able to use all permits.</summary>
     public int Prefetch => settings.JobsMax;
 
     public int Waiting(AnalysisPriority priority) => _waiting[priority];
 
-    /// <summary>Waits for a permit. Disposing it passes it on.</summary>
+    /// <summary>Waits for a permit. Dispose the result to release the permit.</summary>
     public async Task<IDisposable> AcquireAsync(AnalysisPriority priority, CancellationToken stop)
     {
         var waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

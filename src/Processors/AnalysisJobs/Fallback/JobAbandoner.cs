@@ -5,7 +5,7 @@ using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Processors.AnalysisJobs.Fallback;
 
-/// <summary>Abandons jobs that get no further attempt: stores their dead letters and produces their errors.</summary>
+/// <summary>Stores the dead letters and produces the errors of jobs that won't be retried.</summary>
 sealed class JobAbandoner(
     DeadLetterStore deadLetters,
     JobClaims claims,

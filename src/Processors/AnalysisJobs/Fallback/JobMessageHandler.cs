@@ -80,7 +80,7 @@ sealed class JobMessageHandler(
         }
     }
 
-    /// <summary>Handles retries. A long job goes back to the queue of its priority.</summary>
+    /// <summary>The consumer of the retry queues. It sends long jobs back to their priority queue.</summary>
     public RetriedConsumer Retried =>
         new(Roles.Analysis, (record, stop) =>
             JobRecord.Read(record) is var request && executor.IsLong(request.Request)

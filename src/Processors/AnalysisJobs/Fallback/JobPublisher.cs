@@ -10,7 +10,7 @@ sealed class JobPublisher(RabbitMqPublisher publisher, RabbitMqTopology topology
     /// <summary>Completes when the queues have been declared.</summary>
     public Task ReadyAsync(CancellationToken stop) => topology.Declared.WaitAsync(stop);
 
-    /// <summary>Returns when RabbitMQ has confirmed them.</summary>
+    /// <summary>Publishes the jobs and waits for RabbitMQ's publisher confirms.</summary>
     public async Task PublishAsync(
         IReadOnlyCollection<(FailedRecord Record, AnalysisPriority Priority)> jobs,
         CancellationToken stop

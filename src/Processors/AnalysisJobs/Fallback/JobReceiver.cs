@@ -18,7 +18,7 @@ sealed class JobReceiver(
 ) : BackgroundService
 {
     /// <summary>
-    /// RabbitMQ takes a message back after its consumer timeout of 30 minutes, and a job may run for most of that.
+    /// RabbitMQ requeues a message after its consumer timeout of 30 minutes, and a job may run for most of that time.
     /// </summary>
     static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(5);
 
@@ -52,7 +52,7 @@ sealed class JobReceiver(
                 && FailureMessage.TryRead(message.Properties, message.Body, out var record, out _)
             )
         {
-            // Republish it at the end of its queue, which restarts the consumer timeout.
+            // Republish the job at the end of its queue, which restarts the consumer timeout.
             await messages.HandOverAsync(stop => jobs.PublishAsync([(record!, priority)], stop), message, lost);
             return;
         }

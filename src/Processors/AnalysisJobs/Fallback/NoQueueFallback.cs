@@ -22,7 +22,7 @@ sealed class NoQueueFallback(
 
     public async Task<JobRecord?> TakeOverAsync(JobTriage requests, CancellationToken stop)
     {
-        // Do this first, because the others may have to wait for a lease.
+        // Abandon jobs first, because the suspected jobs may have to wait for a lease.
         await AbandonAsync(requests, stop);
         foreach (var (request, wasIsolated) in requests.Suspected)
             if (!await TryIsolatedAsync(request, wasIsolated, stop))
@@ -47,7 +47,9 @@ sealed class NoQueueFallback(
             stop
         );
 
-    /// <summary>Waits as long as the process that started the job may be alive. Only this partition waits.</summary>
+    /// <summary>
+    /// Runs a job that may have crashed a process, after that process's lease has ended. Only this partition waits.
+    /// </summary>
     /// <returns>False if the host is stopping or the job's row is gone. The record is then read again.</returns>
     async Task<bool> TryIsolatedAsync(JobRecord request, bool wasIsolated, CancellationToken stop)
     {
@@ -90,8 +92,8 @@ sealed class NoQueueFallback(
     async Task ExecuteIsolatedAsync(JobRecord request, CancellationToken stop)
     {
         await ExecuteAsync(request, stop);
-        // Record that it didn't crash this process before the next job starts. That job might crash the process before
-        // results-postgres has finished this row.
+        // Release the job now, to record that it didn't crash this process. The next job might cause a crash before
+        // results-postgres has stored this job's result.
         await claims.ReleaseAsync([request], stop);
     }
 

@@ -21,7 +21,7 @@ sealed class RabbitMqFallback(
         await FailAsync(requests.Failed, stop);
         await claims.ReleaseAsync(requests.Long, stop);
         await jobs.PublishAsync([.. requests.Long.Select(j => (j.Record, j.Job.Priority))], stop);
-        // A job that already ran in isolation still has its message.
+        // A job that already ran in isolation still has its message in RabbitMQ.
         foreach (var (request, _) in requests.Suspected.Where(s => !s.WasIsolated))
             await IsolateAsync(request.Record, stop);
         return resumeAt;
