@@ -5,7 +5,6 @@ using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
 using MathNet.Numerics.LinearAlgebra;
 using Pipeline.Numerics;
-using Pipeline.Processors.Consuming;
 
 namespace Pipeline.Benchmarks;
 

@@ -73,18 +73,22 @@ static class HandOverBenchmark
         var clock = Stopwatch.StartNew();
         if (list)
             foreach (var chunk in records.Chunk(ListRecords))
-                await retryQueues.FailAsync(chunk, CancellationToken.None);
+                await retryQueues.RetryOrDeadLetterAsync(chunk, CancellationToken.None);
         else
             await Parallel.ForEachAsync(
                 records,
                 new ParallelOptions { MaxDegreeOfParallelism = 64 },
-                async (record, stop) => await retryQueues.FailAsync(record, stop)
+                async (record, stop) => await retryQueues.RetryOrDeadLetterAsync(record, stop)
             );
         var rate = records.Count / clock.Elapsed.TotalSeconds;
         await DeleteAsync(
             uri,
-            [topology.Names.DeadLetters, .. options.Delays.Select(topology.Names.Retry)],
-            [topology.Names.Work, topology.Names.DeadLetters, .. options.Delays.Select(topology.Names.Retry)]
+            [topology.Names.DeadLetters, .. options.Delays.Select(topology.Names.RetryQueue)],
+            [
+                topology.Names.WorkExchange,
+                topology.Names.DeadLetters,
+                .. options.Delays.Select(topology.Names.RetryQueue),
+            ]
         );
         return rate;
     }
@@ -131,20 +135,20 @@ static class HandOverBenchmark
     static FailedRecord Record(byte[] value, int offset) =>
         new()
         {
-            Log = new ConsumerPartition("analysis", "analysis.requests", "AAAAAAAAAAAAAAAAAAAAAQ", offset % 12),
+            Source = new ConsumerPartition("analysis", "analysis.requests", "AAAAAAAAAAAAAAAAAAAAAQ", offset % 12),
             Offset = offset,
             Tenant = "default",
             Key = "u-e6b3307ed5"u8.ToArray(),
             Value = value,
             Headers = [new("ingest", "1;1704067200000;default;b;1;1704067200000;tool;1"u8.ToArray())],
-            LoggedAt = DateTimeOffset.UnixEpoch,
+            AppendedAt = DateTimeOffset.UnixEpoch,
             Cause = new FailureCause(
                 "processing",
                 FailureCause.Invalid,
                 FaultReason.InvalidValue,
                 "input.values must hold at least one number"
             ),
-            FailedFirst = DateTimeOffset.UnixEpoch,
-            FailedLast = DateTimeOffset.UnixEpoch,
+            FirstFailedAt = DateTimeOffset.UnixEpoch,
+            LastFailedAt = DateTimeOffset.UnixEpoch,
         };
 }

@@ -89,17 +89,17 @@ static class PythonBenchmark
         {
             var clock = Stopwatch.StartNew();
             await engine.CallAsync(
-                PythonCall.Of("crash", new double[8], TimeSpan.FromSeconds(30)),
+                PythonCall.Create("crash", new double[8], TimeSpan.FromSeconds(30)),
                 CancellationToken.None
             );
             crashed.Add(clock.Elapsed.TotalMilliseconds);
             // As many workers as before: the call's outcome is known when the crash is.
-            while (engine.Pool.Living < 2)
+            while (engine.Pool.WorkerCount < 2)
                 await Task.Yield();
             replaced.Add(clock.Elapsed.TotalMilliseconds - crashed[^1]);
             clock.Restart();
             await engine.CallAsync(
-                PythonCall.Of("nothing", new double[8], TimeSpan.FromSeconds(30)),
+                PythonCall.Create("nothing", new double[8], TimeSpan.FromSeconds(30)),
                 CancellationToken.None
             );
             next.Add(clock.Elapsed.TotalMilliseconds);
@@ -122,7 +122,7 @@ static class PythonBenchmark
         {
             var began = Stopwatch.GetTimestamp();
             var outcome = await engine.CallAsync(
-                PythonCall.Of(algorithm, values, TimeSpan.FromSeconds(30)),
+                PythonCall.Create(algorithm, values, TimeSpan.FromSeconds(30)),
                 CancellationToken.None
             );
             if (outcome.Error is { } error)

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Npgsql;
-using Pipeline.Numerics;
 
 namespace Pipeline.Benchmarks;
 

@@ -29,7 +29,7 @@ static class StoredPerformance
                 if (EventParser.Parse(e, ref parsed) is { Exists: true } fault)
                     throw new InvalidOperationException($"a simulated event is not valid: {fault}");
                 EventPoint.Write(lines, parsed, e, new EventPoint.Context(parsed.EventId, default, null));
-                lines.Raw("\n"u8);
+                lines.WriteRaw("\n"u8);
             }
             await influx.WriteAsync(lines.Bytes, CancellationToken.None);
             points += batch.Length;

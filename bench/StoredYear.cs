@@ -129,7 +129,7 @@ static class StoredYear
     )
     {
         var place = new ConsumerPartition(Roles.EventsPostgres, Topic.Name, TopicId, partition);
-        var reading = new RecordReading(
+        var reading = new ParseGuard(
             new Turns(int.MaxValue),
             new ProcessingDeadline(TimeSpan.FromSeconds(30), TimeProvider.System),
             new FailureLimit(1, TimeProvider.System)
@@ -172,14 +172,14 @@ static class StoredYear
     static async Task AddUpDaysAsync(NpgsqlDataSource store)
     {
         await using var session = await store.OpenConnectionAsync();
-        await new DailyRollup(session).PassAsync(DateTime.UtcNow, CancellationToken.None);
+        await new DailyRollup(session).RunPassAsync(DateTime.UtcNow, CancellationToken.None);
     }
 
     static async Task FollowTasksAsync(NpgsqlDataSource store)
     {
         await using var session = await store.OpenConnectionAsync();
         var follower = new TaskFollower(session);
-        while (await follower.PassAsync(TimeSpan.Zero, CancellationToken.None) is { IsCaughtUp: false }) { }
+        while (await follower.RunPassAsync(TimeSpan.Zero, CancellationToken.None) is { IsCaughtUp: false }) { }
     }
 
     /// <summary>What autovacuum would have done in the course of a year.</summary>

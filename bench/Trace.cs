@@ -2,7 +2,6 @@ using System.IO.Compression;
 using System.Text;
 using System.Text.Json.Nodes;
 using Confluent.Kafka;
-using Pipeline.Cli.Demo.Simulation;
 using Pipeline.Contracts;
 
 namespace Pipeline.Benchmarks;

@@ -96,7 +96,7 @@ static class LabelsBenchmark
         AnalysisRequestReader.Read(request, out var parsed);
         GC.Collect();
         clock.Restart();
-        var labels = LabelSet.Of((LabelsInput)parsed!.Input!, asRegions: false);
+        var labels = LabelSet.FromInput((LabelsInput)parsed!.Input!, asRegions: false);
         DawidSkene.Fit(labels.Votes, DawidSkene.RoundsDefault, CancellationToken.None);
         return new(clock.Elapsed.TotalSeconds, requestSeconds, body.GetProperty("result"));
     }

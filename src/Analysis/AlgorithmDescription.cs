@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Pipeline.Numerics;
 
 namespace Pipeline.Analysis;
 
@@ -26,9 +25,9 @@ sealed record AlgorithmDescription(
 /// <summary>The estimated running time for n values: <c>fixed_ms + per_value_us × n / 1000</c> ms.</summary>
 sealed record AlgorithmCost(double FixedMs, double PerValueUs)
 {
-    public TimeSpan Of(long values) =>
-        TimeSpan.FromMilliseconds(Math.Clamp(FixedMs + (PerValueUs * values / 1000), 0, MostMs));
+    public TimeSpan Estimate(long valueCount) =>
+        TimeSpan.FromMilliseconds(Math.Clamp(FixedMs + (PerValueUs * valueCount / 1000), 0, MaxEstimateMs));
 
     /// <summary>Estimates are capped at one year.</summary>
-    const double MostMs = 365 * 86_400e3;
+    const double MaxEstimateMs = 365 * 86_400e3;
 }

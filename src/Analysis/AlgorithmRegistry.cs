@@ -17,7 +17,7 @@ sealed record ChosenAlgorithm(NativeAlgorithm? Native, AlgorithmDescription? Pyt
     /// Identifies the source code in the cache key. Editing a Python file or a shared file therefore invalidates cached
     /// results, even if the declared version stays the same.
     /// </summary>
-    public string Code { get; init; } = "native";
+    public string CodeFingerprint { get; init; } = "native";
 }
 
 /// <summary>The available algorithms: the native ones and those in the loaded Python files.</summary>
@@ -44,9 +44,9 @@ sealed class AlgorithmRegistry(PythonEngine python)
     {
         var native = NativeAlgorithms.ByName.GetValueOrDefault(request.Algorithm);
         var entry = python.Catalogue.Entries.GetValueOrDefault(request.Algorithm);
-        var other = entry?.Algorithm;
-        if (native is null && other is null)
-            throw Unknown(request.Algorithm);
+        var pythonAlgorithm = entry?.Algorithm;
+        if (native is null && pythonAlgorithm is null)
+            throw UnknownAlgorithmError(request.Algorithm);
         if (native is null && !request.Options.AllowPython)
             throw new AnalysisException(
                 new AnalysisFault(
@@ -58,19 +58,31 @@ sealed class AlgorithmRegistry(PythonEngine python)
         return
             native is null
             || (
-                other is not null
+                pythonAlgorithm is not null
                 && request.Options.AllowPython
-                && (!request.Options.PreferNative || OnlyPythonKnows(request.Parameters, native, other))
+                && (
+                    !request.Options.PreferNative
+                    || UsesPythonOnlyParameter(request.Parameters, native, pythonAlgorithm)
+                )
             )
-            ? new ChosenAlgorithm(null, other) { Code = $"python {entry!.Digest} {python.Pool.Generation}" }
+            ? new ChosenAlgorithm(null, pythonAlgorithm)
+            {
+                CodeFingerprint = $"python {entry!.Digest} {python.Pool.Generation}",
+            }
             : new ChosenAlgorithm(native, null);
     }
 
-    static bool OnlyPythonKnows(JsonElement? parameters, NativeAlgorithm native, AlgorithmDescription other) =>
+    static bool UsesPythonOnlyParameter(
+        JsonElement? parameters,
+        NativeAlgorithm native,
+        AlgorithmDescription pythonAlgorithm
+    ) =>
         parameters is { } given
-        && given.EnumerateObject().Any(p => !Has(native.Description, p.Name) && Has(other, p.Name));
+        && given
+            .EnumerateObject()
+            .Any(p => !HasParameter(native.Description, p.Name) && HasParameter(pythonAlgorithm, p.Name));
 
-    static bool Has(AlgorithmDescription algorithm, string parameter) =>
+    static bool HasParameter(AlgorithmDescription algorithm, string parameter) =>
         algorithm.Parameters.TryGetProperty("properties", out var properties)
         && properties.TryGetProperty(parameter, out _);
 
@@ -78,32 +90,35 @@ sealed class AlgorithmRegistry(PythonEngine python)
     /// Creates the error for an unknown name. While Python is down or still loading, the name may be a Python
     /// algorithm, so the error is transient: a retry or another engine may succeed.
     /// </summary>
-    AnalysisException Unknown(string name)
+    AnalysisException UnknownAlgorithmError(string name)
     {
-        var near = NearNames.Like(name, NativeAlgorithms.ByName.Keys.Concat(python.Catalogue.Entries.Keys).Distinct());
-        var (code, missing) =
-            python.State.Status == PythonStatus.Ready && python.Catalogue.IsLate
+        var similarNames = NearNames.Like(
+            name,
+            NativeAlgorithms.ByName.Keys.Concat(python.Catalogue.Entries.Keys).Distinct()
+        );
+        var (code, hint) =
+            python.State.Status == PythonStatus.Ready && python.Catalogue.HasPendingRetries
                 ? (AnalysisFaultCode.Unavailable, " Some Python algorithms are still being loaded.")
             : python.State.Status is PythonStatus.Ready or PythonStatus.Off
                 ? (
                     AnalysisFaultCode.UnknownAlgorithm,
                     python.State.Status == PythonStatus.Ready
-                        ? FilesWithErrors()
+                        ? DescribeFilesWithErrors()
                         : $" Python algorithms are not available on this server: {python.State.Reason}."
                 )
             : (AnalysisFaultCode.Unavailable, $" Python algorithms are not available now: {python.State.Reason}.");
         return new AnalysisException(
             new AnalysisFault(
                 code,
-                python.Catalogue.LoadErrorOf(name)
-                    ?? $"There is no algorithm {NearNames.Shown(name)}.{(near.Count > 0 ? $" Did you mean {string.Join(", ", near)}?" : "")}{missing}",
+                python.Catalogue.GetLoadError(name)
+                    ?? $"There is no algorithm {NearNames.Shown(name)}.{(similarNames.Count > 0 ? $" Did you mean {string.Join(", ", similarNames)}?" : "")}{hint}",
                 "/algorithm"
             )
         );
     }
 
     /// <summary>A file need not be named after its algorithm, so any file with an error may hold the missing one.</summary>
-    string FilesWithErrors() =>
+    string DescribeFilesWithErrors() =>
         python.Catalogue.Faults is { Count: > 0 } faults
             ? $" It may be in a Python file that has errors: {string.Join(", ", faults.Select(f => f.File).Distinct())}. The processors' log has the details."
             : "";

@@ -8,41 +8,43 @@ namespace Pipeline.Analysis;
 /// Executes analysis requests from Kafka, gRPC and HTTP. For each request, it chooses the algorithm, checks the cache,
 /// runs the algorithm if there is capacity, and caches the result.
 /// </summary>
-/// <param name="stored">Null if the engine has no database. It then rejects <c>input.events</c>.</param>
+/// <param name="storedEvents">Null if the engine has no database. It then rejects <c>input.events</c>.</param>
 /// <param name="metrics">Null to record no metrics.</param>
 /// <param name="labels">Null if the engine has no access to stored labels.</param>
 sealed class AnalysisEngine(
     AlgorithmRegistry registry,
-    AlgorithmRuns runs,
-    RememberedResults results,
-    StoredInputs? stored = null,
+    AlgorithmRunner runner,
+    TieredResultCache cache,
+    StoredInputs? storedEvents = null,
     AnalysisMetrics? metrics = null,
     StoredLabelInputs? labels = null
 ) : IAnalysisEngine
 {
-    readonly CostCorrections _costs = new();
+    readonly CostCorrections _costCorrections = new();
 
     public IReadOnlyList<AlgorithmDescription> Algorithms => registry.All;
 
     /// <summary>The number of running analyses, including those that have timed out but not yet stopped.</summary>
-    public int Running => runs.Running;
+    public int Running => runner.Running;
 
-    public bool HasRoom => runs.HasRoom;
+    public bool HasCapacity => runner.HasCapacity;
 
     /// <summary>
     /// Returns the algorithm's own time estimate, corrected by its measured running times. Returns zero for a request
     /// that would be rejected immediately.
     /// </summary>
-    public TimeSpan CostOf(AnalysisRequest request)
+    public TimeSpan EstimateCost(AnalysisRequest request)
     {
         try
         {
             var algorithm = registry.Choose(request).Description;
             if (LabelAlgorithms.MayTakeLong(request.Input))
                 return LabelAlgorithms.LongCost;
-            return algorithm.Cost.Of(
-                    request.Input is EventsInput events ? StoredInputs.Estimate(events) : Count(request.Input)
-                ) * _costs.Correction(algorithm.Name);
+            return algorithm.Cost.Estimate(
+                    request.Input is EventsInput events
+                        ? StoredInputs.EstimateValueCount(events)
+                        : CountValues(request.Input)
+                ) * _costCorrections.GetFactor(algorithm.Name);
         }
         catch (AnalysisException)
         {
@@ -50,53 +52,59 @@ sealed class AnalysisEngine(
         }
     }
 
-    public async Task<AnalysisOutcome> ExecuteAsync(AnalysisRequest request, CancellationToken stop)
+    public async Task<AnalysisOutcome> ExecuteAsync(AnalysisRequest request, CancellationToken cancellationToken)
     {
-        var outcome = await TryAsync(request, stop);
+        var outcome = await ExecuteCoreAsync(request, cancellationToken);
         // Unknown names share one metric label, so that clients can't create arbitrary label values.
-        metrics?.Executed(outcome.Metadata is null ? "unknown" : request.Algorithm, outcome);
+        metrics?.RecordExecution(outcome.Metadata is null ? "unknown" : request.Algorithm, outcome);
         return outcome;
     }
 
-    async Task<AnalysisOutcome> TryAsync(AnalysisRequest request, CancellationToken stop)
+    async Task<AnalysisOutcome> ExecuteCoreAsync(AnalysisRequest request, CancellationToken cancellationToken)
     {
-        var time = runs.Begin(request);
+        var timer = runner.StartTimer(request);
         try
         {
             // 1. Choose the algorithm and load the input. Invalid requests are rejected before they take a slot.
             var chosen = registry.Choose(request);
             (request, var events) = request.Input is ProjectLabelsInput project
-                ? await WithLabelsAsync(request, chosen.Description, project, stop)
-                : await WithStoredAsync(request, stop);
+                ? await LoadStoredLabelsAsync(request, chosen.Description, project, cancellationToken)
+                : await LoadStoredEventsAsync(request, cancellationToken);
             CheckInput(chosen.Description, request);
-            var n = Count(request.Input);
-            var metadata = new AnalysisMetadata(chosen.Engine, chosen.Description.Version, TimeSpan.Zero, n)
+            var valueCount = CountValues(request.Input);
+            var metadata = new AnalysisMetadata(chosen.Engine, chosen.Description.Version, TimeSpan.Zero, valueCount)
             {
                 Events = events,
             };
             // 2. Look for a cached result.
-            var known = results.Of(chosen, request, n);
-            if (await known.FindAsync(stop) is { } remembered)
+            var cacheSlot = cache.GetSlot(chosen, request, valueCount);
+            if (await cacheSlot.FindAsync(cancellationToken) is { } cached)
                 return StoredOutcomes.Complete(
-                    new AnalysisOutcome(remembered, null, metadata with { Duration = time.Elapsed, IsCached = true }),
+                    new AnalysisOutcome(cached, null, metadata with { Duration = timer.Elapsed, IsCached = true }),
                     chosen.Description
                 );
             // 3. If there is capacity, run the algorithm within the request's timeout.
-            if (!runs.TryEnter())
-                return StoredOutcomes.Complete(runs.Full with { Metadata = metadata }, chosen.Description);
-            var outcome = await runs.RunTracedAsync(chosen, request, metadata, time.Left, stop);
+            if (!runner.TryReserveSlot())
+                return StoredOutcomes.Complete(
+                    runner.OverloadedOutcome with
+                    {
+                        Metadata = metadata,
+                    },
+                    chosen.Description
+                );
+            var outcome = await runner.RunTracedAsync(chosen, request, metadata, timer.Remaining, cancellationToken);
             // 4. Cache the result. Faults aren't cached, because a retry may succeed.
-            var took = time.Elapsed;
+            var elapsed = timer.Elapsed;
             if (outcome.Fault is null)
-                await known.AddAsync(outcome.Result, stop);
+                await cacheSlot.AddAsync(outcome.Result, cancellationToken);
             // A timeout counts as a lower bound for the running time. Stored labels are left out, because reading them
             // takes far longer than analyzing them.
             if (request.Input is not LabelSet && outcome.Fault is null or { Reason: AnalysisFaultCode.Timeout })
-                _costs.Note(request.Algorithm, chosen.Description.Cost.Of(n), took);
+                _costCorrections.Record(request.Algorithm, chosen.Description.Cost.Estimate(valueCount), elapsed);
             return StoredOutcomes.Complete(
                 outcome with
                 {
-                    Metadata = outcome.Metadata! with { Duration = took },
+                    Metadata = outcome.Metadata! with { Duration = elapsed },
                 },
                 chosen.Description
             );
@@ -105,18 +113,21 @@ sealed class AnalysisEngine(
         {
             return new AnalysisOutcome(default, e.Fault, null);
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             // The request was cancelled during a database query. Report that as an outcome, too.
-            return AlgorithmRuns.Late(request, stop);
+            return AlgorithmRunner.CancelledOrTimedOut(request, cancellationToken);
         }
     }
 
-    async Task<(AnalysisRequest, AnalysedEvents?)> WithStoredAsync(AnalysisRequest request, CancellationToken stop)
+    async Task<(AnalysisRequest, AnalysedEvents?)> LoadStoredEventsAsync(
+        AnalysisRequest request,
+        CancellationToken cancellationToken
+    )
     {
-        if (request.Input is not EventsInput wanted)
+        if (request.Input is not EventsInput eventsInput)
             return (request, null);
-        if (stored is null)
+        if (storedEvents is null)
             throw new AnalysisException(
                 new AnalysisFault(
                     AnalysisFaultCode.NotAllowed,
@@ -124,23 +135,23 @@ sealed class AnalysisEngine(
                     "/input/events"
                 )
             );
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(request.Options.TimeoutMs);
         try
         {
-            var found = await stored.ReadAsync(request.Tenant, wanted, deadline.Token);
+            var loaded = await storedEvents.ReadAsync(request.Tenant, eventsInput, deadline.Token);
             // A schedule may name a project that has not started yet. Each failed run would be a dead letter.
             if (request.RequestId?.StartsWith(Topics.ScheduledRequests, StringComparison.Ordinal) != true)
-                await stored.RequireKnownAsync(request.Tenant, wanted, deadline.Token);
-            return (request with { Input = found.Input }, found.Events);
+                await storedEvents.RequireKnownAsync(request.Tenant, eventsInput, deadline.Token);
+            return (request with { Input = loaded.Input }, loaded.Events);
         }
         catch (OperationCanceledException)
         {
-            throw new AnalysisException(AlgorithmRuns.Late(request, stop).Fault!);
+            throw new AnalysisException(AlgorithmRunner.CancelledOrTimedOut(request, cancellationToken).Fault!);
         }
     }
 
-    async Task<(AnalysisRequest, AnalysedEvents?)> WithLabelsAsync(
+    async Task<(AnalysisRequest, AnalysedEvents?)> LoadStoredLabelsAsync(
         AnalysisRequest request,
         AlgorithmDescription algorithm,
         ProjectLabelsInput project,
@@ -148,8 +159,8 @@ sealed class AnalysisEngine(
     )
     {
         CheckInput(algorithm, request);
-        if (!runs.HasRoom)
-            throw new AnalysisException(runs.Full.Fault!);
+        if (!runner.HasCapacity)
+            throw new AnalysisException(runner.OverloadedOutcome.Fault!);
         if (labels is null)
             throw new AnalysisException(
                 new(AnalysisFaultCode.NotAllowed, "This engine has no access to stored labels.", LabelsInput.Path)
@@ -158,22 +169,22 @@ sealed class AnalysisEngine(
         deadline.CancelAfter(request.Options.TimeoutMs);
         try
         {
-            var found = await labels.ReadAsync(request.Tenant, algorithm.Name, project, deadline.Token);
-            return (request with { Input = found.Input }, found.Events);
+            var loaded = await labels.ReadAsync(request.Tenant, algorithm.Name, project, deadline.Token);
+            return (request with { Input = loaded.Input }, loaded.Events);
         }
         catch (OperationCanceledException)
         {
-            throw new AnalysisException(AlgorithmRuns.Late(request, cancellationToken).Fault!);
+            throw new AnalysisException(AlgorithmRunner.CancelledOrTimedOut(request, cancellationToken).Fault!);
         }
     }
 
-    static long Count(AnalysisInput? input) =>
+    static long CountValues(AnalysisInput? input) =>
         input switch
         {
-            ValuesInput one => one.Values.Length,
-            ColumnsInput many => many.Columns.Sum(c => (long)c.Length),
+            ValuesInput series => series.Values.Length,
+            ColumnsInput table => table.Columns.Sum(c => (long)c.Length),
             TextsInput texts => texts.Texts.Count,
-            LabelsInput given => given.Rows.Length,
+            LabelsInput inlineLabels => inlineLabels.Rows.Length,
             LabelSet project => project.Votes.Answers.Length,
             _ => 0,
         };

@@ -12,7 +12,7 @@ using Pipeline.Reporting.Queries;
 namespace Pipeline.Analysis;
 
 /// <summary>The memory budget that float64 bodies and gRPC messages share.</summary>
-sealed class BinaryBodies(AnalysisSettings settings) : InFlightBytes(settings.InFlightBytesMax);
+sealed class BinaryBodyBudget(AnalysisSettings settings) : InFlightBytes(settings.InFlightBytesMax);
 
 /// <summary>Registers the analysis engine for the roles <c>engine</c> and <c>analysis</c>.</summary>
 static class AnalysisHost
@@ -36,8 +36,8 @@ static class AnalysisHost
         services.AddAnalysisSettings();
         services.AddSingleton<PythonOptions>(p => p.GetRequiredService<AnalysisSettings>());
         services.AddSingleton<PythonEngine>().AddHostedService(p => p.GetRequiredService<PythonEngine>());
-        services.AddSingleton<AlgorithmRegistry>().AddSingleton<AlgorithmRuns>();
-        services.AddSingleton<ResultCache>().AddSingleton<SharedCache>().AddSingleton<RememberedResults>();
+        services.AddSingleton<AlgorithmRegistry>().AddSingleton<AlgorithmRunner>();
+        services.AddSingleton<ResultCache>().AddSingleton<SharedCache>().AddSingleton<TieredResultCache>();
         services.TryAddSingleton<CachedResults>();
         services
             .AddSingleton<MetricsReader>()
@@ -49,11 +49,11 @@ static class AnalysisHost
         services
             .AddSingleton<AnalysisEngine>()
             .AddSingleton<IAnalysisEngine>(p => p.GetRequiredService<AnalysisEngine>());
-        services.AddSingleton<AnalysisBodies>().AddSingleton<BinaryBodies>().AddSingleton<Float64Bodies>();
+        services.AddSingleton<JsonBodyReader>().AddSingleton<BinaryBodyBudget>().AddSingleton<Float64BodyReader>();
     }
 
     /// <summary>Tunes Kestrel for request bodies of several megabytes.</summary>
-    public static void TakeLargeBodies(this WebApplicationBuilder builder)
+    public static void ConfigureForLargeBodies(this WebApplicationBuilder builder)
     {
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(new LargeBlocks(BlockBytes));
         builder.WebHost.ConfigureKestrel(kestrel =>

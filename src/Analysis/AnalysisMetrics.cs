@@ -36,7 +36,7 @@ sealed class AnalysisMetrics
         var meter = meters.Create(MeterName);
         meter.CreateObservableCounter(
             "pipeline_analysis_executions",
-            () => Executions(python.Catalogue.Entries.Keys),
+            () => ObserveExecutions(python.Catalogue.Entries.Keys),
             description: "Analyses handled by the engine over HTTP, gRPC or Kafka, by algorithm, engine (native or python) and outcome: completed, cached or an error code."
         );
         _seconds = meter.CreateHistogram<double>(
@@ -51,8 +51,8 @@ sealed class AnalysisMetrics
         meter.CreateObservableCounter(
             "pipeline_analysis_cache_looks",
             () =>
-                Looks(cache.Statistics.Hits, cache.Statistics.Misses, "memory")
-                    .Concat(Looks(shared.Statistics.Hits, shared.Statistics.Misses, "shared")),
+                ObserveLookups(cache.Statistics.Hits, cache.Statistics.Misses, "memory")
+                    .Concat(ObserveLookups(shared.Statistics.Hits, shared.Statistics.Misses, "shared")),
             description: "Result cache lookups, by cache level and outcome."
         );
         meter.CreateObservableGauge(
@@ -67,7 +67,7 @@ sealed class AnalysisMetrics
                 (Measurement<int>[])
                     [
                         new(python.Pool.Idle, Label("state", "idle")),
-                        new(Math.Max(0, python.Pool.Living - python.Pool.Idle), Label("state", "busy")),
+                        new(Math.Max(0, python.Pool.WorkerCount - python.Pool.Idle), Label("state", "busy")),
                     ],
             description: "Running Python workers, by state."
         );
@@ -78,7 +78,7 @@ sealed class AnalysisMetrics
         );
         meter.CreateObservableCounter(
             "pipeline_analysis_worker_wait_seconds",
-            () => python.Pool.Waited.Seconds,
+            () => python.Pool.WaitTime.Seconds,
             description: "Time that calls waited for a Python worker."
         );
         meter.CreateObservableCounter(
@@ -88,20 +88,20 @@ sealed class AnalysisMetrics
         );
     }
 
-    public void Executed(string algorithm, AnalysisOutcome outcome)
+    public void RecordExecution(string algorithm, AnalysisOutcome outcome)
     {
         var engine = outcome.Metadata?.Engine ?? "none";
         var code = outcome.Fault?.Code ?? (outcome.Metadata!.IsCached ? "cached" : "completed");
         _executions.AddOrUpdate((algorithm, engine, code), 1, (_, count) => count + 1);
-        if (outcome is { Fault: null, Metadata: { IsCached: false } made })
-            _seconds.Record(made.Duration.TotalSeconds, Label("algorithm", algorithm), Label("engine", engine));
+        if (outcome is { Fault: null, Metadata: { IsCached: false } metadata })
+            _seconds.Record(metadata.Duration.TotalSeconds, Label("algorithm", algorithm), Label("engine", engine));
     }
 
     /// <summary>
     /// Includes 0 for faults that have not occurred, so that <c>increase()</c> sees the first one. Python algorithms can
     /// be added at any time, so this is done at each collection.
     /// </summary>
-    IEnumerable<Measurement<long>> Executions(IEnumerable<string> pythonAlgorithms)
+    IEnumerable<Measurement<long>> ObserveExecutions(IEnumerable<string> pythonAlgorithms)
     {
         foreach (var code in FaultCodes)
             _executions.TryAdd(("unknown", "none", code), 0);
@@ -120,7 +120,7 @@ sealed class AnalysisMetrics
         ));
     }
 
-    static IEnumerable<Measurement<long>> Looks(long hits, long misses, string level) =>
+    static IEnumerable<Measurement<long>> ObserveLookups(long hits, long misses, string level) =>
         [
             new(hits, Label("level", level), Label("outcome", "hit")),
             new(misses, Label("level", level), Label("outcome", "miss")),

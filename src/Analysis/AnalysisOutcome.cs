@@ -98,5 +98,5 @@ interface IAnalysisEngine
     /// Executes one request within its timeout. An invalid request or a failure of the algorithm or worker is returned
     /// as a fault, never thrown.
     /// </summary>
-    Task<AnalysisOutcome> ExecuteAsync(AnalysisRequest request, CancellationToken stop);
+    Task<AnalysisOutcome> ExecuteAsync(AnalysisRequest request, CancellationToken cancellationToken);
 }

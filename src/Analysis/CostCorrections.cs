@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Pipeline.Numerics;
 
 namespace Pipeline.Analysis;
 
@@ -13,25 +12,25 @@ sealed class CostCorrections
     /// later calls into long jobs.
     /// </summary>
     const double Weight = 0.1,
-        Least = 0.1,
-        Most = 100;
+        MinRatio = 0.1,
+        MaxRatio = 100;
 
     /// <summary>Shorter times reflect the clock, the cache and the thread pool rather than the algorithm.</summary>
-    static readonly TimeSpan Measurable = TimeSpan.FromMilliseconds(1);
+    static readonly TimeSpan MinMeasurableTime = TimeSpan.FromMilliseconds(1);
 
     readonly ConcurrentDictionary<string, double> _factors = new(StringComparer.Ordinal);
 
-    public double Correction(string algorithm) => _factors.GetValueOrDefault(algorithm, 1);
+    public double GetFactor(string algorithm) => _factors.GetValueOrDefault(algorithm, 1);
 
-    public void Note(string algorithm, TimeSpan estimated, TimeSpan took)
+    public void Record(string algorithm, TimeSpan estimated, TimeSpan actual)
     {
-        if (took < Measurable || estimated <= TimeSpan.Zero)
+        if (actual < MinMeasurableTime || estimated <= TimeSpan.Zero)
             return;
-        var seen = Math.Clamp(took / estimated, Least, Most);
+        var ratio = Math.Clamp(actual / estimated, MinRatio, MaxRatio);
         _factors.AddOrUpdate(
             algorithm,
-            _ => 1 + (Weight * (seen - 1)),
-            (_, factor) => factor + (Weight * (seen - factor))
+            _ => 1 + (Weight * (ratio - 1)),
+            (_, factor) => factor + (Weight * (ratio - factor))
         );
     }
 }

@@ -22,7 +22,7 @@ sealed record EngineState(
 
     /// <param name="runningTasks">The number of running analysis jobs, or null if this process consumes none.</param>
     /// <returns>Null if this process has no engine.</returns>
-    public static EngineState? Of(IServiceProvider services, int? runningTasks)
+    public static EngineState? Capture(IServiceProvider services, int? runningTasks)
     {
         if (services.GetService<AnalysisEngine>() is not { } engine)
             return null;
@@ -34,11 +34,11 @@ sealed record EngineState(
             engine.Algorithms.Count,
             engine.Running,
             runningTasks,
-            services.GetRequiredService<BinaryBodies>().Bytes,
+            services.GetRequiredService<BinaryBodyBudget>().Bytes,
             services.GetRequiredService<ResultCache>().Statistics,
             new SharedCacheCounts(shared.Hits, shared.Misses),
             python.State,
-            new WorkerCounts(python.Pool.Living, python.Pool.Idle, python.Pool.Waiting, python.Pool.Retired),
+            new WorkerCounts(python.Pool.WorkerCount, python.Pool.Idle, python.Pool.Waiting, python.Pool.Retired),
             python.Catalogue.Faults
         );
     }

@@ -35,21 +35,21 @@ sealed class StoredInputs(
         DurationsMax = 1_000_000,
         UsersMax = 10_000;
 
-    const int UsersPage = 500;
+    const int UserPageSize = 500;
 
     /// <summary>
     /// A read can take seconds, and must not delay the queries that admit and complete analysis jobs, which use the
     /// same connection pool.
     /// </summary>
-    const int ReadsMax = 4;
+    const int MaxConcurrentReads = 4;
 
-    static readonly SortedDictionary<string, Func<MetricValues, double>> Figures = new(
+    static readonly SortedDictionary<string, Func<MetricValues, double>> MetricSelectors = new(
         MetricCatalog.All.ToDictionary(m => m.Name, m => (Func<MetricValues, double>)(v => m.Of(v) ?? double.NaN)),
         StringComparer.Ordinal
     );
 
     /// <summary>All valid metric names.</summary>
-    public static IEnumerable<string> Metrics => Figures.Keys.Append(Durations).Append(UserFeatures);
+    public static IEnumerable<string> Metrics => MetricSelectors.Keys.Append(Durations).Append(UserFeatures);
 
     /// <summary>The columns of the feature matrix, in order. These metrics distinguish working styles.</summary>
     static readonly string[] Features =
@@ -64,19 +64,19 @@ sealed class StoredInputs(
         "active_time_s",
     ];
 
-    readonly Turns _reading = new(ReadsMax);
+    readonly Turns _readLimiter = new(MaxConcurrentReads);
 
     /// <summary>Estimates the number of values without querying the database.</summary>
-    public static long Estimate(EventsInput input) =>
+    public static long EstimateValueCount(EventsInput input) =>
         input.Metric switch
         {
             Durations => 10_000,
             UserFeatures => 100 * Features.Length,
-            _ => (long)Math.Min(BucketsMax, LengthOf(input) / LengthOf(UnitOf(input.Bucket))),
+            _ => (long)Math.Min(BucketsMax, LengthOf(input) / LengthOf(ParseBucketUnit(input.Bucket))),
         };
 
     /// <exception cref="AnalysisException">The input is invalid or too large, or PostgreSQL is unavailable.</exception>
-    public async Task<StoredInput> ReadAsync(string tenant, EventsInput input, CancellationToken stop)
+    public async Task<StoredInput> ReadAsync(string tenant, EventsInput input, CancellationToken cancellationToken)
     {
         if (input.ProjectId is null && (input.UserId is null || input.Metric == UserFeatures))
             throw Invalid(
@@ -85,23 +85,34 @@ sealed class StoredInputs(
                     ? "user_features compares the users of a project, so project_id is required."
                     : "project_id or user_id is required."
             );
-        var unit = input.Metric is Durations or UserFeatures ? (BucketUnit?)null : UnitOf(input.Bucket);
-        var window = StoredWindow.Of(input, unit, ZoneOf(input.Zone), clock.GetUtcNow().UtcDateTime);
+        var unit = input.Metric is Durations or UserFeatures ? (BucketUnit?)null : ParseBucketUnit(input.Bucket);
+        var window = StoredWindow.Resolve(input, unit, ParseTimeZone(input.Zone), clock.GetUtcNow().UtcDateTime);
         var (from, to) = (window.From, window.To);
         if (from >= to)
             throw Invalid(
                 "to",
                 unit is not null && input is { To: null, ToDate: null, EndsNow: false }
-                    ? $"The window has no whole bucket: from is {Text(from)}, and the last whole bucket ends at {Text(to)}. To include the unfinished bucket, add \"to\": \"now\"."
-                    : $"from must be before to, but from is {Text(from)} and to is {Text(to)}."
+                    ? $"The window has no whole bucket: from is {FormatTime(from)}, and the last whole bucket ends at {FormatTime(to)}. To include the unfinished bucket, add \"to\": \"now\"."
+                    : $"from must be before to, but from is {FormatTime(from)} and to is {FormatTime(to)}."
             );
-        var found = input.Metric switch
+        var result = input.Metric switch
         {
-            Durations => await DurationsAsync(tenant, await SpelledAsync(tenant, input, stop), (from, to), stop),
-            UserFeatures => await FeaturesAsync(tenant, await SpelledAsync(tenant, input, stop), from, to, stop),
-            _ => await SeriesAsync(tenant, input, window, stop),
+            Durations => await ReadDurationsAsync(
+                tenant,
+                await ResolveIdsAsync(tenant, input, cancellationToken),
+                (from, to),
+                cancellationToken
+            ),
+            UserFeatures => await ReadFeaturesAsync(
+                tenant,
+                await ResolveIdsAsync(tenant, input, cancellationToken),
+                from,
+                to,
+                cancellationToken
+            ),
+            _ => await ReadSeriesAsync(tenant, input, window, cancellationToken),
         };
-        return found with { Events = found.Events with { Window = window } };
+        return result with { Events = result.Events with { Window = window } };
     }
 
     /// <summary>Rejects unknown ids. A misspelled id would otherwise be analyzed as a series of zeros.</summary>
@@ -117,19 +128,22 @@ sealed class StoredInputs(
             throw Invalid("user_id", "No events are stored for this user_id. GET users lists the known users.");
 
         Task<bool> IsKnownAsync(string? userId, string? projectId) =>
-            AskAsync(s => metrics.IsKnownAsync(MetricsQuery.For(tenant, userId, projectId), s), cancellationToken);
+            QueryAsync(
+                token => metrics.IsKnownAsync(MetricsQuery.For(tenant, userId, projectId), token),
+                cancellationToken
+            );
     }
 
     /// <summary>
     /// Runs a query through the circuit breaker. Validate requests outside the query: the breaker would count a
     /// validation error as a database failure, and a few bad requests would stop every consumer.
     /// </summary>
-    async Task<T> AskAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken stop)
+    async Task<T> QueryAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellationToken)
     {
-        using var turn = await _reading.TakeAsync(alone: false, stop);
+        using var permit = await _readLimiter.TakeAsync(alone: false, cancellationToken);
         try
         {
-            return await postgres.RunAsync(read, stop);
+            return await postgres.RunAsync(read, cancellationToken);
         }
         catch (Exception e)
             when (e is NotTriedException or NpgsqlException || PostgresFaults.Classify(e) == StoreFault.Transient)
@@ -145,37 +159,49 @@ sealed class StoredInputs(
     }
 
     /// <summary>Replaces the user and project ids with their stored spelling.</summary>
-    async Task<EventsInput> SpelledAsync(string tenant, EventsInput input, CancellationToken stop)
+    async Task<EventsInput> ResolveIdsAsync(string tenant, EventsInput input, CancellationToken cancellationToken)
     {
-        var stored = await AskAsync(
-            s => members.ResolveSpellingAsync(MetricsQuery.For(tenant, input.UserId, input.ProjectId), s),
-            stop
+        var stored = await QueryAsync(
+            token => members.ResolveSpellingAsync(MetricsQuery.For(tenant, input.UserId, input.ProjectId), token),
+            cancellationToken
         );
         return input with { UserId = stored.UserId, ProjectId = stored.ProjectId };
     }
 
-    async Task<StoredInput> SeriesAsync(string tenant, EventsInput input, StoredWindow window, CancellationToken stop)
+    async Task<StoredInput> ReadSeriesAsync(
+        string tenant,
+        EventsInput input,
+        StoredWindow window,
+        CancellationToken cancellationToken
+    )
     {
-        if (!Figures.TryGetValue(input.Metric, out var figure))
+        if (!MetricSelectors.TryGetValue(input.Metric, out var selectMetric))
             throw Invalid(
                 "metric",
                 $"There is no metric {NearNames.Shown(input.Metric)}. Similar names: {string.Join(", ", NearNames.Like(input.Metric, Metrics).DefaultIfEmpty("none"))}. GET metrics/definitions lists them."
             );
-        var edges = Edges(window.From, window.To, window.Unit!.Value, window.Zone);
-        var answer = await AskAsync(
-            s => metrics.ReadAsync(MetricsQuery.For(tenant, input.UserId, input.ProjectId) with { Edges = edges }, s),
-            stop
+        var edges = GetBucketEdges(window.From, window.To, window.Unit!.Value, window.Zone);
+        var result = await QueryAsync(
+            token =>
+                metrics.ReadAsync(
+                    MetricsQuery.For(tenant, input.UserId, input.ProjectId) with
+                    {
+                        Edges = edges,
+                    },
+                    token
+                ),
+            cancellationToken
         );
         var buckets = edges
             .SkipLast(1)
-            .Select((start, i) => (Start: start, Value: figure(answer.Values(i))))
+            .Select((start, i) => (Start: start, Value: selectMetric(result.Values(i))))
             .Where(b => !(input.SkipEmpty && double.IsNaN(b.Value)))
             .ToList();
         var values = buckets.Select(b => b.Value).ToArray();
         return new StoredInput(
             new ValuesInput(values),
             new AnalysedEvents(
-                [.. buckets.Select(b => Text(b.Start))],
+                [.. buckets.Select(b => FormatTime(b.Start))],
                 null,
                 // An erasure searches for the normalized id.
                 input.UserId
@@ -184,25 +210,25 @@ sealed class StoredInputs(
                     : IdText.Normal(input.UserId)
             )
             {
-                Dates = window.Dates(buckets.Select(b => b.Start)),
+                Dates = window.GetLocalDates(buckets.Select(b => b.Start)),
                 Values = values,
                 HasSkippedBuckets = buckets.Count < edges.Count - 1,
             }
         );
     }
 
-    async Task<StoredInput> DurationsAsync(
+    async Task<StoredInput> ReadDurationsAsync(
         string tenant,
         EventsInput input,
         (DateTime, DateTime) window,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         if (input.Bucket is not null)
             throw Invalid("bucket", "The metric durations has one value per event and takes no bucket.");
-        var values = await AskAsync(
-            s => durations.ReadAsync(tenant, input.ProjectId, input.UserId, window, DurationsMax + 1, s),
-            stop
+        var values = await QueryAsync(
+            token => durations.ReadAsync(tenant, input.ProjectId, input.UserId, window, DurationsMax + 1, token),
+            cancellationToken
         );
         var known = values.Where(value => !double.IsNaN(value.Ms));
         return values.Length <= DurationsMax
@@ -216,53 +242,62 @@ sealed class StoredInputs(
             : throw TooMany($"There are more than {DurationsMax} durations. Choose a shorter time range.");
     }
 
-    async Task<StoredInput> FeaturesAsync(
+    async Task<StoredInput> ReadFeaturesAsync(
         string tenant,
         EventsInput input,
         DateTime from,
         DateTime to,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         var (project, users) = (input.ProjectId!, new List<string>());
         for (Member? last = null; ; )
         {
-            var page = await AskAsync(s => members.ReadAsync(tenant, project, null, last, UsersPage, s), stop);
+            var page = await QueryAsync(
+                token => members.ReadAsync(tenant, project, null, last, UserPageSize, token),
+                cancellationToken
+            );
             users.AddRange(page.Select(m => m.UserId));
             if (users.Count > UsersMax)
                 throw TooMany($"The project has more than {UsersMax} users.");
-            if (page.Count < UsersPage)
+            if (page.Count < UserPageSize)
                 break;
             last = page[^1];
         }
-        var answer = await AskAsync(
-            s =>
+        var result = await QueryAsync(
+            token =>
                 metrics.ReadAsync(
                     new MetricsQuery(tenant, null, project)
                     {
-                        Edges = [Quarter(from), Quarter(to)],
+                        Edges = [FloorTo15Minutes(from), FloorTo15Minutes(to)],
                         Split = MetricsSplit.User,
                     },
-                    s
+                    token
                 ),
-            stop
+            cancellationToken
         );
         // Leave out users without activity in the window.
-        var present = answer.Parts.ToHashSet();
-        users.RemoveAll(u => !present.Contains(u));
+        var activeUsers = result.Parts.ToHashSet();
+        users.RemoveAll(u => !activeUsers.Contains(u));
         if (input.SkipEmpty)
-            users.RemoveAll(u => answer.Values(u) is var own && Features.Any(name => double.IsNaN(Figures[name](own))));
-        var figures = users.ConvertAll(answer.Values);
+            users.RemoveAll(u =>
+                result.Values(u) is var values && Features.Any(name => double.IsNaN(MetricSelectors[name](values)))
+            );
+        var userMetrics = users.ConvertAll(result.Values);
         return new StoredInput(
             new ColumnsInput(
                 Features,
-                [.. Features.Select(name => (ReadOnlyMemory<double>)figures.Select(Figures[name]).ToArray())]
+                [
+                    .. Features.Select(name =>
+                        (ReadOnlyMemory<double>)userMetrics.Select(MetricSelectors[name]).ToArray()
+                    ),
+                ]
             ),
             new AnalysedEvents(null, users, null)
         );
     }
 
-    static List<DateTime> Edges(DateTime from, DateTime to, BucketUnit unit, TimeZoneInfo zone)
+    static List<DateTime> GetBucketEdges(DateTime from, DateTime to, BucketUnit unit, TimeZoneInfo zone)
     {
         var edge = TimeBuckets.Begin(from, unit, zone);
         var edges = new List<DateTime> { edge };
@@ -275,7 +310,7 @@ sealed class StoredInputs(
         return edges;
     }
 
-    static BucketUnit UnitOf(string? bucket) =>
+    static BucketUnit ParseBucketUnit(string? bucket) =>
         bucket switch
         {
             null or "day" => BucketUnit.Day,
@@ -285,7 +320,7 @@ sealed class StoredInputs(
             _ => throw Invalid("bucket", "bucket must be hour, day, week or month."),
         };
 
-    static TimeZoneInfo ZoneOf(string? name) =>
+    static TimeZoneInfo ParseTimeZone(string? name) =>
         name is null ? TimeZoneInfo.Utc
         : ZoneNames.TryFind(name, out var zone) ? zone
         : throw Invalid("tz", "tz must be an IANA time zone, such as Europe/Berlin.");
@@ -309,10 +344,11 @@ sealed class StoredInputs(
             _ => TimeSpan.FromDays(input.Days ?? StoredWindow.DaysDefault),
         };
 
-    static DateTime Quarter(DateTime time) =>
+    static DateTime FloorTo15Minutes(DateTime time) =>
         new(time.Ticks - (time.Ticks % TimeSpan.FromMinutes(15).Ticks), DateTimeKind.Utc);
 
-    public static string Text(DateTime time) => time.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+    public static string FormatTime(DateTime time) =>
+        time.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
     static AnalysisException Invalid(string field, string message) =>
         new(new AnalysisFault(AnalysisFaultCode.InvalidInput, message, $"/input/events/{field}"));

@@ -10,10 +10,10 @@ namespace Pipeline.Analysis;
 static class StoredOutcomes
 {
     /// <summary>Part of the error message for a missing value, in both native and Python algorithms.</summary>
-    const string NotFinite = "is not a finite number";
+    const string NotFiniteMessage = "is not a finite number";
 
     /// <summary>The parameters with which algorithms accept missing values.</summary>
-    static readonly (string Name, string Value)[] Options = [("nan", "omit"), ("missing", "skip")];
+    static readonly (string Name, string Value)[] MissingValueOptions = [("nan", "omit"), ("missing", "skip")];
 
     /// <summary>The fields in which algorithms return positions in their input.</summary>
     static readonly string[] IndexFields = ["indexes", "anomalies"];
@@ -27,9 +27,9 @@ static class StoredOutcomes
             events = WithTimes(events, outcome.Result);
         else if (
             fault.Reason == AnalysisFaultCode.InvalidInput
-            && fault.Message.Contains(NotFinite, StringComparison.Ordinal)
+            && fault.Message.Contains(NotFiniteMessage, StringComparison.Ordinal)
         )
-            fault = MissingValues(events, algorithm);
+            fault = MissingValuesFault(events, algorithm);
         return new(outcome.Result, fault, outcome.Metadata with { Events = events with { EventTimes = null } });
     }
 
@@ -48,8 +48,8 @@ static class StoredOutcomes
         return Pick(events.EventTimes) is { } times
             ? events with
             {
-                IndexRows = Array.ConvertAll(times, StoredInputs.Text),
-                IndexDates = events.Window?.Dates(times),
+                IndexRows = Array.ConvertAll(times, StoredInputs.FormatTime),
+                IndexDates = events.Window?.GetLocalDates(times),
             }
             : events with
             {
@@ -90,25 +90,26 @@ static class StoredOutcomes
         var starts = window.BucketsAfter().Take(Math.Min(forecast.GetArrayLength(), StoredInputs.BucketsMax)).ToList();
         return events with
         {
-            ForecastRows = starts.ConvertAll(StoredInputs.Text),
-            ForecastDates = window.Dates(starts),
+            ForecastRows = starts.ConvertAll(StoredInputs.FormatTime),
+            ForecastDates = window.GetLocalDates(starts),
         };
     }
 
-    static AnalysisFault MissingValues(AnalysedEvents events, AlgorithmDescription algorithm)
+    static AnalysisFault MissingValuesFault(AnalysedEvents events, AlgorithmDescription algorithm)
     {
         var cause = events.Rows is null
             ? "Some users have no value for a feature, because they did no such work in the window."
             : "The metric has no value in buckets without work, such as weekends.";
-        var own = Options
+        var parameterHint = MissingValueOptions
             .Where(o =>
-                algorithm.Parameters.TryGetProperty("properties", out var known) && known.TryGetProperty(o.Name, out _)
+                algorithm.Parameters.TryGetProperty("properties", out var properties)
+                && properties.TryGetProperty(o.Name, out _)
             )
             .Select(o => $"parameters.{o.Name} to \"{o.Value}\", or ")
             .FirstOrDefault();
         return new AnalysisFault(
             AnalysisFaultCode.InvalidInput,
-            $"{cause} To leave out these missing values, set {own}input.events.skip_empty to true.",
+            $"{cause} To leave out these missing values, set {parameterHint}input.events.skip_empty to true.",
             "/input"
         );
     }

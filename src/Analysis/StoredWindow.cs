@@ -12,26 +12,26 @@ sealed record StoredWindow(DateTime From, DateTime To, BucketUnit? Unit, TimeZon
 {
     public const int DaysDefault = 30;
 
-    static readonly TimeSpan Quarter = TimeSpan.FromMinutes(15);
+    static readonly TimeSpan AggregateInterval = TimeSpan.FromMinutes(15);
 
     /// <summary>
     /// Resolves the requested window. By default, a series ends before the unfinished bucket, which an algorithm would
     /// mistake for a drop in the metric.
     /// </summary>
-    public static StoredWindow Of(EventsInput input, BucketUnit? unit, TimeZoneInfo zone, DateTime now)
+    public static StoredWindow Resolve(EventsInput input, BucketUnit? unit, TimeZoneInfo zone, DateTime now)
     {
-        var to = Within(
+        var to = Clamp(
             input switch
             {
                 { To: { } time } => time.UtcDateTime,
                 { ToDate: { } date } => TimeBuckets.Begin(date < DateOnly.MaxValue ? date.AddDays(1) : date, zone),
                 { EndsNow: false } when unit is { } bucket => TimeBuckets.Begin(now, bucket, zone),
                 // Round up to the end of the current 15-minute bucket, to include the latest events.
-                _ => now.AddTicks(Quarter.Ticks - (now.Ticks % Quarter.Ticks)),
+                _ => now.AddTicks(AggregateInterval.Ticks - (now.Ticks % AggregateInterval.Ticks)),
             }
         );
         var days = input.Days ?? DaysDefault;
-        var from = Within(
+        var from = Clamp(
             input switch
             {
                 { From: { } time } => time.UtcDateTime,
@@ -40,12 +40,12 @@ sealed record StoredWindow(DateTime From, DateTime To, BucketUnit? Unit, TimeZon
                 _ => TimeBuckets.DaysBefore(to, days, zone),
             }
         );
-        if (from >= to || unit is not { } whole)
+        if (from >= to || unit is not { } bucketUnit)
             return new StoredWindow(from, to, unit, zone);
-        var last = TimeBuckets.Begin(to, whole, zone);
+        var last = TimeBuckets.Begin(to, bucketUnit, zone);
         return new StoredWindow(
-            TimeBuckets.Begin(from, whole, zone),
-            last == to ? to : TimeBuckets.Next(last, whole, zone),
+            TimeBuckets.Begin(from, bucketUnit, zone),
+            last == to ? to : TimeBuckets.Next(last, bucketUnit, zone),
             unit,
             zone
         );
@@ -59,7 +59,7 @@ sealed record StoredWindow(DateTime From, DateTime To, BucketUnit? Unit, TimeZon
     }
 
     /// <summary>The local dates on which these buckets start. Null for hours, which a date does not identify.</summary>
-    public IReadOnlyList<string>? Dates(IEnumerable<DateTime> starts) =>
+    public IReadOnlyList<string>? GetLocalDates(IEnumerable<DateTime> starts) =>
         Unit == BucketUnit.Hour
             ? null
             :
@@ -70,7 +70,7 @@ sealed record StoredWindow(DateTime From, DateTime To, BucketUnit? Unit, TimeZon
             ];
 
     /// <summary>Clamps a time to the range that events can have.</summary>
-    static DateTime Within(DateTime time) =>
+    static DateTime Clamp(DateTime time) =>
         time < TimeLimits.Beginning ? TimeLimits.Beginning
         : time > TimeLimits.End ? TimeLimits.End
         : time;

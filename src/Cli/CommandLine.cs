@@ -16,10 +16,10 @@ namespace Pipeline.Cli;
 static class CommandLine
 {
     /// <summary>The exit codes.</summary>
-    public const int Done = 0,
-        Refused = 1,
-        WrongUsage = 2,
-        NoAnswer = 3;
+    public const int Success = 0,
+        Failure = 1,
+        UsageError = 2,
+        NoResponse = 3;
 
     const string Description = """
         Runs Pipeline's hosts and manages a running installation.
@@ -44,59 +44,59 @@ static class CommandLine
     public static async Task<int> RunAsync(string[] args)
     {
         // A host parses its own settings and commands.
-        if (args is [var word, .. var rest] && HostWords.Find(word) is { } host)
+        if (args is [var name, .. var rest] && HostSubcommands.Find(name) is { } host)
             return await host.RunAsync(rest);
-        var (words, settings) =
+        var (commandArgs, settings) =
             args is ["audit" or "backup" or "demo" or "restore" or "keys" or "tenants", ..]
             || (args is ["doctor", ..] && args.Contains("--python"))
-                ? HostSettings.Take(args)
+                ? HostSettings.Extract(args)
                 : (args, (HostSettings?)null);
         var root = settings is null ? RootWithoutSettings.Value : CreateRoot(settings);
         // Disable response files, so that an argument may start with @.
-        var parsed = root.Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        var parsed = root.Parse(commandArgs, new ParserConfiguration { ResponseFileTokenReplacer = null });
         var invocation = new InvocationConfiguration { EnableDefaultExceptionHandler = false };
-        invocation.Error = new UsageErrorWriter(invocation.Error, words);
+        invocation.Error = new UsageErrorWriter(invocation.Error, commandArgs);
         // By default, the process exits two seconds after Ctrl-C. The demo needs longer to remove its data.
         if (parsed.CommandResult.Command.Name == DemoCommand.Name)
             invocation.ProcessTerminationTimeout = null;
         var exitCode = await CommandErrors.RunAsync("pipeline", PostgresErrors.Describe, () =>
             parsed.InvokeAsync(invocation)
         );
-        return parsed.Errors.Count > 0 ? WrongUsage : exitCode;
+        return parsed.Errors.Count > 0 ? UsageError : exitCode;
     }
 
     static RootCommand CreateRoot(HostSettings settings)
     {
         var root = new RootCommand(Description);
-        foreach (var host in HostWords.All)
-            root.Subcommands.Add(new Command(host.Word, host.Effect));
-        root.Subcommands.Add(DemoCommand.Make(settings));
-        root.Subcommands.Add(DeadLetterCommands.Make());
-        root.Subcommands.Add(TrailCommand.Make());
-        root.Subcommands.Add(LagCommand.Make());
-        root.Subcommands.Add(TopicsCommand.Make());
-        root.Subcommands.Add(InstancesCommand.Make());
-        root.Subcommands.Add(DoctorCommand.Make(settings));
-        root.Subcommands.Add(IncidentCommands.Make());
-        root.Subcommands.Add(AdviseCommand.Make());
-        root.Subcommands.Add(ReplayCommands.Make());
-        root.Subcommands.Add(SwitchCommands.Make());
-        root.Subcommands.Add(ErasureCommands.Make());
-        root.Subcommands.Add(NameCommands.Make());
-        root.Subcommands.Add(AuditCommands.Make(settings));
-        root.Subcommands.Add(KeyCommands.Make(settings));
-        root.Subcommands.Add(TenantCommands.Make(settings));
-        root.Subcommands.Add(TaskCommands.Make());
-        root.Subcommands.Add(TaskCommands.MakeWorkers());
-        root.Subcommands.Add(ConnectCommands.Make());
-        root.Subcommands.Add(ImportCommand.Make());
-        root.Subcommands.Add(UploadCommands.Make());
-        root.Subcommands.Add(LabelCommands.Make());
-        root.Subcommands.Add(ExportCommand.Make());
-        root.Subcommands.Add(BackupCommands.MakeBackup(settings));
-        root.Subcommands.Add(BackupCommands.MakeRestore(settings));
-        root.Subcommands.Add(DeployCommands.Make());
-        root.Subcommands.Add(CompletionCommand.Make());
+        foreach (var host in HostSubcommands.All)
+            root.Subcommands.Add(new Command(host.Name, host.Description));
+        root.Subcommands.Add(DemoCommand.Create(settings));
+        root.Subcommands.Add(DeadLetterCommands.Create());
+        root.Subcommands.Add(TrailCommand.Create());
+        root.Subcommands.Add(LagCommand.Create());
+        root.Subcommands.Add(TopicsCommand.Create());
+        root.Subcommands.Add(InstancesCommand.Create());
+        root.Subcommands.Add(DoctorCommand.Create(settings));
+        root.Subcommands.Add(IncidentCommands.Create());
+        root.Subcommands.Add(AdviseCommand.Create());
+        root.Subcommands.Add(ReplayCommands.Create());
+        root.Subcommands.Add(TrafficRuleCommands.Create());
+        root.Subcommands.Add(ErasureCommands.Create());
+        root.Subcommands.Add(NameCommands.Create());
+        root.Subcommands.Add(AuditCommands.Create(settings));
+        root.Subcommands.Add(KeyCommands.Create(settings));
+        root.Subcommands.Add(TenantCommands.Create(settings));
+        root.Subcommands.Add(AnalysisJobCommands.Create());
+        root.Subcommands.Add(AnalysisJobCommands.CreateWorkers());
+        root.Subcommands.Add(ConnectCommands.Create());
+        root.Subcommands.Add(ImportCommand.Create());
+        root.Subcommands.Add(UploadCommands.Create());
+        root.Subcommands.Add(LabelCommands.Create());
+        root.Subcommands.Add(ExportCommand.Create());
+        root.Subcommands.Add(BackupCommands.CreateBackup(settings));
+        root.Subcommands.Add(BackupCommands.CreateRestore(settings));
+        root.Subcommands.Add(DeployCommands.Create());
+        root.Subcommands.Add(CompletionCommand.Create());
         return root;
     }
 }

@@ -14,7 +14,7 @@ static class Listing
     public static readonly Option<bool> Json = new("--json") { Description = "Print the result as JSON" };
 
     /// <summary>Users copy these columns into other commands, so they are never wrapped.</summary>
-    static readonly string[] Copied = ["id", "position", "fingerprint", "task", "request", "head"];
+    static readonly string[] NoWrapColumns = ["id", "position", "fingerprint", "task", "request", "head"];
 
     static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
 
@@ -30,23 +30,23 @@ static class Listing
             Write(new JsonArray([.. rows.Select(r => r?.DeepClone())]));
             return;
         }
-        var texts = rows.Select(r => columns.Select(c => Shown.Line(Text(r, c.Field))).ToArray()).ToList();
+        var cells = rows.Select(r => columns.Select(c => TerminalText.Escape(Text(r, c.Field))).ToArray()).ToList();
         if (Console.IsOutputRedirected)
         {
             Console.WriteLine(string.Join('\t', columns.Select(c => c.Head)));
-            foreach (var row in texts)
+            foreach (var row in cells)
                 Console.WriteLine(string.Join('\t', row));
             return;
         }
         var table = new Table().Border(TableBorder.Simple);
-        foreach (var (head, _) in columns)
-            table.AddColumn(new TableColumn(new Text(head)) { NoWrap = Copied.Contains(head) });
-        foreach (var row in texts)
+        foreach (var (heading, _) in columns)
+            table.AddColumn(new TableColumn(new Text(heading)) { NoWrap = NoWrapColumns.Contains(heading) });
+        foreach (var row in cells)
             table.AddRow(row.Select(t => new Text(t)));
         AnsiConsole.Write(table);
     }
 
-    public static void Write(JsonNode answer) => Console.WriteLine(answer.ToJsonString(Indented));
+    public static void Write(JsonNode json) => Console.WriteLine(json.ToJsonString(Indented));
 
     public static string Text(JsonNode? row, string field) => JsonFields.Text(row, field);
 }

@@ -26,8 +26,8 @@ public static class AttemptHeader
     /// Parses a value written by <see cref="Encode"/>. A record with an invalid value is dead-lettered.
     /// </summary>
     public static bool TryParse(ReadOnlySpan<byte> value, out long sentAtMs) =>
-        Utf8Parser.TryParse(value, out sentAtMs, out var used)
-        && used == value.Length
+        Utf8Parser.TryParse(value, out sentAtMs, out var bytesConsumed)
+        && bytesConsumed == value.Length
         && value[0] != '+'
-        && sentAtMs is >= -IngestHeader.SentAtMsMax and <= IngestHeader.SentAtMsMax;
+        && sentAtMs is >= -IngestHeader.MaxSentAtMs and <= IngestHeader.MaxSentAtMs;
 }

@@ -21,10 +21,10 @@ public sealed record IngestHeader(
     string? Version
 )
 {
-    const int Fields = 8;
+    const int FieldCount = 8;
 
     /// <summary>128 code points of up to two UTF-16 code units each.</summary>
-    const int TextLengthMax = Events.EventLimits.KeyCharactersMax * 2;
+    const int MaxTextLength = Events.EventLimits.KeyCharactersMax * 2;
 
     /// <summary>
     /// Writes the headers of one batch. The fields before and after the position are encoded only once.
@@ -38,19 +38,19 @@ public sealed record IngestHeader(
         string? version
     )
     {
-        readonly byte[] _before = Encoding.ASCII.GetBytes($"1;{receivedAtMs};{Escape(tenant)};{Escape(batchId)};");
-        readonly byte[] _after = Encoding.ASCII.GetBytes($";{sentAtMs};{Escape(tool)};{Escape(version)}");
+        readonly byte[] _prefix = Encoding.ASCII.GetBytes($"1;{receivedAtMs};{Escape(tenant)};{Escape(batchId)};");
+        readonly byte[] _suffix = Encoding.ASCII.GetBytes($";{sentAtMs};{Escape(tool)};{Escape(version)}");
 
-        public int Length(int position) => _before.Length + Digits(position) + _after.Length;
+        public int Length(int position) => _prefix.Length + CountDigits(position) + _suffix.Length;
 
         public void Write(int position, Span<byte> destination)
         {
-            _before.CopyTo(destination);
-            Utf8Formatter.TryFormat(position, destination[_before.Length..], out var written);
-            _after.CopyTo(destination[(_before.Length + written)..]);
+            _prefix.CopyTo(destination);
+            Utf8Formatter.TryFormat(position, destination[_prefix.Length..], out var written);
+            _suffix.CopyTo(destination[(_prefix.Length + written)..]);
         }
 
-        static int Digits(int value) =>
+        static int CountDigits(int value) =>
             value < 10 ? 1
             : value < 100 ? 2
             : value < 1000 ? 3
@@ -63,22 +63,22 @@ public sealed record IngestHeader(
     /// </summary>
     public sealed class Parser
     {
-        readonly ArrayBufferWriter<byte> _before = new(),
-            _after = new();
+        readonly ArrayBufferWriter<byte> _prefix = new(),
+            _suffix = new();
         IngestHeader? _last;
 
         public bool TryParse(ReadOnlySpan<byte> value, out IngestHeader? header)
         {
-            ReadOnlySpan<byte> before = _before.WrittenSpan,
-                after = _after.WrittenSpan;
+            ReadOnlySpan<byte> prefix = _prefix.WrittenSpan,
+                suffix = _suffix.WrittenSpan;
             if (
                 _last is not null
-                && value.Length > before.Length + after.Length
-                && value.StartsWith(before)
-                && value.EndsWith(after)
-                && value[before.Length] != '+'
-                && Utf8Parser.TryParse(value[before.Length..^after.Length], out int position, out var used)
-                && used == value.Length - before.Length - after.Length
+                && value.Length > prefix.Length + suffix.Length
+                && value.StartsWith(prefix)
+                && value.EndsWith(suffix)
+                && value[prefix.Length] != '+'
+                && Utf8Parser.TryParse(value[prefix.Length..^suffix.Length], out int position, out var bytesConsumed)
+                && bytesConsumed == value.Length - prefix.Length - suffix.Length
                 && position >= 0
             )
             {
@@ -87,11 +87,11 @@ public sealed record IngestHeader(
             }
             if (!IngestHeader.TryParse(value, _last, out header))
                 return false;
-            Remember(value, header!);
+            Cache(value, header!);
             return true;
         }
 
-        void Remember(ReadOnlySpan<byte> value, IngestHeader header)
+        void Cache(ReadOnlySpan<byte> value, IngestHeader header)
         {
             var start = 0;
             for (var separators = 0; separators < 4; start++)
@@ -99,10 +99,10 @@ public sealed record IngestHeader(
             var length = value[start..].IndexOf((byte)';');
             if (length == 0)
                 return;
-            _before.ResetWrittenCount();
-            _before.Write(value[..start]);
-            _after.ResetWrittenCount();
-            _after.Write(value[(start + length)..]);
+            _prefix.ResetWrittenCount();
+            _prefix.Write(value[..start]);
+            _suffix.ResetWrittenCount();
+            _suffix.Write(value[(start + length)..]);
             _last = header;
         }
     }
@@ -123,22 +123,22 @@ public sealed record IngestHeader(
     static bool TryParse(ReadOnlySpan<byte> value, IngestHeader? previous, out IngestHeader? header)
     {
         header = null;
-        Span<Range> parts = stackalloc Range[Fields + 1];
+        Span<Range> parts = stackalloc Range[FieldCount + 1];
         Span<char> characters = stackalloc char[Math.Min(value.Length, 8192)];
         ReadOnlySpan<char> text = characters;
         if (
             Ascii.ToUtf16(value, characters, out _) != OperationStatus.Done
-            || text.Split(parts, ';') != Fields
+            || text.Split(parts, ';') != FieldCount
             || text[parts[0]] is not "1"
-            || !TryNumber(text[parts[1]], ReceivedAtMsMax, out var receivedAt)
+            || !TryParseNumber(text[parts[1]], MaxReceivedAtMs, out var receivedAt)
             || receivedAt is null
-            || !TryNumber(text[parts[4]], int.MaxValue, out var position)
+            || !TryParseNumber(text[parts[4]], int.MaxValue, out var position)
             || position < 0
-            || !TryNumber(text[parts[5]], SentAtMsMax, out var sentAt)
+            || !TryParseNumber(text[parts[5]], MaxSentAtMs, out var sentAt)
         )
             return false;
-        for (var i = 2; i < Fields; i++)
-            if (!IsText(text[parts[i]]))
+        for (var i = 2; i < FieldCount; i++)
+            if (!IsValidText(text[parts[i]]))
                 return false;
         header = new IngestHeader(
             receivedAt.Value,
@@ -153,19 +153,19 @@ public sealed record IngestHeader(
     }
 
     /// <summary>The year 9000, so that a timestamp one day after the arrival is still a valid date.</summary>
-    const long ReceivedAtMsMax = 221_845_392_000_000;
+    const long MaxReceivedAtMs = 221_845_392_000_000;
 
     /// <summary>
     /// A limit above every RFC 3339 time, so a time that Ingest accepted is never rejected here. It doesn't overflow
     /// when converted to microseconds.
     /// </summary>
-    internal const long SentAtMsMax = 1_000_000_000_000_000;
+    internal const long MaxSentAtMs = 1_000_000_000_000_000;
 
     /// <summary>
     /// Parses an integer, or an empty field as null. Rejects white space and a plus sign, which <see cref="Template"/>
     /// never writes.
     /// </summary>
-    static bool TryNumber(ReadOnlySpan<char> text, long absoluteMax, out long? value)
+    static bool TryParseNumber(ReadOnlySpan<char> text, long maxMagnitude, out long? value)
     {
         value = null;
         if (text.Length == 0)
@@ -173,8 +173,8 @@ public sealed record IngestHeader(
         if (
             text[0] == '+'
             || !long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
-            || number > absoluteMax
-            || number < -absoluteMax
+            || number > maxMagnitude
+            || number < -maxMagnitude
         )
             return false;
         value = number;
@@ -185,10 +185,10 @@ public sealed record IngestHeader(
     /// Checks that a field is within the length limit and has no control characters or invalid escapes. An invalid
     /// escape leaves an extra percent sign in the decoded text.
     /// </summary>
-    static bool IsText(ReadOnlySpan<char> text)
+    static bool IsValidText(ReadOnlySpan<char> text)
     {
         var decoded = text.Contains('%') ? Unescape(text) : text;
-        return decoded.Length <= TextLengthMax
+        return decoded.Length <= MaxTextLength
             && decoded.IndexOfAnyInRange('\0', '\x1F') < 0
             && !decoded.Contains('\x7F')
             && decoded.Count('%') == text.Count("%25");

@@ -3,20 +3,20 @@ namespace Pipeline.Contracts;
 /// <summary>Finds "did you mean" suggestions for a misspelled name.</summary>
 public static class NearNames
 {
-    const int NamesMax = 3,
-        LongestDifference = 20,
-        ShownCharactersMax = 64;
+    const int MaxSuggestions = 3,
+        MaxLengthDifference = 20,
+        MaxDisplayLength = 64;
 
     /// <summary>Truncates user input for a response or log message, without splitting a surrogate pair.</summary>
     public static string Shown(string name) =>
-        name.Length <= ShownCharactersMax
+        name.Length <= MaxDisplayLength
             ? name
-            : name[..(char.IsHighSurrogate(name[ShownCharactersMax - 1]) ? ShownCharactersMax - 1 : ShownCharactersMax)]
+            : name[..(char.IsHighSurrogate(name[MaxDisplayLength - 1]) ? MaxDisplayLength - 1 : MaxDisplayLength)]
                 + "…";
 
     /// <summary>Returns the three closest names by edit distance, closest first, even if none is similar.</summary>
     public static IEnumerable<string> Of(string name, IEnumerable<string> names) =>
-        names.OrderBy(n => Distance(n, name)).Take(NamesMax);
+        names.OrderBy(n => Distance(n, name)).Take(MaxSuggestions);
 
     /// <summary>
     /// Returns up to three names whose edit distance is at most 2, or at most a third of the name's length.
@@ -24,13 +24,13 @@ public static class NearNames
     public static List<string> Like(string name, IEnumerable<string> names) =>
         [
             .. names
-                .Where(n => Math.Abs(n.Length - name.Length) <= LongestDifference)
-                .Select(n => (Name: n, Far: Distance(n, name)))
-                .Where(n => n.Far <= Math.Max(2, name.Length / 3))
-                .OrderBy(n => n.Far)
+                .Where(n => Math.Abs(n.Length - name.Length) <= MaxLengthDifference)
+                .Select(n => (Name: n, EditDistance: Distance(n, name)))
+                .Where(n => n.EditDistance <= Math.Max(2, name.Length / 3))
+                .OrderBy(n => n.EditDistance)
                 .ThenBy(n => n.Name, StringComparer.Ordinal)
                 .Select(n => n.Name)
-                .Take(NamesMax),
+                .Take(MaxSuggestions),
         ];
 
     /// <summary>Returns the Levenshtein edit distance between two strings.</summary>

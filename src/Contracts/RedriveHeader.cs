@@ -15,8 +15,8 @@ namespace Pipeline.Contracts;
 /// </param>
 public sealed record RedriveHeader(string TopicId, int Partition, long Offset, Guid DerivedId)
 {
-    const int Fields = 5,
-        BytesMax = 1024;
+    const int FieldCount = 5,
+        MaxBytes = 1024;
 
     /// <param name="value">
     /// The original record's bytes. They aren't parsed, because a poison record could crash the process.
@@ -33,8 +33,8 @@ public sealed record RedriveHeader(string TopicId, int Partition, long Offset, G
             topicId,
             partition,
             offset,
-            ingest?.BatchId is { } batch
-                ? EventIdentity.FromBatch(batch, ingest.Position, WithoutMargins(value))
+            ingest?.BatchId is { } batchId
+                ? EventIdentity.FromBatch(batchId, ingest.Position, TrimBomAndWhitespace(value))
                 : EventIdentity.FromLog(topicId, partition, offset)
         );
 
@@ -53,24 +53,24 @@ public sealed record RedriveHeader(string TopicId, int Partition, long Offset, G
     public static bool TryParse(ReadOnlySpan<byte> value, [NotNullWhen(true)] out RedriveHeader? header)
     {
         header = null;
-        if (value.Length > BytesMax || !Ascii.IsValid(value))
+        if (value.Length > MaxBytes || !Ascii.IsValid(value))
             return false;
         if (
-            Encoding.ASCII.GetString(value).Split(';', Fields + 1)
-                is not ["1", var topicId, var partition, var at, var id]
+            Encoding.ASCII.GetString(value).Split(';', FieldCount + 1)
+                is not ["1", var topicId, var partitionText, var offsetText, var idText]
             || topicId.Length == 0
-            || !int.TryParse(partition, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            || !long.TryParse(at, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
-            || !Guid.TryParseExact(id, "D", out var derivedId)
+            || !int.TryParse(partitionText, NumberStyles.None, CultureInfo.InvariantCulture, out var partitionNumber)
+            || !long.TryParse(offsetText, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
+            || !Guid.TryParseExact(idText, "D", out var derivedId)
         )
             return false;
-        var read = new RedriveHeader(Uri.UnescapeDataString(topicId), number, offset, derivedId);
-        if (!value.SequenceEqual(read.Encode()))
+        var parsed = new RedriveHeader(Uri.UnescapeDataString(topicId), partitionNumber, offset, derivedId);
+        if (!value.SequenceEqual(parsed.Encode()))
             return false;
-        header = read;
+        header = parsed;
         return true;
     }
 
-    static ReadOnlySpan<byte> WithoutMargins(ReadOnlySpan<byte> value) =>
+    static ReadOnlySpan<byte> TrimBomAndWhitespace(ReadOnlySpan<byte> value) =>
         (value.StartsWith("\uFEFF"u8) ? value["\uFEFF"u8.Length..] : value).Trim(" \t\r\n"u8);
 }

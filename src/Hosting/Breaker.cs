@@ -34,7 +34,7 @@ public delegate bool CountsForBreaker(Exception failure);
 /// </summary>
 public sealed class Breaker
 {
-    readonly ResiliencePipeline? _calls;
+    readonly ResiliencePipeline? _pipeline;
     readonly CircuitBreakerStateProvider _state = new();
 
     public Breaker(
@@ -46,7 +46,7 @@ public sealed class Breaker
     )
     {
         Dependency = dependency;
-        _calls = new ResiliencePipelineBuilder { TimeProvider = clock }
+        _pipeline = new ResiliencePipelineBuilder { TimeProvider = clock }
             .AddCircuitBreaker(
                 new CircuitBreakerStrategyOptions
                 {
@@ -95,19 +95,21 @@ public sealed class Breaker
     /// <exception cref="DependencyUnavailableException">The breaker is open; the call was not made.</exception>
     public async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken stop)
     {
-        if (_calls is null)
+        if (_pipeline is null)
             return await call(stop);
         try
         {
             return await ServerWaits.TimeAsync(Dependency, () =>
-                _calls.ExecuteAsync(static async (call, stop) => await call(stop), call, stop).AsTask()
+                _pipeline
+                    .ExecuteAsync(static async (call, cancellationToken) => await call(cancellationToken), call, stop)
+                    .AsTask()
             );
         }
         catch (BrokenCircuitException e)
         {
             throw new DependencyUnavailableException(
                 Dependency,
-                e.RetryAfter is { } left && left > TimeSpan.Zero ? left : TimeSpan.Zero,
+                e.RetryAfter is { } remaining && remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero,
                 e.InnerException
             );
         }
@@ -138,9 +140,9 @@ public sealed class Breaker
     /// <inheritdoc cref="RunAsync{T}"/>
     public Task RunAsync(Func<CancellationToken, Task> call, CancellationToken stop) =>
         RunAsync(
-            async inner =>
+            async token =>
             {
-                await call(inner);
+                await call(token);
                 return true;
             },
             stop

@@ -25,8 +25,8 @@ static class CommandErrors
         }
         catch (Exception e)
         {
-            var ofKafka = KafkaErrors.Describe(e);
-            var message = Passwords.Hide(describe(e) ?? ofKafka ?? Describe(e));
+            var kafkaError = KafkaErrors.Describe(e);
+            var message = Passwords.Hide(describe(e) ?? kafkaError ?? Describe(e));
             try
             {
                 Console.Error.WriteLine(
@@ -35,12 +35,12 @@ static class CommandErrors
                 if (Environment.GetEnvironmentVariable(DebugVariable) == "1")
                     Console.Error.WriteLine(e);
             }
-            catch (Exception closed) when (closed is IOException or UnauthorizedAccessException)
+            catch (Exception writeError) when (writeError is IOException or UnauthorizedAccessException)
             {
                 // Standard error is closed or full, so only the exit code reports the failure.
             }
             // A database error without a SQLSTATE comes from the client, and means that the server didn't respond.
-            return e is DbException { SqlState: null } || ofKafka is not null ? Unreachable : Failed;
+            return e is DbException { SqlState: null } || kafkaError is not null ? Unreachable : Failed;
         }
     }
 

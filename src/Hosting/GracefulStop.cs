@@ -12,13 +12,13 @@ public sealed record StopTimes(TimeSpan Delay, TimeSpan Budget)
     public static readonly TimeSpan Closing = TimeSpan.FromSeconds(5);
 
     /// <summary>The time for disposing services. Only a client library can hang in that phase.</summary>
-    static readonly TimeSpan Disposing = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan DisposeTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>The shutdown timeout of the .NET host.</summary>
     public TimeSpan Host => Delay + Budget + Closing;
 
     /// <summary>The total time limit. After it, the process exits even if a service hangs.</summary>
-    public TimeSpan Most => Host + Disposing;
+    public TimeSpan Most => Host + DisposeTimeout;
 }
 
 /// <summary>
@@ -35,7 +35,7 @@ public sealed class GracefulStop(
 {
     readonly CancellationTokenSource _refusing = new(),
         _abandoning = new();
-    ITimer? _budget;
+    ITimer? _budgetTimer;
 
     /// <summary>
     /// Canceled after the delay, when the host stops accepting work. All consumers use this token to stop concurrently.
@@ -52,7 +52,7 @@ public sealed class GracefulStop(
     /// Whether a crashed background service caused the shutdown. .NET logs such a crash and stops the host, but would
     /// exit with code 0.
     /// </summary>
-    internal bool FollowsCrash { get; private set; }
+    internal bool HasServiceCrashed { get; private set; }
 
     /// <summary>Runs before the host stops any service, including the web server, which stops first.</summary>
     public async Task StoppingAsync(CancellationToken cancellationToken)
@@ -60,12 +60,12 @@ public sealed class GracefulStop(
         // The readiness check reads ApplicationStopping, which isn't set yet unless a signal started the shutdown.
         lifetime.StopApplication();
         await Task.Delay(times.Delay, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _budget = clock.CreateTimer(_ => _abandoning.Cancel(), null, times.Budget, Timeout.InfiniteTimeSpan);
+        _budgetTimer = clock.CreateTimer(_ => _abandoning.Cancel(), null, times.Budget, Timeout.InfiniteTimeSpan);
         await _refusing.CancelAsync();
         // Don't await these calls, because the host stops each service again and waits then. Task.Run keeps a service
         // that blocks from delaying the others.
-        foreach (var upkeep in services.GetServices<IHostedService>().OfType<IUpkeep>())
-            _ = Task.Run(() => upkeep.StopAsync(cancellationToken), CancellationToken.None);
+        foreach (var worker in services.GetServices<IHostedService>().OfType<IUpkeep>())
+            _ = Task.Run(() => worker.StopAsync(cancellationToken), CancellationToken.None);
     }
 
     public Task StartingAsync(CancellationToken cancellationToken)
@@ -73,7 +73,7 @@ public sealed class GracefulStop(
         // The callback runs before the shutdown cancels any service. A service that is already canceled has therefore
         // crashed, unless startup itself was canceled.
         lifetime.ApplicationStopping.Register(() =>
-            FollowsCrash =
+            HasServiceCrashed =
                 !cancellationToken.IsCancellationRequested
                 && services
                     .GetServices<IHostedService>()
@@ -92,7 +92,7 @@ public sealed class GracefulStop(
 
     public void Dispose()
     {
-        _budget?.Dispose();
+        _budgetTimer?.Dispose();
         _refusing.Dispose();
         _abandoning.Dispose();
     }

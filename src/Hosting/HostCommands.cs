@@ -15,20 +15,20 @@ public sealed class HostCommands(string name, IReadOnlyList<HostCommand> own)
         Validate = "--validate",
         Migrate = "--migrate";
 
-    const int WordWidth = 12;
+    const int NameWidth = 12;
 
-    static readonly string[] Help = ["--help", "-h", "-?"];
+    static readonly string[] HelpFlags = ["--help", "-h", "-?"];
 
-    readonly IReadOnlyList<HostCommand> _all =
+    readonly IReadOnlyList<HostCommand> _commands =
     [
         new(Validate, "", "check the settings and list all errors, without starting"),
         new(Migrate, "", "bring the PostgreSQL schema up to date"),
         .. own,
         new(Version, "", "show the version"),
-        new(Help[0], "", "show this help"),
+        new(HelpFlags[0], "", "show this help"),
     ];
 
-    public static bool AsksForHelp(string[] args) => args.Any(Help.Contains) || args is ["help", ..];
+    public static bool AsksForHelp(string[] args) => args.Any(HelpFlags.Contains) || args is ["help", ..];
 
     /// <summary>
     /// Returns the first argument that is neither a command nor a setting, or null. .NET would silently ignore such an
@@ -41,11 +41,11 @@ public sealed class HostCommands(string name, IReadOnlyList<HostCommand> own)
             return null;
         for (var i = 0; i < args.Length; i++)
         {
-            var (isKey, isShort) = (
+            var (isKey, startsWithDash) = (
                 args[i].StartsWith("--", StringComparison.Ordinal) || args[i].StartsWith('/'),
                 args[i].StartsWith('-')
             );
-            if (IsCommand(args[i]) || (args[i].Contains('=', StringComparison.Ordinal) && (isKey || !isShort)))
+            if (IsCommand(args[i]) || (args[i].Contains('=', StringComparison.Ordinal) && (isKey || !startsWithDash)))
                 continue;
             // A key without "=" takes the next argument as its value.
             if (!isKey || ++i == args.Length || IsCommand(args[i]))
@@ -54,32 +54,32 @@ public sealed class HostCommands(string name, IReadOnlyList<HostCommand> own)
         return null;
     }
 
-    bool IsCommand(string word) => _all.Any(c => c.Arguments.Length == 0 && c.Word == word);
+    bool IsCommand(string argument) => _commands.Any(c => c.Arguments.Length == 0 && c.Word == argument);
 
     /// <summary>Returns the error message for an unknown command.</summary>
     public string Refusal(string word)
     {
-        var near = NearNames.Like(word, _all.Select(c => c.Word));
-        return $"{name}: unknown command {NearNames.Shown(Passwords.Hide(word))}.{(near.Count > 0 ? $" Did you mean {near[0]}?" : "")} Use --help to list the commands.";
+        var suggestions = NearNames.Like(word, _commands.Select(c => c.Word));
+        return $"{name}: unknown command {NearNames.Shown(Passwords.Hide(word))}.{(suggestions.Count > 0 ? $" Did you mean {suggestions[0]}?" : "")} Use --help to list the commands.";
     }
 
     /// <summary>The command that starts the host. A name with a space is a subcommand of <c>pipeline</c>.</summary>
-    string Program =>
+    string Invocation =>
         name.Contains(' ', StringComparison.Ordinal) ? name : $"dotnet {AppDomain.CurrentDomain.FriendlyName}.dll";
 
     public string Usage(string version, IEnumerable<string> sections) =>
         $"""
             {name} {version}
 
-            usage: {Program} [COMMAND] [--Section:Key=value …]
+            usage: {Invocation} [COMMAND] [--Section:Key=value …]
 
-              {"", -WordWidth}without a command, start the host; SIGTERM or Ctrl-C shuts it down gracefully
+              {"", -NameWidth}without a command, start the host; SIGTERM or Ctrl-C shuts it down gracefully
             {string.Join(
                 '\n',
-                _all.Select(c =>
+                _commands.Select(c =>
                     c.Arguments.Length == 0
-                        ? $"  {c.Word, -WordWidth}{c.Effect}"
-                        : $"  {c.Word} {c.Arguments}\n  {"", -WordWidth}{c.Effect}"
+                        ? $"  {c.Word, -NameWidth}{c.Effect}"
+                        : $"  {c.Word} {c.Arguments}\n  {"", -NameWidth}{c.Effect}"
                 )
             )}
 

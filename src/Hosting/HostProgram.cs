@@ -57,10 +57,10 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
     /// <param name="stop">Starts a graceful shutdown, like SIGTERM.</param>
     public async Task<int> RunAsync(string[] args, CancellationToken stop = default)
     {
-        if (Answered(args) is { } exitCode)
+        if (HandleUsageCommands(args) is { } exitCode)
             return exitCode;
         var app = Build(args);
-        return Check(app, args).Print(args.Contains(HostCommands.Validate)) ?? await RunAsync(app, args, stop);
+        return CheckSettings(app, args).Print(args.Contains(HostCommands.Validate)) ?? await RunAsync(app, args, stop);
     }
 
     /// <summary>Runs the host, and turns an exception into a one-line error message and an exit code.</summary>
@@ -70,7 +70,8 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
     {
         // .NET would take the argument after a command as that command's value, and so lose a setting.
         var builder = SettingSources.NewBuilder([
-            .. args.Skip(OwnCommand(args).Length).Where(a => a is not (HostCommands.Validate or HostCommands.Migrate)),
+            .. args.Skip(GetCommandArgs(args).Length)
+                .Where(a => a is not (HostCommands.Validate or HostCommands.Migrate)),
         ]);
         ListenAddresses.Check(builder.Configuration, AddressSettings);
         // This category logs a failed start with its stack trace. CommandErrors reports it instead.
@@ -88,17 +89,17 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
         return ProcessContext.Current.Build(builder);
     }
 
-    internal SettingsReport Check(WebApplication app, string[] args)
+    internal SettingsReport CheckSettings(WebApplication app, string[] args)
     {
         List<string> errors =
         [
             .. PipelineConfiguration.Errors(app.Services, app.Configuration),
-            .. HttpsServices.Errors(app.Configuration, app.Environment.ContentRootPath),
+            .. HttpsServices.GetErrors(app.Configuration, app.Environment.ContentRootPath),
         ];
         if (args.Contains(HostCommands.Validate))
             errors.AddRange(LookCloser(app.Services));
         return new SettingsReport(
-            [.. PipelineConfiguration.Warnings(app.Services, app.Configuration), .. NearMisses.FlagWarnings(args)],
+            [.. PipelineConfiguration.Warnings(app.Services, app.Configuration), .. NearMisses.GetFlagWarnings(args)],
             errors
         );
     }
@@ -106,14 +107,15 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
     internal Task<int> RunAsync(WebApplication app, string[] args, CancellationToken cancellationToken) =>
         args.Contains(HostCommands.Migrate)
             ? Migrate(app.Services)
-            : Command(app.Services, OwnCommand(args) is [_, ..] own ? own : args) ?? ServeAsync(app, cancellationToken);
+            : Command(app.Services, GetCommandArgs(args) is [_, ..] commandArgs ? commandArgs : args)
+                ?? ServeAsync(app, cancellationToken);
 
     /// <summary>
     /// Returns the host-specific command and its arguments, without the settings that follow. The result is empty if
     /// there is no such command.
     /// </summary>
-    string[] OwnCommand(string[] args) =>
-        args is [var word, ..] && Commands.Any(c => c.Word == word)
+    string[] GetCommandArgs(string[] args) =>
+        args is [var first, ..] && Commands.Any(c => c.Word == first)
             ?
             [
                 .. args.TakeWhile(a =>
@@ -124,16 +126,16 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
 
     /// <summary>Handles <c>--help</c>, <c>--version</c> and unknown commands, which need no settings.</summary>
     /// <returns>The exit code, or null if the program should continue.</returns>
-    internal int? Answered(string[] args)
+    internal int? HandleUsageCommands(string[] args)
     {
         var commands = new HostCommands(Name, Commands);
         if (HostCommands.AsksForHelp(args))
             Console.WriteLine(commands.Usage(Version, Sections));
         else if (args.Contains(HostCommands.Version))
             Console.WriteLine($"{Name} {Version}");
-        else if (commands.Unknown(args) is { } word)
+        else if (commands.Unknown(args) is { } unknown)
         {
-            Console.Error.WriteLine(commands.Refusal(word));
+            Console.Error.WriteLine(commands.Refusal(unknown));
             return 2;
         }
         else
@@ -141,7 +143,7 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
         return 0;
     }
 
-    async Task<int> ServeAsync(WebApplication app, CancellationToken stop)
+    async Task<int> ServeAsync(WebApplication app, CancellationToken cancellationToken)
     {
         var times = app.Services.GetRequiredService<StopTimes>();
         // This can't use Configure, because .NET reads HostOptions while building the host, before Pipeline's settings
@@ -149,20 +151,20 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
         app.Services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout = times.Host;
         // Create the provider now. Otherwise, all measurements before the first scrape would be lost.
         app.Services.GetRequiredService<MeterProvider>();
-        app.UseHttpsOnly();
+        app.UseHstsOnDefaultPort();
         Map(app);
         app.Lifetime.ApplicationStarted.Register(() =>
         {
             if (app.Services.GetRequiredService<Exposure>().IsOpenToAll)
-                app.Logger.OpenToAll(Exposure.Warning);
+                app.Logger.AuthenticationDisabled(Exposure.Warning);
         });
-        (Notifier ?? new ServiceNotifier(hosts: 1)).Watch(app.Lifetime);
+        (Notifier ?? new ServiceNotifier(hosts: 1)).Register(app.Lifetime);
         using var watchdog = new ShutdownWatchdog(times.Most, TimeProvider.System, app.Lifetime.ApplicationStopping);
         var gracefulStop = app.Services.GetRequiredService<GracefulStop>();
         await using (app)
-            if (await TryStartAsync(app, stop))
-                await app.WaitForShutdownAsync(stop);
-        return gracefulStop.FollowsCrash ? 1 : ProcessContext.Current.ExitCode;
+            if (await TryStartAsync(app, cancellationToken))
+                await app.WaitForShutdownAsync(cancellationToken);
+        return gracefulStop.HasServiceCrashed ? 1 : ProcessContext.Current.ExitCode;
     }
 
     /// <returns>False if a shutdown was requested during startup.</returns>
@@ -182,7 +184,7 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
             await app.StopAsync(CancellationToken.None);
             if (e is OperationCanceledException && isStopping)
                 return false;
-            if (ListenAddresses.BindError(e, AddressSettings) is { } bindError)
+            if (ListenAddresses.ToBindError(e, AddressSettings) is { } bindError)
                 throw bindError;
             throw;
         }

@@ -10,11 +10,11 @@ namespace Pipeline.Hosting;
 static class KnownSettings
 {
     const char Separator = ':';
-    const string Any = "*";
+    const string Wildcard = "*";
 
-    public static readonly string[][] All = [.. Lines().Select(l => l.Split(Separator))];
+    public static readonly string[][] All = [.. ReadLines().Select(l => l.Split(Separator))];
 
-    static IEnumerable<string> Lines()
+    static IEnumerable<string> ReadLines()
     {
         using var text = new StreamReader(typeof(KnownSettings).Assembly.GetManifestResourceStream("Settings.txt")!);
         while (text.ReadLine() is { } line)
@@ -22,39 +22,40 @@ static class KnownSettings
     }
 
     /// <summary>Returns an error message for each unknown setting.</summary>
-    public static IEnumerable<string> Errors(IConfiguration configuration) =>
-        from name in Given(configuration)
+    public static IEnumerable<string> GetErrors(IConfiguration configuration) =>
+        from name in GetConfiguredNames(configuration)
         let parts = name.Split(Separator)
-        where !All.Any(a => a.Length >= parts.Length && Begins(a, parts))
-        let near = NearMisses.Meant(name) ?? NearNames.Like(name, All.Select(Example)).FirstOrDefault()
-        select $"{name} is not a setting.{(near is null ? "" : $" Did you mean {near}?")}";
+        where !All.Any(a => a.Length >= parts.Length && StartsWith(a, parts))
+        let suggestion = NearMisses.SuggestSetting(name)
+            ?? NearNames.Like(name, All.Select(FormatExample)).FirstOrDefault()
+        select $"{name} is not a setting.{(suggestion is null ? "" : $" Did you mean {suggestion}?")}";
 
     /// <summary>
     /// Returns a warning for each scalar value that is ignored because a list or section is expected.
     /// </summary>
-    public static IEnumerable<string> Warnings(IConfiguration configuration) =>
-        from name in Given(configuration)
+    public static IEnumerable<string> GetWarnings(IConfiguration configuration) =>
+        from name in GetConfiguredNames(configuration)
         let parts = name.Split(Separator)
-        where !All.Any(a => a.Length == parts.Length && Begins(a, parts))
-        let longer = All.FirstOrDefault(a => a.Length > parts.Length && Begins(a, parts))
-        where longer is not null
-        select $"{name} has no effect: write {Example(longer)}.";
+        where !All.Any(a => a.Length == parts.Length && StartsWith(a, parts))
+        let child = All.FirstOrDefault(a => a.Length > parts.Length && StartsWith(a, parts))
+        where child is not null
+        select $"{name} has no effect: write {FormatExample(child)}.";
 
     /// <summary>Skips the root key itself, because a variable named PIPELINE may belong to another program.</summary>
-    static IEnumerable<string> Given(IConfiguration configuration) =>
+    static IEnumerable<string> GetConfiguredNames(IConfiguration configuration) =>
         configuration
             .GetSection(PipelineConfiguration.Root)
             .AsEnumerable()
             .Where(s => !string.IsNullOrEmpty(s.Value) && s.Key.Contains(Separator))
-            .Select(s => SecretFiles.SettingOf(s.Key));
+            .Select(s => SecretFiles.GetSettingName(s.Key));
 
-    static bool Begins(string[] known, string[] given) =>
-        given
+    static bool StartsWith(string[] known, string[] prefix) =>
+        prefix
             .Index()
             .All(g =>
                 g.Index < known.Length
-                && (known[g.Index] == Any || known[g.Index].Equals(g.Item, StringComparison.OrdinalIgnoreCase))
+                && (known[g.Index] == Wildcard || known[g.Index].Equals(g.Item, StringComparison.OrdinalIgnoreCase))
             );
 
-    static string Example(string[] known) => string.Join(Separator, known.Select(k => k == Any ? "0" : k));
+    static string FormatExample(string[] known) => string.Join(Separator, known.Select(k => k == Wildcard ? "0" : k));
 }

@@ -16,30 +16,30 @@ public sealed class LargeBlocks(int blockBytes) : IMemoryPoolFactory<byte>
     /// </summary>
     public const int KeptBytesMax = 16 * 1024 * 1024;
 
-    readonly ConcurrentStack<byte[]> _kept = new();
-    int _count;
+    readonly ConcurrentStack<byte[]> _freeBlocks = new();
+    int _freeCount;
 
     /// <summary>
     /// Creates a pool that uses the shared blocks. Kestrel creates one for each address and I/O queue.
     /// </summary>
     public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => new Pool(this, blockBytes);
 
-    public long KeptBytes => (long)Volatile.Read(ref _count) * blockBytes;
+    public long KeptBytes => (long)Volatile.Read(ref _freeCount) * blockBytes;
 
     byte[] Take()
     {
-        if (!_kept.TryPop(out var bytes))
+        if (!_freeBlocks.TryPop(out var bytes))
             return GC.AllocateUninitializedArray<byte>(blockBytes, pinned: true);
-        Interlocked.Decrement(ref _count);
+        Interlocked.Decrement(ref _freeCount);
         return bytes;
     }
 
     void Return(byte[] bytes)
     {
-        if (Interlocked.Increment(ref _count) <= KeptBytesMax / blockBytes)
-            _kept.Push(bytes);
+        if (Interlocked.Increment(ref _freeCount) <= KeptBytesMax / blockBytes)
+            _freeBlocks.Push(bytes);
         else
-            Interlocked.Decrement(ref _count);
+            Interlocked.Decrement(ref _freeCount);
     }
 
     sealed class Pool(LargeBlocks blocks, int blockBytes) : MemoryPool<byte>

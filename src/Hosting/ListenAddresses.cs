@@ -10,20 +10,20 @@ static class ListenAddresses
     /// of all interfaces.
     /// </summary>
     /// <exception cref="FormatException">An address is malformed.</exception>
-    public static void Check(IConfiguration configuration, string settings)
+    public static void Check(IConfiguration configuration, string settingNames)
     {
         var urls = configuration["urls"] ?? "";
         foreach (var url in urls.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
             if (!IsValid(url))
                 throw new FormatException(
-                    $"Cannot listen on '{url}': expected an address like http://127.0.0.1:8080. Check {settings}."
+                    $"Cannot listen on '{url}': expected an address like http://127.0.0.1:8080. Check {settingNames}."
                 );
     }
 
     /// <returns>Null if the exception wasn't caused by a failure to bind a socket.</returns>
-    public static IOException? BindError(Exception e, string settings) =>
+    public static IOException? ToBindError(Exception e, string settingNames) =>
         e.GetBaseException() is SocketException
-            ? new IOException($"Cannot listen: {e.Message.TrimEnd('.')}. Check {settings}.")
+            ? new IOException($"Cannot listen: {e.Message.TrimEnd('.')}. Check {settingNames}.")
             : null;
 
     static bool IsValid(string url)
@@ -35,7 +35,7 @@ static class ListenAddresses
                 && (
                     address.IsUnixPipe
                     || address.IsNamedPipe
-                    || (address.Port is >= 0 and <= ushort.MaxValue && !HasUnreadPort(address.Host))
+                    || (address.Port is >= 0 and <= ushort.MaxValue && !HasUnparsedPort(address.Host))
                 );
         }
         catch (FormatException)
@@ -44,6 +44,6 @@ static class ListenAddresses
         }
     }
 
-    static bool HasUnreadPort(string host) =>
+    static bool HasUnparsedPort(string host) =>
         host.LastIndexOf(':') > host.LastIndexOf(']') && !System.Net.IPAddress.TryParse(host, out _);
 }

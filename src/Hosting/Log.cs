@@ -6,7 +6,7 @@ static partial class Log
     public static partial void ServerNotConfigured(this ILogger log, string effect);
 
     [LoggerMessage(11, LogLevel.Warning, "{Warning}")]
-    public static partial void OpenToAll(this ILogger log, string warning);
+    public static partial void AuthenticationDisabled(this ILogger log, string warning);
 
     [LoggerMessage(
         13,
@@ -26,7 +26,7 @@ static partial class Log
         LogLevel.Warning,
         "The new certificate in {Setting} cannot be used, so the previous one stays in use: {Reason}"
     )]
-    public static partial void CertificateNotRead(this ILogger log, string setting, string reason);
+    public static partial void CertificateLoadFailed(this ILogger log, string setting, string reason);
 
     [LoggerMessage(17, LogLevel.Warning, "{Dependency} is not ready: {Reason}")]
     public static partial void DependencyIsNotReady(this ILogger log, string dependency, string reason);
@@ -35,7 +35,7 @@ static partial class Log
     public static partial void DependencyIsReady(this ILogger log, string dependency);
 
     [LoggerMessage(19, LogLevel.Warning, "Failed logins could not be written to the audit log yet: {Reason}")]
-    public static partial void LoginsNotEntered(this ILogger log, string reason);
+    public static partial void LoginAuditFailed(this ILogger log, string reason);
 
     [LoggerMessage(40, LogLevel.Warning, "A token was rejected. {Reason}")]
     public static partial void TokenRejected(this ILogger log, string reason);

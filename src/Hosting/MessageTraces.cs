@@ -29,8 +29,8 @@ public static class MessageTraces
         if (!Traces.Source.HasListeners())
             return null;
         var contexts = parents
-            .Distinct(ByText.Instance)
-            .Select(p => Traces.Read(p) ?? default)
+            .Distinct(ByteArrayComparer.Instance)
+            .Select(p => Traces.ParseSampled(p) ?? default)
             .Where(c => c != default)
             .ToList();
         return contexts.Count == 0 ? null : Process(from, contexts[0], contexts.Skip(1));
@@ -43,10 +43,10 @@ public static class MessageTraces
     /// <returns>Null if the message isn't traced, or if the batch's span is already in the message's trace.</returns>
     public static Activity? ProcessOne(MessageSource from, byte[]? parent)
     {
-        if (Activity.Current is not { } all)
+        if (Activity.Current is not { } batchSpan)
             return null;
-        if (Traces.Read(parent) is { } context)
-            return context.TraceId == all.TraceId ? null : Process(from, context, [all.Context]);
+        if (Traces.ParseSampled(parent) is { } context)
+            return context.TraceId == batchSpan.TraceId ? null : Process(from, context, [batchSpan.Context]);
         Activity.Current = null;
         return null;
     }
@@ -55,7 +55,7 @@ public static class MessageTraces
     /// <returns>Null if the message isn't traced.</returns>
     public static Activity? Publish(string exchange, string routingKey, byte[]? parent)
     {
-        if (!Traces.Source.HasListeners() || Traces.Read(parent) is not { } context)
+        if (!Traces.Source.HasListeners() || Traces.ParseSampled(parent) is not { } context)
             return null;
         var destination = $"{exchange}:{routingKey}";
         return Traces
@@ -67,33 +67,33 @@ public static class MessageTraces
             .SetTag("messaging.rabbitmq.destination.routing_key", routingKey);
     }
 
-    static Activity? Process(MessageSource from, ActivityContext parent, IEnumerable<ActivityContext> others)
+    static Activity? Process(MessageSource source, ActivityContext parent, IEnumerable<ActivityContext> linked)
     {
         var span = Traces
             .Source.StartActivity(
-                $"process {from.Destination}",
+                $"process {source.Destination}",
                 ActivityKind.Consumer,
                 parent,
-                links: others.Select(c => new ActivityLink(c))
+                links: linked.Select(c => new ActivityLink(c))
             )
-            ?.SetTag("messaging.system", from.Consumer is null ? "rabbitmq" : "kafka")
+            ?.SetTag("messaging.system", source.Consumer is null ? "rabbitmq" : "kafka")
             .SetTag("messaging.operation.name", "process")
             .SetTag("messaging.operation.type", "process")
-            .SetTag("messaging.destination.name", from.Destination);
-        return from.Consumer is null
+            .SetTag("messaging.destination.name", source.Destination);
+        return source.Consumer is null
             ? span
             : span
-                ?.SetTag("messaging.client.id", $"pipeline-{from.Consumer}")
-                .SetTag("messaging.destination.partition.id", $"{from.Partition}")
-                .SetTag("messaging.batch.message_count", from.Count);
+                ?.SetTag("messaging.client.id", $"pipeline-{source.Consumer}")
+                .SetTag("messaging.destination.partition.id", $"{source.Partition}")
+                .SetTag("messaging.batch.message_count", source.Count);
     }
 
-    sealed class ByText : IEqualityComparer<byte[]>
+    sealed class ByteArrayComparer : IEqualityComparer<byte[]>
     {
-        public static readonly ByText Instance = new();
+        public static readonly ByteArrayComparer Instance = new();
 
         public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
 
-        public int GetHashCode(byte[] text) => text.Length == 0 ? 0 : text[^1];
+        public int GetHashCode(byte[] bytes) => bytes.Length == 0 ? 0 : bytes[^1];
     }
 }

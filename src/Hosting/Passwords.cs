@@ -18,14 +18,14 @@ static partial class Passwords
     /// </summary>
     public static string Hide(string text)
     {
-        var (shown, end) = (new StringBuilder(), 0);
+        var (masked, end) = (new StringBuilder(), 0);
         foreach (var match in InAddress().Matches(text).Concat(AfterName().Matches(text)).OrderBy(m => m.Index))
         {
             if (match.Index > end)
-                shown.Append(text[end..match.Index]).Append(Hidden);
+                masked.Append(text[end..match.Index]).Append(Hidden);
             end = Math.Max(end, match.Index + match.Length);
         }
-        return shown.Append(text[end..]).ToString();
+        return masked.Append(text[end..]).ToString();
     }
 
     /// <summary>Whether the argument after this one is a secret, as after <c>--password</c>.</summary>

@@ -34,9 +34,9 @@ public static class PipelineConfiguration
     /// <summary>Returns warnings for settings that have no effect, or probably not the intended one.</summary>
     internal static IReadOnlyList<string> Warnings(IServiceProvider services, IConfiguration configuration) =>
         [
-            .. KnownSettings.Warnings(configuration),
-            .. NearMisses.Warnings(configuration),
-            .. services.GetServices<SettingsSection>().SelectMany(s => s.Warnings(configuration)).Distinct(),
+            .. KnownSettings.GetWarnings(configuration),
+            .. NearMisses.GetWarnings(configuration),
+            .. services.GetServices<SettingsSection>().SelectMany(s => s.GetWarnings(configuration)).Distinct(),
         ];
 
     /// <summary>
@@ -44,7 +44,7 @@ public static class PipelineConfiguration
     /// </summary>
     public static IReadOnlyList<string> Errors(IServiceProvider services, IConfiguration configuration)
     {
-        List<string> errors = [.. KnownSettings.Errors(configuration), .. SecretFiles.Errors(configuration)];
+        List<string> errors = [.. KnownSettings.GetErrors(configuration), .. SecretFiles.GetErrors(configuration)];
         try
         {
             services.GetRequiredService<IStartupValidator>().Validate();
@@ -59,7 +59,7 @@ public static class PipelineConfiguration
     static IEnumerable<string> Flatten(Exception exception) =>
         exception switch
         {
-            AggregateException many => many.InnerExceptions.SelectMany(Flatten),
+            AggregateException aggregate => aggregate.InnerExceptions.SelectMany(Flatten),
             OptionsValidationException invalid => invalid.Failures,
             _ => [exception.InnerException?.Message is { } inner ? $"{exception.Message} {inner}" : exception.Message],
         };

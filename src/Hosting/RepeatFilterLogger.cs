@@ -8,7 +8,7 @@ namespace Pipeline.Hosting;
 /// </summary>
 sealed partial class RepeatFilterLogger<T>(ILoggerFactory factory, TimeProvider clock) : ILogger<T>
 {
-    const int RememberedMax = 1000;
+    const int MaxTrackedMessages = 1000;
 
     static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
@@ -44,7 +44,7 @@ sealed partial class RepeatFilterLogger<T>(ILoggerFactory factory, TimeProvider 
         {
             if (_loggedAt.TryGetValue(key, out var at) && clock.GetElapsedTime(at) < Interval)
                 return true;
-            if (_loggedAt.Count >= RememberedMax)
+            if (_loggedAt.Count >= MaxTrackedMessages)
                 _loggedAt.Clear();
             _loggedAt[key] = clock.GetTimestamp();
             return false;

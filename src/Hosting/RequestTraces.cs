@@ -17,34 +17,45 @@ sealed class RequestTraces : IStartupFilter
     /// <summary>
     /// Clients can send any method, so only these appear in span names. That keeps the cardinality low.
     /// </summary>
-    static readonly string[] Methods = ["GET", "POST", "PUT", "DELETE", "PATCH", "HEAD", "OPTIONS", "CONNECT", "TRACE"];
+    static readonly string[] KnownMethods =
+    [
+        "GET",
+        "POST",
+        "PUT",
+        "DELETE",
+        "PATCH",
+        "HEAD",
+        "OPTIONS",
+        "CONNECT",
+        "TRACE",
+    ];
 
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) =>
         app =>
         {
-            app.Use(following =>
+            app.Use(nextMiddleware =>
                 context =>
                     Activity.Current is { IsAllDataRequested: true } span
-                        ? DescribeAsync(span, context, following)
-                        : following(context)
+                        ? TraceAsync(span, context, nextMiddleware)
+                        : nextMiddleware(context)
             );
             next(app);
         };
 
-    static async Task DescribeAsync(Activity span, HttpContext context, RequestDelegate following)
+    static async Task TraceAsync(Activity span, HttpContext context, RequestDelegate next)
     {
-        Ask(span, context.Request);
+        AddRequestTags(span, context.Request);
         // Wait for completion, because Kestrel may still change the status of an aborted or rejected request.
         context.Response.OnCompleted(() =>
         {
-            Answer(span, context);
+            AddResponseTags(span, context);
             return Task.CompletedTask;
         });
         try
         {
-            await following(context);
+            await next(context);
         }
-        catch (Exception e) when (!IsLeft(e, context))
+        catch (Exception e) when (!IsClientDisconnect(e, context))
         {
             span.SetTag("error.type", e.GetType().FullName).SetStatus(ActivityStatusCode.Error);
             throw;
@@ -52,13 +63,13 @@ sealed class RequestTraces : IStartupFilter
     }
 
     /// <summary>A client disconnect doesn't count as a server error.</summary>
-    static bool IsLeft(Exception e, HttpContext context) =>
+    static bool IsClientDisconnect(Exception e, HttpContext context) =>
         e is ConnectionResetException or ConnectionAbortedException
         || (e is OperationCanceledException && context.RequestAborted.IsCancellationRequested);
 
-    static void Ask(Activity span, HttpRequest request)
+    static void AddRequestTags(Activity span, HttpRequest request)
     {
-        var isKnown = Methods.Contains(request.Method);
+        var isKnown = KnownMethods.Contains(request.Method);
         span.DisplayName = isKnown ? request.Method : "HTTP";
         span.SetTag("http.request.method", isKnown ? request.Method : "_OTHER")
             .SetTag("http.request.method_original", isKnown ? null : request.Method)
@@ -70,7 +81,7 @@ sealed class RequestTraces : IStartupFilter
             .SetTag("user_agent.original", request.Headers.UserAgent is [{ Length: > 0 } agent, ..] ? agent : null);
     }
 
-    static void Answer(Activity span, HttpContext context)
+    static void AddResponseTags(Activity span, HttpContext context)
     {
         // A route may be mapped without its leading slash. ASP.NET Core's metrics use the route as it was mapped.
         if ((context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText is { Length: > 0 } route)

@@ -15,7 +15,7 @@ static class SecretFiles
     const string CredentialPrefix = "setting_";
 
     /// <summary>The settings that support <c>_FILE</c>. The OTLP exporter's headers may contain a password.</summary>
-    static readonly string[] Beginnings = [$"{PipelineConfiguration.Root}:", "Kestrel:", "OTEL_EXPORTER_OTLP_"];
+    static readonly string[] SupportedPrefixes = [$"{PipelineConfiguration.Root}:", "Kestrel:", "OTEL_EXPORTER_OTLP_"];
 
     /// <summary>
     /// Adds the files' values. They override environment variables, but not the command line. An unreadable file is
@@ -24,15 +24,15 @@ static class SecretFiles
     public static void AddSecretFiles(this WebApplicationBuilder builder)
     {
         AddCredentials(builder.Configuration);
-        var read = Named(builder.Configuration)
+        var values = FindFileSettings(builder.Configuration)
             .Select(f => KeyValuePair.Create(f.Setting, Read(f.File).Text))
             .Where(s => s.Value is not null)
             .ToList();
-        if (read.Count == 0)
+        if (values.Count == 0)
             return;
         var sources = ((IConfigurationBuilder)builder.Configuration).Sources;
-        var environment = sources.Index().Last(s => s.Item is EnvironmentVariablesConfigurationSource).Index;
-        sources.Insert(environment + 1, new MemoryConfigurationSource { InitialData = read });
+        var environmentIndex = sources.Index().Last(s => s.Item is EnvironmentVariablesConfigurationSource).Index;
+        sources.Insert(environmentIndex + 1, new MemoryConfigurationSource { InitialData = values });
     }
 
     /// <summary>
@@ -55,22 +55,22 @@ static class SecretFiles
     }
 
     /// <summary>Returns an error message for each file that can't be read.</summary>
-    public static IEnumerable<string> Errors(IConfiguration configuration) =>
-        from named in Named(configuration)
-        let error = Read(named.File).Error
+    public static IEnumerable<string> GetErrors(IConfiguration configuration) =>
+        from entry in FindFileSettings(configuration)
+        let error = Read(entry.File).Error
         where error is not null
-        select $"{named.Setting}{Suffix}: {error}";
+        select $"{entry.Setting}{Suffix}: {error}";
 
     /// <summary>Returns the name without the <c>_FILE</c> suffix, if it has one.</summary>
-    public static string SettingOf(string name) => IsFile(name) ? name[..^Suffix.Length] : name;
+    public static string GetSettingName(string name) => IsFileSetting(name) ? name[..^Suffix.Length] : name;
 
-    public static bool IsFile(string name) => name.EndsWith(Suffix, StringComparison.Ordinal);
+    public static bool IsFileSetting(string name) => name.EndsWith(Suffix, StringComparison.Ordinal);
 
-    static IEnumerable<(string Setting, string File)> Named(IConfiguration configuration) =>
+    static IEnumerable<(string Setting, string File)> FindFileSettings(IConfiguration configuration) =>
         from setting in configuration.AsEnumerable()
-        where IsFile(setting.Key) && !string.IsNullOrEmpty(setting.Value)
-        where Beginnings.Any(b => setting.Key.StartsWith(b, StringComparison.OrdinalIgnoreCase))
-        select (SettingOf(setting.Key), setting.Value);
+        where IsFileSetting(setting.Key) && !string.IsNullOrEmpty(setting.Value)
+        where SupportedPrefixes.Any(prefix => setting.Key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase))
+        select (GetSettingName(setting.Key), setting.Value);
 
     static (string? Text, string? Error) Read(string file)
     {

@@ -15,15 +15,15 @@ sealed class ServiceNotifier(int hosts)
 {
     readonly SystemdNotifier _systemd = new();
     readonly Lock _sync = new();
-    int _starting = hosts;
+    int _startingHosts = hosts;
     bool _isStopping;
 
-    public void Watch(IHostApplicationLifetime lifetime)
+    public void Register(IHostApplicationLifetime lifetime)
     {
         lifetime.ApplicationStarted.Register(() =>
         {
             lock (_sync)
-                if (--_starting == 0 && !_isStopping)
+                if (--_startingHosts == 0 && !_isStopping)
                     Send(ServiceState.Ready);
         });
         lifetime.ApplicationStopping.Register(() =>

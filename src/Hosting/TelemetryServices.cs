@@ -17,7 +17,7 @@ public static class TelemetryServices
     /// </summary>
     const string TextFormat = "text/plain; version=0.0.4";
 
-    const string OtlpAddress = "OTEL_EXPORTER_OTLP_ENDPOINT";
+    const string OtlpEndpointVariable = "OTEL_EXPORTER_OTLP_ENDPOINT";
 
     /// <summary>Collects all Pipeline metrics and adds the Prometheus exporter.</summary>
     /// <param name="others">The names of additional meters to collect, such as those of .NET.</param>
@@ -26,19 +26,21 @@ public static class TelemetryServices
             .AddOpenTelemetry()
             .WithMetrics(metrics =>
             {
-                metrics.AddMeter(["Pipeline.*", .. others]).AddPrometheusExporter(AsNamed);
+                metrics.AddMeter(["Pipeline.*", .. others]).AddPrometheusExporter(ConfigureExporter);
                 ((IDeferredMeterProviderBuilder)metrics).Configure(
-                    (provider, own) =>
+                    (provider, builder) =>
                     {
                         var meters = provider.GetRequiredService<IMeterFactory>();
-                        own.AddView(i => OfAnother(i, meters) ? MetricStreamConfiguration.Drop : WithTotal(i));
+                        builder.AddView(i =>
+                            BelongsToAnotherHost(i, meters) ? MetricStreamConfiguration.Drop : AddTotalSuffix(i)
+                        );
                     }
                 );
             });
 
     /// <summary>Meter listeners receive every instrument in the process, including those of another host.</summary>
-    static bool OfAnother(Instrument instrument, IMeterFactory own) =>
-        instrument.Meter.Scope is IMeterFactory factory && factory != own;
+    static bool BelongsToAnotherHost(Instrument instrument, IMeterFactory hostFactory) =>
+        instrument.Meter.Scope is IMeterFactory factory && factory != hostFactory;
 
     /// <summary>
     /// Exports traces, metrics and logs over OTLP if <c>OTEL_EXPORTER_OTLP_ENDPOINT</c> is set. Otherwise tracing is
@@ -49,7 +51,7 @@ public static class TelemetryServices
     /// </param>
     public static void AddOtlp(this IServiceCollection services, string name, string version, bool sendsTraces = true)
     {
-        if (string.IsNullOrEmpty(Environment.GetEnvironmentVariable(OtlpAddress)))
+        if (string.IsNullOrEmpty(Environment.GetEnvironmentVariable(OtlpEndpointVariable)))
             return;
         var telemetry = services
             .AddOpenTelemetry()
@@ -61,7 +63,7 @@ public static class TelemetryServices
             telemetry.WithTracing(traces =>
                 traces
                     .AddSource(Traces.SourceName, RequestTraces.SourceName, "Npgsql")
-                    .SetSampler(Traces.Sampler())
+                    .SetSampler(Traces.CreateSampler())
                     .AddOtlpExporter()
             );
     }
@@ -70,14 +72,14 @@ public static class TelemetryServices
     /// Exports each metric under its instrument's name, without a unit suffix or scope labels. Dashboards and alerts
     /// depend on these names.
     /// </summary>
-    static void AsNamed(PrometheusAspNetCoreOptions options)
+    static void ConfigureExporter(PrometheusAspNetCoreOptions options)
     {
         options.TranslationStrategy = PrometheusAspNetCoreTranslationStrategy.UnderscoreEscapingWithoutSuffixes;
         (options.ScopeInfoEnabled, options.TargetInfoEnabled) = (false, false);
         options.ScrapeResponseCacheDurationMilliseconds = 0;
     }
 
-    static MetricStreamConfiguration? WithTotal(Instrument instrument)
+    static MetricStreamConfiguration? AddTotalSuffix(Instrument instrument)
     {
         var isCounter =
             instrument.GetType().Name.StartsWith("Counter", StringComparison.Ordinal)
@@ -95,11 +97,11 @@ public static class TelemetryServices
                 .Needs(Scope.Metrics, forAllTenants: true)
                 .Add(endpoint =>
                 {
-                    var answer = endpoint.RequestDelegate!;
+                    var handler = endpoint.RequestDelegate!;
                     endpoint.RequestDelegate = context =>
                     {
                         context.Request.Headers.Accept = TextFormat;
-                        return answer(context);
+                        return handler(context);
                     };
                 });
     }

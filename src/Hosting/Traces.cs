@@ -14,7 +14,7 @@ public static class Traces
     public const string SourceName = "Pipeline";
 
     /// <summary>Applies to requests that arrive without a sampling decision.</summary>
-    const double ShareDefault = 0.01;
+    const double DefaultSampleRatio = 0.01;
 
     internal static readonly ActivitySource Source = new(SourceName);
 
@@ -34,15 +34,15 @@ public static class Traces
     /// record's trace, and otherwise the original header.
     /// </summary>
     public static byte[]? Next(byte[]? parent) =>
-        Activity.Current is { } span && Read(parent) is { } context && context.TraceId == span.TraceId
+        Activity.Current is { } span && ParseSampled(parent) is { } context && context.TraceId == span.TraceId
             ? Parent()
             : parent;
 
     /// <summary>Returns whether a <c>traceparent</c> header belongs to a sampled trace.</summary>
-    public static bool IsSampled(byte[]? parent) => Read(parent) is not null;
+    public static bool IsSampled(byte[]? parent) => ParseSampled(parent) is not null;
 
     /// <summary>Parses a <c>traceparent</c> header. Returns null if it is invalid or the trace isn't sampled.</summary>
-    internal static ActivityContext? Read(byte[]? parent) =>
+    internal static ActivityContext? ParseSampled(byte[]? parent) =>
         parent is not null
         && ActivityContext.TryParse(Encoding.ASCII.GetString(parent), null, isRemote: true, out var context)
         && context.TraceFlags.HasFlag(ActivityTraceFlags.Recorded)
@@ -61,24 +61,24 @@ public static class Traces
     /// Creates a sampler with the ratio in <c>OTEL_TRACES_SAMPLER_ARG</c>, or 1% by default. Only incoming requests
     /// start a trace, because the hosts constantly query PostgreSQL in the background.
     /// </summary>
-    internal static Sampler Sampler()
+    internal static Sampler CreateSampler()
     {
-        var share = double.TryParse(
+        var ratio = double.TryParse(
             Environment.GetEnvironmentVariable("OTEL_TRACES_SAMPLER_ARG"),
             NumberStyles.Float,
             CultureInfo.InvariantCulture,
-            out var given
+            out var configured
         )
-            ? Math.Clamp(given, 0, 1)
-            : ShareDefault;
-        return new ParentBasedSampler(new RequestsOnly(new TraceIdRatioBasedSampler(share)));
+            ? Math.Clamp(configured, 0, 1)
+            : DefaultSampleRatio;
+        return new ParentBasedSampler(new ServerSpanSampler(new TraceIdRatioBasedSampler(ratio)));
     }
 
-    sealed class RequestsOnly(Sampler share) : Sampler
+    sealed class ServerSpanSampler(Sampler inner) : Sampler
     {
         public override SamplingResult ShouldSample(in SamplingParameters parameters) =>
             parameters.Kind == ActivityKind.Server
-                ? share.ShouldSample(parameters)
+                ? inner.ShouldSample(parameters)
                 : new SamplingResult(SamplingDecision.Drop);
     }
 }

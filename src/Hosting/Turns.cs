@@ -6,17 +6,17 @@ namespace Pipeline.Hosting;
 /// </summary>
 public sealed class Turns
 {
-    readonly Func<int> _max;
+    readonly Func<int> _getLimit;
     readonly Lock _sync = new();
-    readonly LinkedList<(bool Alone, TaskCompletionSource Entered)> _waiting = [];
-    int _out;
-    bool _alone;
+    readonly LinkedList<(bool IsExclusive, TaskCompletionSource Entered)> _waiters = [];
+    int _heldPermits;
+    bool _isExclusive;
 
     public Turns(int max)
         : this(() => max) { }
 
-    /// <param name="max">Returns the current limit. An increase takes effect when the next permit is released.</param>
-    internal Turns(Func<int> max) => _max = max;
+    /// <param name="getLimit">Returns the current limit. An increase takes effect when the next permit is released.</param>
+    internal Turns(Func<int> getLimit) => _getLimit = getLimit;
 
     /// <summary>Waits for a permit. Dispose the result to release it.</summary>
     /// <param name="alone">Whether the permit is exclusive.</param>
@@ -25,9 +25,9 @@ public sealed class Turns
         LinkedListNode<(bool, TaskCompletionSource Entered)> node;
         lock (_sync)
         {
-            if (_waiting.Count == 0 && TryEnter(alone))
+            if (_waiters.Count == 0 && TryAcquire(alone))
                 return new Turn(this);
-            node = _waiting.AddLast(
+            node = _waiters.AddLast(
                 (alone, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))
             );
         }
@@ -44,7 +44,7 @@ public sealed class Turns
         }
         catch (OperationCanceledException)
         {
-            GiveUp(node!);
+            CancelWait(node!);
             throw;
         }
         return new Turn(this);
@@ -53,51 +53,51 @@ public sealed class Turns
     /// <summary>A permit, which must be disposed exactly once.</summary>
     public readonly struct Turn(Turns turns) : IDisposable
     {
-        public void Dispose() => turns.Leave();
+        public void Dispose() => turns.Release();
     }
 
-    bool TryEnter(bool alone)
+    bool TryAcquire(bool exclusive)
     {
-        if (_alone || _out >= (alone ? 1 : _max()))
+        if (_isExclusive || _heldPermits >= (exclusive ? 1 : _getLimit()))
             return false;
-        _out++;
-        _alone = alone;
+        _heldPermits++;
+        _isExclusive = exclusive;
         return true;
     }
 
-    void Leave()
+    void Release()
     {
         lock (_sync)
         {
-            _out--;
-            _alone = false;
-            LetIn();
+            _heldPermits--;
+            _isExclusive = false;
+            AdmitWaiters();
         }
     }
 
-    void GiveUp(LinkedListNode<(bool, TaskCompletionSource Entered)> node)
+    void CancelWait(LinkedListNode<(bool, TaskCompletionSource Entered)> node)
     {
         lock (_sync)
         {
             if (node.List is null)
             {
                 // The permit was granted just as the wait was canceled, so release it.
-                _out--;
-                _alone = false;
+                _heldPermits--;
+                _isExclusive = false;
             }
             else
             {
-                _waiting.Remove(node);
+                _waiters.Remove(node);
             }
-            LetIn();
+            AdmitWaiters();
         }
     }
 
-    void LetIn()
+    void AdmitWaiters()
     {
-        while (_waiting.First is { } next && TryEnter(next.Value.Alone))
+        while (_waiters.First is { } next && TryAcquire(next.Value.IsExclusive))
         {
-            _waiting.RemoveFirst();
+            _waiters.RemoveFirst();
             next.Value.Entered.TrySetResult();
         }
     }

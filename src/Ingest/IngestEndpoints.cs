@@ -40,8 +40,8 @@ static class IngestEndpoints
             app.Services.GetRequiredService<AuthOptions>()
         );
         // Publish the counters as 0 before the first request.
-        app.Services.GetRequiredService<IngestMetrics>().Begin();
-        app.Services.GetRequiredService<KafkaState>().Begin();
+        app.Services.GetRequiredService<IngestMetrics>().InitializeCounters();
+        app.Services.GetRequiredService<KafkaState>().InitializeCounters();
         Problem.Map(app);
         app.RejectUnknownHostNames();
         app.UseCors();
@@ -70,9 +70,9 @@ static class IngestEndpoints
         // A page that sends beacons never sees a response, so rejecting its origin would lose events unnoticed.
         events.MapGroup("").AcceptsAnyOrigin().MapEvents();
         events.MapImporters(ActivatorUtilities.CreateInstance<AuditFilter>(app.Services));
-        api.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyLimits.AnalysisFilter>().MapEngines();
+        api.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyRateLimiter.AnalysisFilter>().MapEngines();
         var strict = api.MapGroup("").CheckQuery();
-        strict.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyLimits.AnalysisFilter>().MapJobs();
+        strict.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyRateLimiter.AnalysisFilter>().MapJobs();
         strict.MapGroup("").Needs(Scope.Figures).MapReporting();
         strict.MapAuditedGroup("").MapPlanChanges();
         if (app.Services.GetRequiredService<CorrectionAccess>().IsServed)

@@ -7,7 +7,6 @@ using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Jobs.Requests;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
-using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Importers;

@@ -16,7 +16,7 @@ sealed class IngestMetrics
     public const string MeterName = "Pipeline.Ingest";
 
     /// <summary>The codes with which <c>events/batch</c> and <c>sources/*</c> reject a whole body.</summary>
-    static readonly string[] RefusalCodes =
+    static readonly string[] BatchRejectionCodes =
     [
         "ambiguous_table",
         "backlog_full",
@@ -50,9 +50,9 @@ sealed class IngestMetrics
     ];
 
     readonly Counter<long> _events;
-    readonly Counter<long> _rejected;
-    readonly Counter<long> _refused;
-    readonly Histogram<double> _seconds;
+    readonly Counter<long> _rejectedEvents;
+    readonly Counter<long> _rejectedBatches;
+    readonly Histogram<double> _batchSeconds;
     readonly Histogram<long> _batchEvents;
     readonly IngestCounts _counts;
     readonly TenantCounter _tenants;
@@ -61,7 +61,7 @@ sealed class IngestMetrics
     public IngestMetrics(
         IMeterFactory meters,
         InFlightBytes budget,
-        TenantShares shares,
+        TenantByteLimiter byteLimiter,
         FloodedTenantMonitor floods,
         IngestCounts counts,
         TenantCounter tenants
@@ -73,15 +73,15 @@ sealed class IngestMetrics
             "pipeline_ingest_events",
             description: "Events received, by verdict: accepted, rejected (invalid) or retry (the client must resend them)."
         );
-        _rejected = meter.CreateCounter<long>(
+        _rejectedEvents = meter.CreateCounter<long>(
             "pipeline_ingest_rejected_events",
             description: "Events rejected, by reason."
         );
-        _refused = meter.CreateCounter<long>(
+        _rejectedBatches = meter.CreateCounter<long>(
             "pipeline_ingest_refused_batches",
             description: "Request bodies rejected as a whole, by error code."
         );
-        _seconds = meter.CreateHistogram<double>(
+        _batchSeconds = meter.CreateHistogram<double>(
             "pipeline_ingest_batch_seconds",
             "s",
             "Time from the request's first byte to the broker's last acknowledgement.",
@@ -100,13 +100,13 @@ sealed class IngestMetrics
             () =>
                 (Measurement<long>[])
                     [
-                        new(Interlocked.Read(ref _removed.Names), What("name")),
-                        new(Interlocked.Read(ref _removed.Fields), What("field")),
-                        new(Interlocked.Read(ref _removed.Patterns), What("pattern")),
+                        new(Interlocked.Read(ref _removed.Names), KindTag("name")),
+                        new(Interlocked.Read(ref _removed.Fields), KindTag("field")),
+                        new(Interlocked.Read(ref _removed.Patterns), KindTag("pattern")),
                     ],
             description: "Values that privacy rules removed from events, by kind: name, field or pattern (part of a string)."
         );
-        ShowInFlight(meter, budget, shares);
+        CreateInFlightGauges(meter, budget, byteLimiter);
         meter.CreateObservableGauge(
             "pipeline_ingest_flooding_tenants",
             () => floods.Floods.Count(),
@@ -114,7 +114,7 @@ sealed class IngestMetrics
         );
     }
 
-    static void ShowInFlight(Meter meter, InFlightBytes budget, TenantShares shares)
+    static void CreateInFlightGauges(Meter meter, InFlightBytes budget, TenantByteLimiter byteLimiter)
     {
         meter.CreateObservableGauge(
             "pipeline_ingest_in_flight_bytes",
@@ -130,24 +130,24 @@ sealed class IngestMetrics
         );
         meter.CreateObservableGauge(
             "pipeline_ingest_in_flight_current_limit_bytes",
-            () => shares.Limit,
+            () => byteLimiter.Limit,
             "By",
             "The current limit of bytes in flight. It drops below the configured limit while batches are slow."
         );
     }
 
     /// <summary>Publishes the counters as 0, so that <c>increase()</c> sees their first increment.</summary>
-    public void Begin()
+    public void InitializeCounters()
     {
         foreach (var verdict in (string[])["accepted", "retry", "rejected"])
             _events.Add(0, new KeyValuePair<string, object?>("verdict", verdict));
         foreach (var reason in Enum.GetValues<FaultReason>().Where(reason => reason != FaultReason.None))
-            _rejected.Add(0, new KeyValuePair<string, object?>("reason", new EventFault(reason).Code));
-        foreach (var code in RefusalCodes)
-            _refused.Add(0, new KeyValuePair<string, object?>("code", code));
+            _rejectedEvents.Add(0, new KeyValuePair<string, object?>("reason", new EventFault(reason).Code));
+        foreach (var code in BatchRejectionCodes)
+            _rejectedBatches.Add(0, new KeyValuePair<string, object?>("code", code));
     }
 
-    public void Batch(EventBatch batch, string tenant, TimeSpan elapsed)
+    public void RecordBatch(EventBatch batch, string tenant, TimeSpan elapsed)
     {
         int accepted = 0,
             retry = 0;
@@ -156,8 +156,10 @@ sealed class IngestMetrics
             ref var slot = ref batch[i];
             if (slot.Verdict == Verdict.Rejected)
             {
-                _rejected.Add(1, new KeyValuePair<string, object?>("reason", slot.Fault.Code));
-                var reason = LabelEvents.IsLabel(batch.Bytes(i)) ? IngestCount.InvalidLabel : slot.Fault.Code;
+                _rejectedEvents.Add(1, new KeyValuePair<string, object?>("reason", slot.Fault.Code));
+                var reason = LabelEvents.IsLabel(batch.GetOriginalBytes(i))
+                    ? IngestCount.InvalidLabel
+                    : slot.Fault.Code;
                 _counts.Add(tenant, IngestCount.Rejected, reason, 1);
             }
             else if (slot.Verdict == Verdict.Accepted)
@@ -165,42 +167,42 @@ sealed class IngestMetrics
             else
                 retry++;
         }
-        Add("accepted", accepted);
-        Add("retry", retry);
-        Add("rejected", batch.Count - accepted - retry);
+        CountEvents("accepted", accepted);
+        CountEvents("retry", retry);
+        CountEvents("rejected", batch.Count - accepted - retry);
         // If any event must be retried, the client resends the batch with the same count, so skip it here.
         if (retry == 0 && batch.ClientDropped > 0)
-            _counts.AddDropped(
+            _counts.AddClientDrops(
                 tenant,
                 // Some clients use the same id for every batch, so only a UUID is trusted to be unique.
                 Guid.TryParse(batch.BatchId, out var id)
                     ? id
-                    : EventIdentity.FromBatch(batch.BatchId!, 0, batch.OutgoingDigest ?? batch.Body),
+                    : EventIdentity.FromBatch(batch.BatchId!, 0, batch.RedactedDigest ?? batch.Body),
                 batch.ClientDropped
             );
-        foreach (var code in batch.Notes.OfBatch)
-            _counts.Add(tenant, IngestCount.ReadOtherwise, code, 1);
-        _seconds.Record(elapsed.TotalSeconds);
+        foreach (var code in batch.Warnings.BatchLevelCodes)
+            _counts.Add(tenant, IngestCount.Reinterpreted, code, 1);
+        _batchSeconds.Record(elapsed.TotalSeconds);
         _batchEvents.Record(batch.Count);
         _tenants.Add(tenant, batch.Count);
     }
 
-    public void Refused(string tenant, string code)
+    public void RecordRejectedBatch(string tenant, string code)
     {
-        _refused.Add(1, new KeyValuePair<string, object?>("code", code));
-        _counts.Add(tenant, IngestCount.Refused, code, 1);
+        _rejectedBatches.Add(1, new KeyValuePair<string, object?>("code", code));
+        _counts.Add(tenant, IngestCount.RejectedBatch, code, 1);
     }
 
-    public void Removed(in RedactionCounts removed)
+    public void RecordRedactions(in RedactionCounts removed)
     {
         Interlocked.Add(ref _removed.Names, removed.Names);
         Interlocked.Add(ref _removed.Fields, removed.Fields);
         Interlocked.Add(ref _removed.Patterns, removed.Patterns);
     }
 
-    static KeyValuePair<string, object?> What(string removed) => new("what", removed);
+    static KeyValuePair<string, object?> KindTag(string kind) => new("what", kind);
 
-    void Add(string verdict, int count)
+    void CountEvents(string verdict, int count)
     {
         if (count > 0)
             _events.Add(count, new KeyValuePair<string, object?>("verdict", verdict));

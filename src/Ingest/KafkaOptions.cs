@@ -51,15 +51,15 @@ sealed class KafkaOptions : IValidatableObject
     public Dictionary<string, string> Client { get; set; } = [];
 
     /// <summary>Creates the configuration of a read-only client, which never auto-creates a topic.</summary>
-    public AdminClientConfig Admin() =>
+    public AdminClientConfig CreateAdminConfig() =>
         new AdminClientConfig(ClientSettings.Asking(Client))
         {
             BootstrapServers = BootstrapServers,
             ClientId = "pipeline-ingest-backlog",
             AllowAutoCreateTopics = false,
-        }.TunedBy(Client);
+        }.WithOverrides(Client);
 
-    public ProducerConfig Producer(long inFlightBytesMax) =>
+    public ProducerConfig CreateProducerConfig(long maxInFlightBytes) =>
         new ProducerConfig(ClientSettings.Named(Client))
         {
             BootstrapServers = BootstrapServers,
@@ -77,20 +77,20 @@ sealed class KafkaOptions : IValidatableObject
             LingerMs = Linger.TotalMilliseconds,
             BatchSize = 256 * 1024,
             MessageTimeoutMs = (int)DeliveryTimeout.TotalMilliseconds,
-            QueueBufferingMaxKbytes = (int)(inFlightBytesMax / 1024),
+            QueueBufferingMaxKbytes = (int)(maxInFlightBytes / 1024),
             QueueBufferingMaxMessages = 1_000_000,
             // Use the Java client's partitioner, so that other producers map a user to the same partition.
             Partitioner = Partitioner.Murmur2Random,
             DeliveryReportFields = "key",
             SocketNagleDisable = true,
-        }.TunedBy(Client);
+        }.WithOverrides(Client);
 
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
         if (Client.Count == 0)
             yield break;
-        var producer = Producer(1024 * 1024);
-        foreach (var conflict in ClientOverrides.Errors(Client, producer))
+        var producer = CreateProducerConfig(1024 * 1024);
+        foreach (var conflict in ClientOverrides.GetErrors(Client, producer))
             yield return new ValidationResult(conflict, [nameof(Client)]);
         if (ClientSettings.Error(producer) is { } error)
             yield return new ValidationResult($"The Kafka client rejects these settings: {error}", [nameof(Client)]);

@@ -24,7 +24,7 @@ static partial class Log
         LogLevel.Information,
         "Retention of the events topic: {Bytes} bytes per partition and {TimeMs} ms (null means no limit). In memory only: {InMemory}"
     )]
-    public static partial void LogIsBounded(this ILogger log, long? bytes, long? timeMs, bool inMemory);
+    public static partial void RetentionDetected(this ILogger log, long? bytes, long? timeMs, bool inMemory);
 
     [LoggerMessage(
         10,
@@ -34,8 +34,8 @@ static partial class Log
     public static partial void PartitionsClosed(this ILogger log, int closed, int partitions, long unread, long kept);
 
     [LoggerMessage(11, LogLevel.Information, "Ingest accepts events for all partitions again")]
-    public static partial void PartitionsOpen(this ILogger log);
+    public static partial void PartitionsReopened(this ILogger log);
 
     [LoggerMessage(12, LogLevel.Warning, "The events topic may lose accepted events: {Warning}")]
-    public static partial void LogMayLoseEvents(this ILogger log, string warning);
+    public static partial void TopicMayLoseEvents(this ILogger log, string warning);
 }

@@ -27,7 +27,7 @@ public static unsafe class Anomalies
     /// <summary>
     /// √(π/2), which converts a normal distribution's mean absolute deviation to its standard deviation.
     /// </summary>
-    const double MeanScale = 1.2533141373155001;
+    const double MeanDeviationScale = 1.2533141373155001;
 
     /// <summary>
     /// Returns the z-score bounds, mean ± threshold · standard deviation. No score among n values can exceed (n −
@@ -44,7 +44,7 @@ public static unsafe class Anomalies
             return moments.Error;
         if (moments.Value.Count <= ddof)
             return KernelError.TooFew(ddof + 1, moments.Value.Count);
-        return Around(moments.Value.Average, moments.Value.Deviation(ddof), threshold);
+        return CreateSymmetricFences(moments.Value.Average, moments.Value.Deviation(ddof), threshold);
     }
 
     /// <summary>
@@ -56,14 +56,18 @@ public static unsafe class Anomalies
     {
         if (!(threshold > 0))
             return KernelError.Bad("threshold");
-        using var kept = Kept.Of(x, nan);
-        if (kept.Error.Fault != KernelFault.None)
-            return kept.Error;
-        if (kept.HasNan)
-            return Around(double.NaN, double.NaN, threshold);
-        var center = Median.Middle(kept.Values);
-        var spread = Median.NormalScale * Median.MiddleDistance(kept.Values, center);
-        return Around(center, spread == 0 ? MeanScale * Median.MeanDistance(kept.Values, center) : spread, threshold);
+        using var filtered = Kept.Of(x, nan);
+        if (filtered.Error.Fault != KernelFault.None)
+            return filtered.Error;
+        if (filtered.HasNan)
+            return CreateSymmetricFences(double.NaN, double.NaN, threshold);
+        var center = Median.Compute(filtered.Values);
+        var spread = Median.NormalScale * Median.MedianDistance(filtered.Values, center);
+        return CreateSymmetricFences(
+            center,
+            spread == 0 ? MeanDeviationScale * Median.MeanDistance(filtered.Values, center) : spread,
+            threshold
+        );
     }
 
     /// <summary>
@@ -78,10 +82,10 @@ public static unsafe class Anomalies
         var error = Quantiles.Of(x, [0.25, 0.75], method, nan, quartiles);
         if (error.Fault != KernelFault.None)
             return error;
-        double first = quartiles[0],
-            third = quartiles[1],
-            apart = third - first;
-        return new Fences(first - (k * apart), third + (k * apart), first, third, apart);
+        double q1 = quartiles[0],
+            q3 = quartiles[1],
+            iqr = q3 - q1;
+        return new Fences(q1 - (k * iqr), q3 + (k * iqr), q1, q3, iqr);
     }
 
     /// <summary>
@@ -91,12 +95,12 @@ public static unsafe class Anomalies
     public static int Beyond(ReadOnlySpan<double> x, in Fences fences, Span<int> indexes) =>
         Simd.Width switch
         {
-            512 => Beyond<Lanes512>(x, fences, indexes),
-            256 => Beyond<Lanes256>(x, fences, indexes),
-            _ => Beyond<LanesScalar>(x, fences, indexes),
+            512 => FindOutliers<Lanes512>(x, fences, indexes),
+            256 => FindOutliers<Lanes256>(x, fences, indexes),
+            _ => FindOutliers<LanesScalar>(x, fences, indexes),
         };
 
-    static int Beyond<T>(ReadOnlySpan<double> x, in Fences fences, Span<int> indexes)
+    static int FindOutliers<T>(ReadOnlySpan<double> x, in Fences fences, Span<int> indexes)
         where T : struct, ILanes<T>
     {
         T low = T.All(fences.Low),
@@ -107,11 +111,11 @@ public static unsafe class Anomalies
         {
             for (; i < x.Length; i += Lanes.Count)
             {
-                var eight =
+                var vector =
                     i <= x.Length - Lanes.Count
                         ? T.Load(values + i)
                         : Lanes.Partial<T>(values + i, x.Length - i, double.NaN);
-                for (var bits = T.Less(eight, low) | T.Less(high, eight); bits != 0; bits &= bits - 1)
+                for (var bits = T.Less(vector, low) | T.Less(high, vector); bits != 0; bits &= bits - 1)
                 {
                     if (count < indexes.Length)
                         indexes[count] = i + BitOperations.TrailingZeroCount(bits);
@@ -122,6 +126,6 @@ public static unsafe class Anomalies
         return count;
     }
 
-    static Fences Around(double center, double spread, double threshold) =>
+    static Fences CreateSymmetricFences(double center, double spread, double threshold) =>
         new(center - (threshold * spread), center + (threshold * spread), center, center, spread);
 }

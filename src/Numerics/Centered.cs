@@ -12,7 +12,7 @@ public static class Centered
     /// A sum of squares below this fraction of the squared mean is rounding noise. Even one value that differs in its
     /// last bit gives a larger sum.
     /// </summary>
-    const double Nothing = 1.0 / (1L << 60) / (1L << 60);
+    const double NoiseThreshold = 1.0 / (1L << 60) / (1L << 60);
 
     /// <param name="deviations">Receives one deviation per value. It may be the same span as the input.</param>
     /// <returns>
@@ -22,26 +22,26 @@ public static class Centered
     {
         if (x.IsEmpty)
             return 0;
-        var largest = Math.Abs(TensorPrimitives.MaxMagnitude(x));
-        if (!double.IsFinite(largest))
+        var maxMagnitude = Math.Abs(TensorPrimitives.MaxMagnitude(x));
+        if (!double.IsFinite(maxMagnitude))
         {
             deviations.Fill(double.NaN);
             return double.NaN;
         }
-        if (largest is 0 or (> 1e-130 and < 1e130))
-            return Plain(x, deviations);
-        var exponent = -Math.ILogB(largest);
+        if (maxMagnitude is 0 or (> 1e-130 and < 1e130))
+            return SubtractMean(x, deviations);
+        var exponent = -Math.ILogB(maxMagnitude);
         for (var i = 0; i < x.Length; i++)
             deviations[i] = Math.ScaleB(x[i], exponent);
-        return Plain(deviations, deviations);
+        return SubtractMean(deviations, deviations);
     }
 
-    static double Plain(ReadOnlySpan<double> x, Span<double> deviations)
+    static double SubtractMean(ReadOnlySpan<double> x, Span<double> deviations)
     {
-        var mean = Sum.Twofold(x) / x.Length;
+        var mean = Sum.ComputeUnchecked(x) / x.Length;
         TensorPrimitives.Subtract(x, mean.High, deviations);
         TensorPrimitives.Subtract(deviations, mean.Low, deviations);
-        var squares = Dot.Of(deviations, deviations);
-        return squares <= Nothing * mean.High * mean.High ? 0 : squares;
+        var sumOfSquares = Dot.Of(deviations, deviations);
+        return sumOfSquares <= NoiseThreshold * mean.High * mean.High ? 0 : sumOfSquares;
     }
 }

@@ -8,39 +8,39 @@ namespace Pipeline.Numerics;
 public static unsafe class Compression
 {
     /// <summary>The permutation for each 4-bit mask. Each double takes two 32-bit indexes.</summary>
-    static readonly int[] Order = MakeOrder();
+    static readonly int[] Permutations = BuildPermutations();
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static Vector256<double> Of(Vector256<double> value, uint mask)
     {
-        fixed (int* order = Order)
-            return Avx2.PermuteVar8x32(value.AsInt32(), Vector256.Load(order + (mask * 8))).AsDouble();
+        fixed (int* permutations = Permutations)
+            return Avx2.PermuteVar8x32(value.AsInt32(), Vector256.Load(permutations + (mask * 8))).AsDouble();
     }
 
     public static void Write<T>(T value, uint mask, double* to)
         where T : struct, ILanes<T>
     {
-        var all = stackalloc double[Lanes.Count];
-        value.Store(all);
+        var lanes = stackalloc double[Lanes.Count];
+        value.Store(lanes);
         for (var i = 0; i < Lanes.Count; i++)
             if ((mask >> i & 1) != 0)
-                *to++ = all[i];
+                *to++ = lanes[i];
     }
 
-    static int[] MakeOrder()
+    static int[] BuildPermutations()
     {
-        var order = new int[16 * 8];
+        var permutations = new int[16 * 8];
         for (var mask = 0; mask < 16; mask++)
         {
-            var at = mask * 8;
+            var index = mask * 8;
             for (var lane = 0; lane < 4; lane++)
             {
                 if ((mask >> lane & 1) == 0)
                     continue;
-                order[at++] = 2 * lane;
-                order[at++] = (2 * lane) + 1;
+                permutations[index++] = 2 * lane;
+                permutations[index++] = (2 * lane) + 1;
             }
         }
-        return order;
+        return permutations;
     }
 }

@@ -48,8 +48,8 @@ public static class Correlation
     )
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(matrix.Length, columns.Length * columns.Length);
-        if (Rows.Uneven(columns) is { Fault: not KernelFault.None } uneven)
-            return uneven;
+        if (Rows.Uneven(columns) is { Fault: not KernelFault.None } lengthError)
+            return lengthError;
         var length = columns[0].Length;
         var rented = ArrayPool<double>.Shared.Rent(length * columns.Length);
         for (var i = 0; i < columns.Length; i++)
@@ -58,28 +58,35 @@ public static class Correlation
         if (error.Fault == KernelFault.None && rows < 2)
             error = KernelError.TooFew(2, rows);
         if (error.Fault == KernelFault.None)
-            Fill(rented, length, rows, columns.Length, matrix, cancel);
+            FillMatrix(rented, length, rows, columns.Length, matrix, cancel);
         ArrayPool<double>.Shared.Return(rented);
         return error;
     }
 
-    static void Fill(double[] columns, int length, int rows, int count, Span<double> matrix, CancellationToken cancel)
+    static void FillMatrix(
+        double[] columns,
+        int stride,
+        int rows,
+        int columnCount,
+        Span<double> matrix,
+        CancellationToken cancellationToken
+    )
     {
-        for (var i = 0; i < count; i++)
+        for (var i = 0; i < columnCount; i++)
         {
-            var column = columns.AsSpan(i * length, rows);
+            var column = columns.AsSpan(i * stride, rows);
             var norm = Math.Sqrt(Centered.Write(column, column));
             for (var k = 0; k < column.Length; k++)
                 column[k] /= norm;
-            matrix[(i * count) + i] = norm > 0 ? 1 : double.NaN;
+            matrix[(i * columnCount) + i] = norm > 0 ? 1 : double.NaN;
         }
-        for (var i = 0; i < count; i++)
+        for (var i = 0; i < columnCount; i++)
         {
-            cancel.ThrowIfCancellationRequested();
+            cancellationToken.ThrowIfCancellationRequested();
             for (var j = 0; j < i; j++)
             {
-                var r = Math.Clamp(Dot.Of(columns.AsSpan(i * length, rows), columns.AsSpan(j * length, rows)), -1, 1);
-                (matrix[(i * count) + j], matrix[(j * count) + i]) = (r, r);
+                var r = Math.Clamp(Dot.Of(columns.AsSpan(i * stride, rows), columns.AsSpan(j * stride, rows)), -1, 1);
+                (matrix[(i * columnCount) + j], matrix[(j * columnCount) + i]) = (r, r);
             }
         }
     }

@@ -8,8 +8,8 @@ namespace Pipeline.Numerics;
 public sealed class Crew<TWork>(TWork work, int count) : IThreadPoolWorkItem
     where TWork : struct, ISegmentWork
 {
-    int _taken;
-    int _done;
+    int _claimedCount;
+    int _completedCount;
 
     public void Run()
     {
@@ -17,17 +17,17 @@ public sealed class Crew<TWork>(TWork work, int count) : IThreadPoolWorkItem
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         Execute();
         var spin = new SpinWait();
-        while (Volatile.Read(ref _done) < count)
+        while (Volatile.Read(ref _completedCount) < count)
             spin.SpinOnce(sleep1Threshold: -1);
     }
 
     public void Execute()
     {
-        int taken;
-        while ((taken = Interlocked.Increment(ref _taken) - 1) < count)
+        int segment;
+        while ((segment = Interlocked.Increment(ref _claimedCount) - 1) < count)
         {
-            work.Do(taken);
-            Interlocked.Increment(ref _done);
+            work.Do(segment);
+            Interlocked.Increment(ref _completedCount);
         }
     }
 }

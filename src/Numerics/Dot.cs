@@ -32,14 +32,14 @@ public readonly unsafe struct DotFold<T>(double* first, double* other) : IFold<T
     where T : struct, ILanes<T>
 {
     const int BlockLength = 2048,
-        StretchLength = 128;
+        ChunkLength = 128;
 
     public Twofold Of(double* values, int count)
     {
-        var partner = other + (values - first);
+        var otherValues = other + (values - first);
         var total = default(Twofold);
-        for (var at = 0; at < count; at += BlockLength)
-            total += Block(values + at, partner + at, Math.Min(BlockLength, count - at));
+        for (var offset = 0; offset < count; offset += BlockLength)
+            total += SumBlock(values + offset, otherValues + offset, Math.Min(BlockLength, count - offset));
         return total;
     }
 
@@ -47,21 +47,21 @@ public readonly unsafe struct DotFold<T>(double* first, double* other) : IFold<T
 
     /// <summary>Sums in short chunks, so that small products aren't lost to rounding next to a large product.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    static Twofold Block(double* a, double* b, int count)
+    static Twofold SumBlock(double* a, double* b, int count)
     {
-        T all = T.All(0),
-            lost = T.All(0);
-        for (var at = 0; at < count; at += StretchLength)
+        T sum = T.All(0),
+            error = T.All(0);
+        for (var offset = 0; offset < count; offset += ChunkLength)
         {
-            var (before, stretch) = (all, Stretch(a + at, b + at, Math.Min(StretchLength, count - at)));
-            all += stretch;
-            lost += Lanes.Lost(before, stretch, all);
+            var (previous, chunkSum) = (sum, SumChunk(a + offset, b + offset, Math.Min(ChunkLength, count - offset)));
+            sum += chunkSum;
+            error += Lanes.Lost(previous, chunkSum, sum);
         }
-        return Lanes.Total(all, lost);
+        return Lanes.Total(sum, error);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    static T Stretch(double* a, double* b, int count)
+    static T SumChunk(double* a, double* b, int count)
     {
         T s0 = T.All(0),
             s1 = T.All(0),

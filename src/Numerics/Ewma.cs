@@ -35,29 +35,29 @@ public static class Ewma
         if (nan == NanPolicy.Raise && !NotFinite.AllFinite(x))
             return Kept.Of(x, nan).Error;
         double average = double.NaN,
-            old = 1,
-            fresh = adjust ? 1 : alpha;
-        var begun = nan == NanPolicy.Propagate;
-        if (begun)
+            oldWeight = 1,
+            newWeight = adjust ? 1 : alpha;
+        var hasStarted = nan == NanPolicy.Propagate;
+        if (hasStarted)
             average = x[0];
         averages[0] = x[0];
-        for (var i = begun ? 1 : 0; i < x.Length; i++)
+        for (var i = hasStarted ? 1 : 0; i < x.Length; i++)
         {
             var value = x[i];
-            if (!begun)
+            if (!hasStarted)
             {
-                begun = !double.IsNaN(value);
+                hasStarted = !double.IsNaN(value);
                 average = value;
             }
             else if (!double.IsNaN(value) || nan == NanPolicy.Propagate)
             {
-                old *= 1 - alpha;
+                oldWeight *= 1 - alpha;
                 if (average != value)
-                    average = ((old * average) + (fresh * value)) / (old + fresh);
-                old = adjust ? old + fresh : 1;
+                    average = ((oldWeight * average) + (newWeight * value)) / (oldWeight + newWeight);
+                oldWeight = adjust ? oldWeight + newWeight : 1;
             }
             averages[i] = average;
         }
-        return begun ? KernelError.None : KernelError.Empty;
+        return hasStarted ? KernelError.None : KernelError.Empty;
     }
 }

@@ -13,20 +13,20 @@ public readonly unsafe struct ExtremeFold<T, TSide> : IFold<Extreme>
 {
     public Extreme Of(double* values, int count)
     {
-        T found = T.All(values[0]),
+        T extreme = T.All(values[0]),
             signs = T.All(-0.0);
         var i = count - (count % (2 * Lanes.Count));
         if (i > 0)
-            Whole(values, i, ref found, ref signs);
+            ScanVectorPairs(values, i, ref extreme, ref signs);
         for (; i < count; i += Lanes.Count)
         {
             var value =
                 count - i < Lanes.Count ? Lanes.Partial<T>(values + i, count - i, values[i]) : T.Load(values + i);
-            found = TSide.Outer(value, found);
+            extreme = TSide.Outer(value, extreme);
             signs = T.Fma(value, T.All(TSide.OuterZero), signs);
         }
         var lanes = stackalloc double[Lanes.Count];
-        found.Store(lanes);
+        extreme.Store(lanes);
         for (var lane = 1; lane < Lanes.Count; lane++)
             lanes[0] = TSide.Outer(lanes[lane], lanes[0]);
         return new(lanes[0], Lanes.Total(signs));
@@ -34,10 +34,10 @@ public readonly unsafe struct ExtremeFold<T, TSide> : IFold<Extreme>
 
     /// <summary>Scans pairs of full vectors. All calls are inlined, so the accumulators stay in registers.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization | MethodImplOptions.NoInlining)]
-    static void Whole(double* values, int count, ref T found, ref T signs)
+    static void ScanVectorPairs(double* values, int count, ref T extreme, ref T signs)
     {
-        T even = found,
-            odd = found,
+        T even = extreme,
+            odd = extreme,
             evenSigns = signs,
             oddSigns = T.All(-0.0),
             zero = T.All(TSide.OuterZero);
@@ -50,7 +50,7 @@ public readonly unsafe struct ExtremeFold<T, TSide> : IFold<Extreme>
             evenSigns = T.Fma(value, zero, evenSigns);
             oddSigns = T.Fma(next, zero, oddSigns);
         }
-        found = TSide.Outer(even, odd);
+        extreme = TSide.Outer(even, odd);
         signs = evenSigns + oddSigns;
     }
 

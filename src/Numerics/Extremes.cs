@@ -5,29 +5,29 @@ namespace Pipeline.Numerics;
 /// <summary>Computes the minimum and maximum, treating −0 as less than +0.</summary>
 public static class Extremes
 {
-    public static Outcome<double> Min(ReadOnlySpan<double> x, NanPolicy nan) => Of<Least>(x, nan);
+    public static Outcome<double> Min(ReadOnlySpan<double> x, NanPolicy nan) => FindExtreme<Least>(x, nan);
 
-    public static Outcome<double> Max(ReadOnlySpan<double> x, NanPolicy nan) => Of<Greatest>(x, nan);
+    public static Outcome<double> Max(ReadOnlySpan<double> x, NanPolicy nan) => FindExtreme<Greatest>(x, nan);
 
-    static Outcome<double> Of<TSide>(ReadOnlySpan<double> x, NanPolicy nan)
+    static Outcome<double> FindExtreme<TSide>(ReadOnlySpan<double> x, NanPolicy nan)
         where TSide : struct, IExtreme
     {
         if (x.IsEmpty)
             return KernelError.Empty;
-        var found = Simd.Width switch
+        var extreme = Simd.Width switch
         {
             512 => Segments.Fold<ExtremeFold<Lanes512, TSide>, Extreme>(x, default),
             256 => Segments.Fold<ExtremeFold<Lanes256, TSide>, Extreme>(x, default),
             _ => Segments.Fold<ExtremeFold<LanesScalar, TSide>, Extreme>(x, default),
         };
-        if (double.IsNaN(found.Signs))
+        if (double.IsNaN(extreme.Signs))
         {
-            using var kept = Kept.Of(x, nan);
-            return kept.Error.Fault != KernelFault.None ? kept.Error : TSide.WithNan(kept.Values);
+            using var filtered = Kept.Of(x, nan);
+            return filtered.Error.Fault != KernelFault.None ? filtered.Error : TSide.WithNan(filtered.Values);
         }
         // The comparisons may return either zero, so take the sign from Signs.
-        return found.Value != 0 ? found.Value
-            : double.IsNegative(found.Signs) ? -TSide.OuterZero
+        return extreme.Value != 0 ? extreme.Value
+            : double.IsNegative(extreme.Signs) ? -TSide.OuterZero
             : TSide.OuterZero;
     }
 }

@@ -21,17 +21,17 @@ public static class Histogram
         ArgumentOutOfRangeException.ThrowIfNotEqual(edges.Length, counts.Length + 1);
         if (counts.IsEmpty)
             return KernelError.Bad("bins");
-        if (range is { } given && !(given.Low <= given.High && double.IsFinite(given.High - given.Low)))
+        if (range is { } bounds && !(bounds.Low <= bounds.High && double.IsFinite(bounds.High - bounds.Low)))
             return KernelError.Bad("range");
-        using var kept = Kept.Of(x, nan == NanPolicy.Propagate && range is null ? NanPolicy.Raise : nan);
-        if (kept.Error.Fault != KernelFault.None)
-            return kept.Error;
-        if (kept.HasNan)
+        using var filtered = Kept.Of(x, nan == NanPolicy.Propagate && range is null ? NanPolicy.Raise : nan);
+        if (filtered.Error.Fault != KernelFault.None)
+            return filtered.Error;
+        if (filtered.HasNan)
             return Kept.Of(x, NanPolicy.Raise).Error;
         var (low, high) = range
             ?? (
-                Extremes.Min(kept.Values, NanPolicy.Propagate).Value,
-                Extremes.Max(kept.Values, NanPolicy.Propagate).Value
+                Extremes.Min(filtered.Values, NanPolicy.Propagate).Value,
+                Extremes.Max(filtered.Values, NanPolicy.Propagate).Value
             );
         if (!double.IsFinite(low) || !double.IsFinite(high))
             return Kept.Of(x, NanPolicy.Raise).Error;
@@ -39,12 +39,12 @@ public static class Histogram
             return KernelError.Overflow;
         if (low == high)
             (low, high) = (low - 0.5, high + 0.5);
-        Edges(low, high, edges);
-        Count(kept.Values, edges, counts);
+        FillEdges(low, high, edges);
+        CountValues(filtered.Values, edges, counts);
         return KernelError.None;
     }
 
-    static void Edges(double low, double high, Span<double> edges)
+    static void FillEdges(double low, double high, Span<double> edges)
     {
         var step = (high - low) / (edges.Length - 1);
         for (var i = 0; i < edges.Length; i++)
@@ -55,21 +55,21 @@ public static class Histogram
     /// <summary>
     /// Counts the values. Rounding can put a bin index off by one, so it is checked against the edges.
     /// </summary>
-    static void Count(ReadOnlySpan<double> x, ReadOnlySpan<double> edges, Span<long> counts)
+    static void CountValues(ReadOnlySpan<double> x, ReadOnlySpan<double> edges, Span<long> counts)
     {
         counts.Clear();
         double low = edges[0],
             high = edges[^1],
             width = high - low,
-            perWidth = counts.Length / width;
+            binsPerUnit = counts.Length / width;
         // The factor overflows if the range is extremely narrow.
-        var tiny = double.IsInfinity(perWidth);
+        var isTinyRange = double.IsInfinity(binsPerUnit);
         foreach (var value in x)
         {
             if (!(value >= low && value <= high))
                 continue;
             var bin = Math.Min(
-                (int)(tiny ? (value - low) / width * counts.Length : (value - low) * perWidth),
+                (int)(isTinyRange ? (value - low) / width * counts.Length : (value - low) * binsPerUnit),
                 counts.Length - 1
             );
             if (value < edges[bin])

@@ -14,25 +14,25 @@ public readonly record struct Householder(Memory<double> Packed, Memory<double> 
     /// A column is linearly dependent if at most this fraction of its norm remains after projecting out earlier
     /// columns.
     /// </summary>
-    const double Dependent = 1.0 / (1L << 46);
+    const double RankTolerance = 1.0 / (1L << 46);
 
     /// <returns>The index of the first linearly dependent column, or −1 if there is none.</returns>
     public int Factor(CancellationToken cancel)
     {
         for (var j = 0; j < Columns; j++)
         {
-            var column = Column(j);
-            var whole = Math.Sqrt(Dot.Of(column, column));
+            var column = GetColumn(j);
+            var originalNorm = Math.Sqrt(Dot.Of(column, column));
             for (var i = 0; i < j; i++)
                 Reflect(i, column);
             cancel.ThrowIfCancellationRequested();
-            var left = Math.Sqrt(Dot.Of(column[j..], column[j..]));
-            if (left <= Dependent * whole)
+            var remainingNorm = Math.Sqrt(Dot.Of(column[j..], column[j..]));
+            if (remainingNorm <= RankTolerance * originalNorm)
                 return j;
-            var lead = column[j];
-            var diagonal = lead > 0 ? -left : left;
-            Factors.Span[j] = (diagonal - lead) / diagonal;
-            TensorPrimitives.Divide(column[(j + 1)..], lead - diagonal, column[(j + 1)..]);
+            var pivot = column[j];
+            var diagonal = pivot > 0 ? -remainingNorm : remainingNorm;
+            Factors.Span[j] = (diagonal - pivot) / diagonal;
+            TensorPrimitives.Divide(column[(j + 1)..], pivot - diagonal, column[(j + 1)..]);
             column[j] = diagonal;
         }
         return -1;
@@ -51,8 +51,8 @@ public readonly record struct Householder(Memory<double> Packed, Memory<double> 
         for (var i = Columns - 1; i >= 0; i--)
         {
             for (var j = i + 1; j < Columns; j++)
-                g[i] = Math.FusedMultiplyAdd(-Column(j)[i], g[j], g[i]);
-            g[i] /= Column(i)[i];
+                g[i] = Math.FusedMultiplyAdd(-GetColumn(j)[i], g[j], g[i]);
+            g[i] /= GetColumn(i)[i];
         }
     }
 
@@ -62,8 +62,8 @@ public readonly record struct Householder(Memory<double> Packed, Memory<double> 
         for (var i = 0; i < Columns; i++)
         {
             for (var j = 0; j < i; j++)
-                g[i] = Math.FusedMultiplyAdd(-Column(i)[j], g[j], g[i]);
-            g[i] /= Column(i)[i];
+                g[i] = Math.FusedMultiplyAdd(-GetColumn(i)[j], g[j], g[i]);
+            g[i] /= GetColumn(i)[i];
         }
     }
 
@@ -85,11 +85,11 @@ public readonly record struct Householder(Memory<double> Packed, Memory<double> 
 
     void Reflect(int j, Span<double> f)
     {
-        var below = Column(j)[(j + 1)..];
-        var along = Factors.Span[j] * (f[j] + Dot.Of(below, f[(j + 1)..]));
-        f[j] -= along;
-        TensorPrimitives.FusedMultiplyAdd(below, -along, f[(j + 1)..], f[(j + 1)..]);
+        var reflector = GetColumn(j)[(j + 1)..];
+        var projection = Factors.Span[j] * (f[j] + Dot.Of(reflector, f[(j + 1)..]));
+        f[j] -= projection;
+        TensorPrimitives.FusedMultiplyAdd(reflector, -projection, f[(j + 1)..], f[(j + 1)..]);
     }
 
-    Span<double> Column(int j) => Packed.Span.Slice(j * Rows, Rows);
+    Span<double> GetColumn(int j) => Packed.Span.Slice(j * Rows, Rows);
 }

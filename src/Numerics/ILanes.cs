@@ -70,7 +70,7 @@ public static unsafe class Lanes
     /// The prefetch distance, in doubles. The kernels do ten or more operations per value, so without prefetching the
     /// CPU would have only a few cache lines in flight.
     /// </summary>
-    const int Ahead = 256;
+    const int PrefetchDistance = 256;
 
     /// <summary>Prefetches 16 values at the prefetch distance. Prefetching past the end of a buffer is safe.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -78,8 +78,8 @@ public static unsafe class Lanes
     {
         if (!Sse.IsSupported)
             return;
-        Sse.Prefetch0(from + Ahead);
-        Sse.Prefetch0(from + Ahead + Count);
+        Sse.Prefetch0(from + PrefetchDistance);
+        Sse.Prefetch0(from + PrefetchDistance + Count);
     }
 
     /// <summary>Loads fewer than eight values, and sets the remaining lanes to <paramref name="fill"/>.</summary>
@@ -115,8 +115,8 @@ public static unsafe class Lanes
     public static T Lost<T>(T a, T b, T sum)
         where T : struct, ILanes<T>
     {
-        var fromB = T.DifferenceFused(sum, a);
-        return T.SumFused(a - (sum - fromB), T.DifferenceFused(b, fromB));
+        var bVirtual = T.DifferenceFused(sum, a);
+        return T.SumFused(a - (sum - bVirtual), T.DifferenceFused(b, bVirtual));
     }
 
     /// <summary>
@@ -129,9 +129,10 @@ public static unsafe class Lanes
         var e = stackalloc double[Count];
         lanes.Store(v);
         lost.Store(e);
-        return ((Lane(v, e, 0) + Lane(v, e, 4)) + (Lane(v, e, 2) + Lane(v, e, 6)))
-            + ((Lane(v, e, 1) + Lane(v, e, 5)) + (Lane(v, e, 3) + Lane(v, e, 7)));
+        return ((GetLane(v, e, 0) + GetLane(v, e, 4)) + (GetLane(v, e, 2) + GetLane(v, e, 6)))
+            + ((GetLane(v, e, 1) + GetLane(v, e, 5)) + (GetLane(v, e, 3) + GetLane(v, e, 7)));
     }
 
-    static Twofold Lane(double* v, double* e, int i) => double.IsFinite(v[i]) ? Twofold.Sum(v[i], e[i]) : new(v[i], 0);
+    static Twofold GetLane(double* v, double* e, int i) =>
+        double.IsFinite(v[i]) ? Twofold.Sum(v[i], e[i]) : new(v[i], 0);
 }

@@ -28,11 +28,11 @@ public readonly record struct WindowMoments(double Count, Twofold Mean, double S
     public static WindowMoments Merge(in WindowMoments left, in WindowMoments right)
     {
         var count = left.Count + right.Count;
-        var apart = right.Mean - left.Mean;
-        var d = apart.Value;
+        var meanDifference = right.Mean - left.Mean;
+        var d = meanDifference.Value;
         return new(
             count,
-            left.Mean + (apart * (right.Count / count)),
+            left.Mean + (meanDifference * (right.Count / count)),
             left.Squares + right.Squares + (d * d * left.Count * (right.Count / count))
         );
     }

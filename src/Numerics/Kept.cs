@@ -25,10 +25,10 @@ public ref struct Kept : IDisposable
         if (policy == NanPolicy.Raise && !NotFinite.AllFinite(x))
             return new() { Error = KernelError.NotFinite(IndexOfNotFinite(x)) };
         var hasNan = policy != NanPolicy.Raise && NotFinite.AnyNan(x);
-        var kept = new Kept { Values = x, HasNan = hasNan && policy == NanPolicy.Propagate };
+        var filtered = new Kept { Values = x, HasNan = hasNan && policy == NanPolicy.Propagate };
         if (hasNan && policy == NanPolicy.Omit)
-            kept.Omit(x);
-        return kept.Values.Length >= needed ? kept : kept.Fewer(needed);
+            filtered.CopyWithoutNan(x);
+        return filtered.Values.Length >= needed ? filtered : filtered.FailWithTooFewValues(needed);
     }
 
     /// <summary>Returns the values multiplied by 2^exponent, stored in the pooled array.</summary>
@@ -47,7 +47,7 @@ public ref struct Kept : IDisposable
         _rented = null;
     }
 
-    void Omit(ReadOnlySpan<double> x)
+    void CopyWithoutNan(ReadOnlySpan<double> x)
     {
         _rented = ArrayPool<double>.Shared.Rent(x.Length);
         var count = 0;
@@ -57,9 +57,9 @@ public ref struct Kept : IDisposable
         Values = _rented.AsSpan(0, count);
     }
 
-    Kept Fewer(int needed)
+    Kept FailWithTooFewValues(int minCount)
     {
-        var error = KernelError.TooFew(needed, Values.Length);
+        var error = KernelError.TooFew(minCount, Values.Length);
         Dispose();
         return new() { Error = error };
     }

@@ -12,7 +12,7 @@ public readonly unsafe struct Lanes256(Vector256<double> low, Vector256<double> 
         _high = high;
 
     /// <summary>False on x86 CPUs from before 2013, which emulate a fused multiply-add with a function call.</summary>
-    static bool Fuses => !X86Base.IsSupported || System.Runtime.Intrinsics.X86.Fma.IsSupported;
+    static bool HasHardwareFma => !X86Base.IsSupported || System.Runtime.Intrinsics.X86.Fma.IsSupported;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static Lanes256 All(double value) => new(Vector256.Create(value), Vector256.Create(value));
@@ -41,10 +41,10 @@ public readonly unsafe struct Lanes256(Vector256<double> low, Vector256<double> 
         new(Vector256.FusedMultiplyAdd(a._low, b._low, c._low), Vector256.FusedMultiplyAdd(a._high, b._high, c._high));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static Lanes256 SumFused(Lanes256 a, Lanes256 b) => Fuses ? Fma(a, All(1), b) : a + b;
+    public static Lanes256 SumFused(Lanes256 a, Lanes256 b) => HasHardwareFma ? Fma(a, All(1), b) : a + b;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static Lanes256 DifferenceFused(Lanes256 a, Lanes256 b) => Fuses ? Fma(b, All(-1), a) : a - b;
+    public static Lanes256 DifferenceFused(Lanes256 a, Lanes256 b) => HasHardwareFma ? Fma(b, All(-1), a) : a - b;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static Lanes256 Min(Lanes256 a, Lanes256 b) => new(Min(a._low, b._low), Min(a._high, b._high));
@@ -57,11 +57,11 @@ public readonly unsafe struct Lanes256(Vector256<double> low, Vector256<double> 
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static uint Less(Lanes256 a, Lanes256 b) =>
-        Bits(Vector256.LessThan(a._low, b._low), Vector256.LessThan(a._high, b._high));
+        ToBitMask(Vector256.LessThan(a._low, b._low), Vector256.LessThan(a._high, b._high));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static uint Nan(Lanes256 a) =>
-        ~Bits(Vector256.Equals(a._low, a._low), Vector256.Equals(a._high, a._high)) & 0xFF;
+        ~ToBitMask(Vector256.Equals(a._low, a._low), Vector256.Equals(a._high, a._high)) & 0xFF;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int Keep(
@@ -73,25 +73,28 @@ public readonly unsafe struct Lanes256(Vector256<double> low, Vector256<double> 
         ref long belowHigh
     )
     {
-        var above = Bits(Vector256.GreaterThan(value._low, low._low), Vector256.GreaterThan(value._high, low._high));
-        var below = Bits(Vector256.LessThan(value._low, high._low), Vector256.LessThan(value._high, high._high));
+        var above = ToBitMask(
+            Vector256.GreaterThan(value._low, low._low),
+            Vector256.GreaterThan(value._high, low._high)
+        );
+        var below = ToBitMask(Vector256.LessThan(value._low, high._low), Vector256.LessThan(value._high, high._high));
         aboveLow += BitOperations.PopCount(above);
         belowHigh += BitOperations.PopCount(below);
-        var kept = above & below;
+        var insideMask = above & below;
         if (Avx2.IsSupported)
         {
-            Compression.Of(value._low, kept & 15).Store(to);
-            Compression.Of(value._high, kept >> 4).Store(to + BitOperations.PopCount(kept & 15));
+            Compression.Of(value._low, insideMask & 15).Store(to);
+            Compression.Of(value._high, insideMask >> 4).Store(to + BitOperations.PopCount(insideMask & 15));
         }
         else
         {
-            Compression.Write(value, kept, to);
+            Compression.Write(value, insideMask, to);
         }
-        return BitOperations.PopCount(kept);
+        return BitOperations.PopCount(insideMask);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    static uint Bits(Vector256<double> low, Vector256<double> high) =>
+    static uint ToBitMask(Vector256<double> low, Vector256<double> high) =>
         low.ExtractMostSignificantBits() | high.ExtractMostSignificantBits() << 4;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

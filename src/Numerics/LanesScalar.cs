@@ -6,20 +6,20 @@ namespace Pipeline.Numerics;
 /// <summary>Eight scalar doubles. This is the fallback for CPUs without SIMD, and the reference for tests.</summary>
 public readonly unsafe struct LanesScalar : ILanes<LanesScalar>
 {
-    readonly Eight _v;
+    readonly LaneArray _v;
 
-    LanesScalar(Eight v) => _v = v;
+    LanesScalar(LaneArray v) => _v = v;
 
     public static LanesScalar All(double value)
     {
-        Eight v = default;
+        LaneArray v = default;
         ((Span<double>)v).Fill(value);
         return new(v);
     }
 
     public static LanesScalar Load(double* from)
     {
-        Eight v = default;
+        LaneArray v = default;
         new ReadOnlySpan<double>(from, Lanes.Count).CopyTo(v);
         return new(v);
     }
@@ -28,7 +28,7 @@ public readonly unsafe struct LanesScalar : ILanes<LanesScalar>
 
     public static LanesScalar operator +(LanesScalar a, LanesScalar b)
     {
-        Eight v = default;
+        LaneArray v = default;
         for (var i = 0; i < Lanes.Count; i++)
             v[i] = a._v[i] + b._v[i];
         return new(v);
@@ -36,7 +36,7 @@ public readonly unsafe struct LanesScalar : ILanes<LanesScalar>
 
     public static LanesScalar operator -(LanesScalar a, LanesScalar b)
     {
-        Eight v = default;
+        LaneArray v = default;
         for (var i = 0; i < Lanes.Count; i++)
             v[i] = a._v[i] - b._v[i];
         return new(v);
@@ -44,7 +44,7 @@ public readonly unsafe struct LanesScalar : ILanes<LanesScalar>
 
     public static LanesScalar operator *(LanesScalar a, LanesScalar b)
     {
-        Eight v = default;
+        LaneArray v = default;
         for (var i = 0; i < Lanes.Count; i++)
             v[i] = a._v[i] * b._v[i];
         return new(v);
@@ -52,7 +52,7 @@ public readonly unsafe struct LanesScalar : ILanes<LanesScalar>
 
     public static LanesScalar Fma(LanesScalar a, LanesScalar b, LanesScalar c)
     {
-        Eight v = default;
+        LaneArray v = default;
         for (var i = 0; i < Lanes.Count; i++)
             v[i] = Math.FusedMultiplyAdd(a._v[i], b._v[i], c._v[i]);
         return new(v);
@@ -65,7 +65,7 @@ public readonly unsafe struct LanesScalar : ILanes<LanesScalar>
 
     public static LanesScalar Min(LanesScalar a, LanesScalar b)
     {
-        Eight v = default;
+        LaneArray v = default;
         for (var i = 0; i < Lanes.Count; i++)
             v[i] = a._v[i] < b._v[i] ? a._v[i] : b._v[i];
         return new(v);
@@ -73,7 +73,7 @@ public readonly unsafe struct LanesScalar : ILanes<LanesScalar>
 
     public static LanesScalar Max(LanesScalar a, LanesScalar b)
     {
-        Eight v = default;
+        LaneArray v = default;
         for (var i = 0; i < Lanes.Count; i++)
             v[i] = a._v[i] > b._v[i] ? a._v[i] : b._v[i];
         return new(v);
@@ -81,7 +81,7 @@ public readonly unsafe struct LanesScalar : ILanes<LanesScalar>
 
     public static LanesScalar Abs(LanesScalar a)
     {
-        Eight v = default;
+        LaneArray v = default;
         for (var i = 0; i < Lanes.Count; i++)
             v[i] = Math.Abs(a._v[i]);
         return new(v);
@@ -121,7 +121,7 @@ public readonly unsafe struct LanesScalar : ILanes<LanesScalar>
     }
 
     [InlineArray(Lanes.Count)]
-    struct Eight
+    struct LaneArray
     {
         double _first;
     }

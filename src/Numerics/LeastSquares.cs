@@ -9,9 +9,9 @@ namespace Pipeline.Numerics;
 public static class LeastSquares
 {
     /// <summary>Three steps are typical. The accuracy gained per step depends on the condition number of A.</summary>
-    const int RefinementsMax = 8;
+    const int MaxRefinements = 8;
 
-    const double Nothing = 1.0 / (1L << 52);
+    const double MachineEpsilon = 1.0 / (1L << 52);
 
     /// <param name="residuals">Receives b − A x.</param>
     /// <param name="roots">
@@ -37,19 +37,19 @@ public static class LeastSquares
             rows,
             columns
         );
-        var rest = rented.AsSpan(rows * columns, rows);
-        var low = rented.AsSpan(rows * (columns + 1), rows);
-        var normal = rented.AsSpan((rows * (columns + 2)) + columns, columns);
+        var rowScratch = rented.AsSpan(rows * columns, rows);
+        var roundingErrors = rented.AsSpan(rows * (columns + 1), rows);
+        var columnScratch = rented.AsSpan((rows * (columns + 2)) + columns, columns);
         a.CopyTo(qr.Packed.Span);
-        var dependent = qr.Factor(cancel);
-        if (dependent < 0)
+        var dependentColumn = qr.Factor(cancel);
+        if (dependentColumn < 0)
         {
             x.Clear();
-            Refine(a, b, qr, x, residuals, rest, low, normal, cancel);
+            Refine(a, b, qr, x, residuals, rowScratch, roundingErrors, columnScratch, cancel);
             qr.InverseRowNorms(rented.AsSpan((rows * (columns + 2)) + (2 * columns), columns), roots);
         }
         ArrayPool<double>.Shared.Return(rented);
-        return dependent;
+        return dependentColumn;
     }
 
     /// <summary>
@@ -63,19 +63,19 @@ public static class LeastSquares
         Span<double> x,
         Span<double> r,
         Span<double> f,
-        Span<double> low,
+        Span<double> roundingErrors,
         Span<double> g,
-        CancellationToken cancel
+        CancellationToken cancellationToken
     )
     {
         r.Clear();
-        var before = double.PositiveInfinity;
-        for (var step = 0; step < RefinementsMax; step++)
+        var previousChange = double.PositiveInfinity;
+        for (var step = 0; step < MaxRefinements; step++)
         {
-            cancel.ThrowIfCancellationRequested();
-            Missing(a, b, x, r, f, low);
+            cancellationToken.ThrowIfCancellationRequested();
+            ComputeResidual(a, b, x, r, f, roundingErrors);
             for (var j = 0; j < g.Length; j++)
-                g[j] = -TwofoldDot(a.Slice(j * f.Length, f.Length), r);
+                g[j] = -CompensatedDot(a.Slice(j * f.Length, f.Length), r);
             qr.Reflect(f, transposed: true);
             qr.SolveTransposed(g);
             // Here f = (c₁, c₂) and g = h. The correction for x is R⁻¹(c₁ − h), and the correction for r is Q (h, c₂).
@@ -91,49 +91,49 @@ public static class LeastSquares
             }
             for (var i = 0; i < f.Length; i++)
                 r[i] += f[i];
-            if (change <= Nothing || change >= before)
+            if (change <= MachineEpsilon || change >= previousChange)
                 break;
-            before = change;
+            previousChange = change;
         }
     }
 
     /// <summary>Computes f = b − r − A x in double-double precision.</summary>
-    static void Missing(
+    static void ComputeResidual(
         ReadOnlySpan<double> a,
         ReadOnlySpan<double> b,
         ReadOnlySpan<double> x,
         ReadOnlySpan<double> r,
         Span<double> f,
-        Span<double> low
+        Span<double> roundingErrors
     )
     {
         for (var i = 0; i < f.Length; i++)
-            (f[i], low[i]) = Twofold.Sum(b[i], -r[i]);
+            (f[i], roundingErrors[i]) = Twofold.Sum(b[i], -r[i]);
         for (var j = 0; j < x.Length; j++)
         {
             var column = a.Slice(j * f.Length, f.Length);
             for (var i = 0; i < f.Length; i++)
             {
-                var (product, productLow) = Twofold.Product(column[i], -x[j]);
-                (f[i], var lost) = Twofold.Sum(f[i], product);
-                low[i] += lost + productLow;
+                var (product, productError) = Twofold.Product(column[i], -x[j]);
+                (f[i], var sumError) = Twofold.Sum(f[i], product);
+                roundingErrors[i] += sumError + productError;
             }
         }
         for (var i = 0; i < f.Length; i++)
-            f[i] += low[i];
+            f[i] += roundingErrors[i];
     }
 
     /// <summary>Computes a dot product with the Dot2 algorithm (Ogita, Rump and Oishi 2005).</summary>
-    static double TwofoldDot(ReadOnlySpan<double> a, ReadOnlySpan<double> b)
+    static double CompensatedDot(ReadOnlySpan<double> a, ReadOnlySpan<double> b)
     {
         double total = 0,
-            low = 0;
+            totalError = 0;
         for (var i = 0; i < a.Length; i++)
         {
-            var (product, productLow) = Twofold.Product(a[i], b[i]);
-            (total, var lost) = Twofold.Sum(total, product);
-            low += lost + productLow;
+            var (product, productError) = Twofold.Product(a[i], b[i]);
+            (total, var sumError) = Twofold.Sum(total, product);
+            totalError += sumError + productError;
         }
-        return total + low;
+        return total + totalError;
     }
 }

@@ -37,7 +37,7 @@ public static class LinearRegression
             if (column.Length != y.Length)
                 return new KernelError(KernelFault.RaggedColumns, y.Length, column.Length);
         var rented = ArrayPool<double>.Shared.Rent(checked(y.Length * (parameters + 1)));
-        var outcome = Arranged(columns, y, intercept, nan, rented, coefficients, errors, cancel);
+        var outcome = BuildMatrixAndFit(columns, y, intercept, nan, rented, coefficients, errors, cancel);
         ArrayPool<double>.Shared.Return(rented);
         return outcome;
     }
@@ -45,7 +45,7 @@ public static class LinearRegression
     /// <summary>
     /// Copies the intercept column, the predictors and y into one buffer, applies the NaN policy and fits the model.
     /// </summary>
-    static Outcome<RegressionFigures> Arranged(
+    static Outcome<RegressionFigures> BuildMatrixAndFit(
         ReadOnlySpan<ReadOnlyMemory<double>> columns,
         ReadOnlySpan<double> y,
         bool intercept,
@@ -53,16 +53,16 @@ public static class LinearRegression
         Span<double> rented,
         Span<double> coefficients,
         Span<double> errors,
-        CancellationToken cancel
+        CancellationToken cancellationToken
     )
     {
         int length = y.Length,
             parameters = coefficients.Length,
-            first = intercept ? 1 : 0;
+            firstPredictor = intercept ? 1 : 0;
         if (intercept)
             rented[..length].Fill(1);
         for (var i = 0; i < columns.Length; i++)
-            columns[i].Span.CopyTo(rented[((first + i) * length)..]);
+            columns[i].Span.CopyTo(rented[((firstPredictor + i) * length)..]);
         y.CopyTo(rented[(parameters * length)..]);
         var error = Rows.Keep(rented, length, parameters + 1, nan, out var rows);
         if (error.Fault != KernelFault.None)
@@ -78,16 +78,16 @@ public static class LinearRegression
             errors.Fill(double.NaN);
             return new RegressionFigures(rows, parameters, double.NaN, double.NaN);
         }
-        return Solved(rented, rows, intercept, coefficients, errors, cancel);
+        return Fit(rented, rows, intercept, coefficients, errors, cancellationToken);
     }
 
-    static Outcome<RegressionFigures> Solved(
+    static Outcome<RegressionFigures> Fit(
         Span<double> rented,
         int rows,
         bool intercept,
         Span<double> coefficients,
         Span<double> errors,
-        CancellationToken cancel
+        CancellationToken cancellationToken
     )
     {
         var parameters = coefficients.Length;
@@ -98,26 +98,26 @@ public static class LinearRegression
             exponents[i] = Scale(rented.Slice(i * rows, rows));
         var residuals = ArrayPool<double>.Shared.Rent(rows);
         var r = residuals.AsSpan(0, rows);
-        var dependent = LeastSquares.Solve(a, y, rows, coefficients, r, errors, cancel);
+        var dependentColumn = LeastSquares.Solve(a, y, rows, coefficients, r, errors, cancellationToken);
         var outcome = default(Outcome<RegressionFigures>);
-        if (dependent >= 0)
+        if (dependentColumn >= 0)
         {
-            outcome = new KernelError(KernelFault.RankDeficient, 0, intercept ? dependent - 1 : dependent);
+            outcome = new KernelError(KernelFault.RankDeficient, 0, intercept ? dependentColumn - 1 : dependentColumn);
         }
         else
         {
-            var rest = Dot.Of(r, r);
-            var deviation = rows > parameters ? Math.Sqrt(rest / (rows - parameters)) : double.NaN;
+            var residualSumOfSquares = Dot.Of(r, r);
+            var deviation = rows > parameters ? Math.Sqrt(residualSumOfSquares / (rows - parameters)) : double.NaN;
             for (var i = 0; i < parameters; i++)
             {
                 coefficients[i] = Math.ScaleB(coefficients[i], exponents[i] - exponents[parameters]);
                 errors[i] = Math.ScaleB(errors[i] * deviation, exponents[i] - exponents[parameters]);
             }
-            var all = intercept ? Centered.Write(y, y) : Dot.Of(y, y);
+            var totalSumOfSquares = intercept ? Centered.Write(y, y) : Dot.Of(y, y);
             outcome = new RegressionFigures(
                 rows,
                 parameters,
-                all == 0 ? double.NaN : 1 - (rest / all),
+                totalSumOfSquares == 0 ? double.NaN : 1 - (residualSumOfSquares / totalSumOfSquares),
                 Math.ScaleB(deviation, -exponents[parameters])
             );
         }
@@ -131,10 +131,10 @@ public static class LinearRegression
     /// </summary>
     static int Scale(Span<double> column)
     {
-        var largest = 0.0;
+        var maxMagnitude = 0.0;
         foreach (var value in column)
-            largest = Math.Max(largest, Math.Abs(value));
-        var exponent = largest == 0 ? 0 : -Math.ILogB(largest);
+            maxMagnitude = Math.Max(maxMagnitude, Math.Abs(value));
+        var exponent = maxMagnitude == 0 ? 0 : -Math.ILogB(maxMagnitude);
         for (var i = 0; i < column.Length; i++)
             column[i] = Math.ScaleB(column[i], exponent);
         return exponent;

@@ -46,19 +46,19 @@ public static unsafe class MatrixProduct
                 pc = c
         )
         {
-            var shape = new Shape(pa, pb, pc, rows, inner, columns);
-            var strips = (rows + Strip - 1) / Strip;
-            var size = (long)rows * inner * columns / 4;
+            var operands = new Operands(pa, pb, pc, rows, inner, columns);
+            var strips = (rows + StripRows - 1) / StripRows;
+            var workSize = (long)rows * inner * columns / 4;
             switch (Simd.Width)
             {
                 case 512:
-                    Segments.Run(new StripWork<Lanes512>(shape, cancel), strips, size);
+                    Segments.Run(new StripWork<Lanes512>(operands, cancel), strips, workSize);
                     break;
                 case 256:
-                    Segments.Run(new StripWork<Lanes256>(shape, cancel), strips, size);
+                    Segments.Run(new StripWork<Lanes256>(operands, cancel), strips, workSize);
                     break;
                 default:
-                    Segments.Run(new StripWork<LanesScalar>(shape, cancel), strips, size);
+                    Segments.Run(new StripWork<LanesScalar>(operands, cancel), strips, workSize);
                     break;
             }
         }
@@ -66,11 +66,11 @@ public static unsafe class MatrixProduct
         return KernelError.None;
     }
 
-    const int Strip = 64,
-        Depth = 256,
-        Width = 2 * Lanes.Count;
+    const int StripRows = 64,
+        PanelDepth = 256,
+        PanelWidth = 2 * Lanes.Count;
 
-    readonly struct Shape(double* a, double* b, double* c, int rows, int inner, int columns)
+    readonly struct Operands(double* a, double* b, double* c, int rows, int inner, int columns)
     {
         public double* A => a;
 
@@ -86,65 +86,70 @@ public static unsafe class MatrixProduct
     }
 
     /// <summary>Computes one strip of rows of C, independently of the other strips.</summary>
-    readonly struct StripWork<T>(Shape m, CancellationToken cancel) : ISegmentWork
+    readonly struct StripWork<T>(Operands m, CancellationToken cancellationToken) : ISegmentWork
         where T : struct, ILanes<T>
     {
         [SkipLocalsInit]
         public void Do(int strip)
         {
-            var panel = stackalloc double[Depth * Width];
-            int first = strip * Strip,
-                end = Math.Min(m.Rows, first + Strip);
-            for (var k = 0; k < m.Inner && !cancel.IsCancellationRequested; k += Depth)
+            var panel = stackalloc double[PanelDepth * PanelWidth];
+            int first = strip * StripRows,
+                end = Math.Min(m.Rows, first + StripRows);
+            for (var k = 0; k < m.Inner && !cancellationToken.IsCancellationRequested; k += PanelDepth)
             {
-                var depth = Math.Min(Depth, m.Inner - k);
-                for (var column = 0; column < m.Columns; column += Width)
+                var depth = Math.Min(PanelDepth, m.Inner - k);
+                for (var column = 0; column < m.Columns; column += PanelWidth)
                 {
-                    Pack(m.B + ((long)k * m.Columns) + column, depth, Math.Min(Width, m.Columns - column), panel);
+                    PackPanel(
+                        m.B + ((long)k * m.Columns) + column,
+                        depth,
+                        Math.Min(PanelWidth, m.Columns - column),
+                        panel
+                    );
                     for (var row = first; row < end; row += 4)
-                        Tile(row, Math.Min(4, end - row), k, depth, column, panel);
+                        MultiplyTile(row, Math.Min(4, end - row), k, depth, column, panel);
                 }
             }
         }
 
         /// <summary>Copies up to 16 columns of B into a contiguous row-major panel, padded with zeros.</summary>
-        void Pack(double* b, int depth, int width, double* panel)
+        void PackPanel(double* b, int depth, int width, double* panel)
         {
             for (var k = 0; k < depth; k++)
             {
-                var to = new Span<double>(panel + (k * Width), Width);
-                new ReadOnlySpan<double>(b + ((long)k * m.Columns), width).CopyTo(to);
-                to[width..].Clear();
+                var panelRow = new Span<double>(panel + (k * PanelWidth), PanelWidth);
+                new ReadOnlySpan<double>(b + ((long)k * m.Columns), width).CopyTo(panelRow);
+                panelRow[width..].Clear();
             }
         }
 
-        void Tile(int row, int rows, int k, int depth, int column, double* panel)
+        void MultiplyTile(int row, int rows, int k, int depth, int column, double* panel)
         {
             var a = m.A + ((long)row * m.Inner) + k;
             var c = m.C + ((long)row * m.Columns) + column;
             var width = m.Columns - column;
-            if (rows == 4 && width >= Width)
+            if (rows == 4 && width >= PanelWidth)
             {
                 Multiply(a, m.Inner, depth, panel, c, m.Columns);
                 return;
             }
             // At the edges, compute in a full-size temporary tile and copy back. Missing rows repeat the last row.
-            var cells = stackalloc double[4 * Width];
-            var values = stackalloc double[4 * Depth];
+            var cells = stackalloc double[4 * PanelWidth];
+            var values = stackalloc double[4 * PanelDepth];
             for (var i = 0; i < 4; i++)
             {
-                var from = Math.Min(i, rows - 1);
-                new ReadOnlySpan<double>(a + ((long)from * m.Inner), depth).CopyTo(
-                    new Span<double>(values + (i * Depth), depth)
+                var sourceRow = Math.Min(i, rows - 1);
+                new ReadOnlySpan<double>(a + ((long)sourceRow * m.Inner), depth).CopyTo(
+                    new Span<double>(values + (i * PanelDepth), depth)
                 );
-                new ReadOnlySpan<double>(c + ((long)from * m.Columns), Math.Min(Width, width)).CopyTo(
-                    new Span<double>(cells + (i * Width), Width)
+                new ReadOnlySpan<double>(c + ((long)sourceRow * m.Columns), Math.Min(PanelWidth, width)).CopyTo(
+                    new Span<double>(cells + (i * PanelWidth), PanelWidth)
                 );
             }
-            Multiply(values, Depth, depth, panel, cells, Width);
+            Multiply(values, PanelDepth, depth, panel, cells, PanelWidth);
             for (var i = 0; i < rows; i++)
-                new ReadOnlySpan<double>(cells + (i * Width), Math.Min(Width, width)).CopyTo(
-                    new Span<double>(c + ((long)i * m.Columns), Math.Min(Width, width))
+                new ReadOnlySpan<double>(cells + (i * PanelWidth), Math.Min(PanelWidth, width)).CopyTo(
+                    new Span<double>(c + ((long)i * m.Columns), Math.Min(PanelWidth, width))
                 );
         }
 
@@ -164,8 +169,8 @@ public static unsafe class MatrixProduct
                 a3 = a2 + strideA;
             for (var k = 0; k < depth; k++)
             {
-                T b0 = T.Load(panel + (k * Width)),
-                    b1 = T.Load(panel + (k * Width) + Lanes.Count);
+                T b0 = T.Load(panel + (k * PanelWidth)),
+                    b1 = T.Load(panel + (k * PanelWidth) + Lanes.Count);
                 var value = T.All(a[k]);
                 c00 = T.Fma(value, b0, c00);
                 c01 = T.Fma(value, b1, c01);

@@ -8,10 +8,10 @@ public static class Median
 {
     public static Outcome<double> Of(ReadOnlySpan<double> x, NanPolicy nan)
     {
-        using var kept = Kept.Of(x, nan);
-        return kept.Error.Fault != KernelFault.None ? kept.Error
-            : kept.HasNan ? double.NaN
-            : Middle(kept.Values);
+        using var filtered = Kept.Of(x, nan);
+        return filtered.Error.Fault != KernelFault.None ? filtered.Error
+            : filtered.HasNan ? double.NaN
+            : Compute(filtered.Values);
     }
 
     /// <summary>
@@ -21,13 +21,13 @@ public static class Median
     /// </summary>
     public static Outcome<double> AbsoluteDeviation(ReadOnlySpan<double> x, double scale, NanPolicy nan)
     {
-        using var kept = Kept.Of(x, nan);
-        if (kept.Error.Fault != KernelFault.None)
-            return kept.Error;
-        if (kept.HasNan)
+        using var filtered = Kept.Of(x, nan);
+        if (filtered.Error.Fault != KernelFault.None)
+            return filtered.Error;
+        if (filtered.HasNan)
             return double.NaN;
-        var deviation = scale * MiddleDistance(kept.Values, Middle(kept.Values));
-        return double.IsInfinity(deviation) && NotFinite.AllFinite(kept.Values)
+        var deviation = scale * MedianDistance(filtered.Values, Compute(filtered.Values));
+        return double.IsInfinity(deviation) && NotFinite.AllFinite(filtered.Values)
             ? new Outcome<double>(deviation, KernelError.Overflow)
             : deviation;
     }
@@ -36,7 +36,7 @@ public static class Median
     public const double NormalScale = 1.482602218505602;
 
     /// <summary>Returns the median. The input must not be empty or contain NaN.</summary>
-    internal static double Middle(ReadOnlySpan<double> x)
+    internal static double Compute(ReadOnlySpan<double> x)
     {
         Span<double> middle = stackalloc double[2];
         if (x.Length % 2 != 0)
@@ -49,23 +49,23 @@ public static class Median
         return double.IsInfinity(sum) ? (middle[0] / 2) + (middle[1] / 2) : sum / 2;
     }
 
-    internal static double MiddleDistance(ReadOnlySpan<double> x, double center)
+    internal static double MedianDistance(ReadOnlySpan<double> x, double center)
     {
         var rented = ArrayPool<double>.Shared.Rent(x.Length);
         var distances = rented.AsSpan(0, x.Length);
         TensorPrimitives.Subtract(x, center, distances);
-        var middle = MiddleSize(distances);
+        var median = MedianMagnitude(distances);
         // If the input has infinities, the larger of the two middle distances can overflow even though their mean fits
         // in a double. Retry with all values halved, which loses no accuracy for a center this large. Finite input
         // can't cause this, because half of its distances are at most half of its range.
-        if (double.IsInfinity(middle) && double.IsFinite(center))
+        if (double.IsInfinity(median) && double.IsFinite(center))
         {
             TensorPrimitives.Multiply(x, 0.5, distances);
             TensorPrimitives.Subtract(distances, center / 2, distances);
-            middle = 2 * MiddleSize(distances);
+            median = 2 * MedianMagnitude(distances);
         }
         ArrayPool<double>.Shared.Return(rented);
-        return middle;
+        return median;
     }
 
     /// <summary>Returns the mean distance from the center. The input must not be empty or contain NaN.</summary>
@@ -80,10 +80,10 @@ public static class Median
         return mean;
     }
 
-    static double MiddleSize(Span<double> differences)
+    static double MedianMagnitude(Span<double> differences)
     {
         TensorPrimitives.Abs(differences, differences);
         // A difference can be NaN because ∞ − ∞ is NaN.
-        return NotFinite.AnyNan(differences) ? double.NaN : Middle(differences);
+        return NotFinite.AnyNan(differences) ? double.NaN : Compute(differences);
     }
 }

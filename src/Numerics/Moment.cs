@@ -12,30 +12,30 @@ public static class Moment
     /// <summary>
     /// The variance ranges in which the fourth powers and the squares of deviations safely fit in a double.
     /// </summary>
-    const double FourthLeast = 1e-130,
-        FourthMost = 1e130,
-        SecondLeast = 1e-260,
-        SecondMost = 1e260;
+    const double MinFourthOrderVariance = 1e-130,
+        MaxFourthOrderVariance = 1e130,
+        MinSecondOrderVariance = 1e-260,
+        MaxSecondOrderVariance = 1e260;
 
-    static readonly Twofold None = new(double.NaN, 0);
+    static readonly Twofold Undefined = new(double.NaN, 0);
 
     public static Outcome<Moments> Of<TOrder>(ReadOnlySpan<double> x, NanPolicy nan)
         where TOrder : struct, IOrder
     {
         if (x.IsEmpty)
             return KernelError.Empty;
-        var moments = Plain<TOrder>(x);
+        var moments = ComputeUnchecked<TOrder>(x);
         var variance = moments.Squares / moments.Count;
         return TOrder.Fourth
-            ? variance is > FourthLeast and < FourthMost
+            ? variance is > MinFourthOrderVariance and < MaxFourthOrderVariance
                 ? moments
-                : Unusual<TOrder>(x, nan)
-            : variance is > SecondLeast and < SecondMost
+                : ComputeSlowPath<TOrder>(x, nan)
+            : variance is > MinSecondOrderVariance and < MaxSecondOrderVariance
                 ? moments
-                : Unusual<TOrder>(x, nan);
+                : ComputeSlowPath<TOrder>(x, nan);
     }
 
-    static Moments Plain<TOrder>(ReadOnlySpan<double> x)
+    static Moments ComputeUnchecked<TOrder>(ReadOnlySpan<double> x)
         where TOrder : struct, IOrder =>
         Simd.Width switch
         {
@@ -45,20 +45,20 @@ public static class Moment
         };
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    static Outcome<Moments> Unusual<TOrder>(ReadOnlySpan<double> x, NanPolicy nan)
+    static Outcome<Moments> ComputeSlowPath<TOrder>(ReadOnlySpan<double> x, NanPolicy nan)
         where TOrder : struct, IOrder
     {
-        using var kept = Kept.Of(x, nan);
-        if (kept.Error.Fault != KernelFault.None)
-            return kept.Error;
-        if (kept.Values.Length < x.Length)
-            return Of<TOrder>(kept.Values, nan);
-        double least = TensorPrimitives.Min(x),
-            most = TensorPrimitives.Max(x);
-        if (NotFinite.Count(x) is { None: false } strange)
-            return new Moments(x.Length, new(strange.Total, 0), None, None, None, least, most);
-        var largest = Math.Max(Math.Abs(least), Math.Abs(most));
-        var exponent = largest == 0 ? 0 : -Math.ILogB(largest);
-        return Plain<TOrder>(kept.Scaled(exponent)) with { Exponent = exponent, Min = least, Max = most };
+        using var filtered = Kept.Of(x, nan);
+        if (filtered.Error.Fault != KernelFault.None)
+            return filtered.Error;
+        if (filtered.Values.Length < x.Length)
+            return Of<TOrder>(filtered.Values, nan);
+        double min = TensorPrimitives.Min(x),
+            max = TensorPrimitives.Max(x);
+        if (NotFinite.Count(x) is { None: false } nonFinite)
+            return new Moments(x.Length, new(nonFinite.Total, 0), Undefined, Undefined, Undefined, min, max);
+        var maxMagnitude = Math.Max(Math.Abs(min), Math.Abs(max));
+        var exponent = maxMagnitude == 0 ? 0 : -Math.ILogB(maxMagnitude);
+        return ComputeUnchecked<TOrder>(filtered.Scaled(exponent)) with { Exponent = exponent, Min = min, Max = max };
     }
 }

@@ -60,30 +60,30 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
     const int BlockLength = 8192;
 
     /// <summary>Enough to estimate the mean of unordered values to about 1/30 of their standard deviation.</summary>
-    const int FirstLength = 1024;
+    const int FirstBlockLength = 1024;
 
     /// <summary>
     /// The limit on the squared distance from the origin to the mean, relative to the variance. The correction then
     /// changes the sum of squares by at most 1/64.
     /// </summary>
-    const double OffSquaredMost = 1.0 / 64;
+    const double MaxSquaredShift = 1.0 / 64;
 
     public Moments Of(double* values, int count)
     {
-        var at = Math.Min(FirstLength, count);
-        var block = Block(values, at);
-        var (all, drifts) = (block, false);
-        for (; at < count; at += BlockLength)
+        var offset = Math.Min(FirstBlockLength, count);
+        var block = ComputeTwoPass(values, offset);
+        var (total, isDrifting) = (block, false);
+        for (; offset < count; offset += BlockLength)
         {
-            var length = Math.Min(BlockLength, count - at);
+            var length = Math.Min(BlockLength, count - offset);
             var origin = (block.Sum / block.Count).High;
             // Once the mean drifts, as in sorted input, assume that it drifts for the rest of the segment.
-            drifts = drifts || !TryOnce(values + at, length, origin, out block);
-            if (drifts)
-                block = Block(values + at, length);
-            all = Moments.Merge(all, block);
+            isDrifting = isDrifting || !TryComputeSinglePass(values + offset, length, origin, out block);
+            if (isDrifting)
+                block = ComputeTwoPass(values + offset, length);
+            total = Moments.Merge(total, block);
         }
-        return all;
+        return total;
     }
 
     public static Moments Merge(in Moments left, in Moments right) => Moments.Merge(left, right);
@@ -92,14 +92,14 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
     /// The number of values that are summed without compensation (four per lane) before a compensated addition to the
     /// block's totals. In longer runs, too many small terms would be lost to rounding next to a large term.
     /// </summary>
-    const int StretchLength = 64;
+    const int ChunkLength = 64;
 
-    static Moments Block(double* values, int count)
+    static Moments ComputeTwoPass(double* values, int count)
     {
         var sum = default(SumFold<T>).Of(values, count);
         var mean = sum / count;
-        var totals = Added<OwnMean>(values, count, T.All(mean.High), T.All(mean.Low));
-        return Found(
+        var totals = Accumulate<OwnMean>(values, count, T.All(mean.High), T.All(mean.Low));
+        return CreateMoments(
             count,
             sum,
             Lanes.Total(totals.S2, totals.E2),
@@ -110,58 +110,71 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
     }
 
     /// <returns>False if the origin is too far from the block's mean, or if the sums are NaN.</returns>
-    static bool TryOnce(double* values, int count, double origin, out Moments block)
+    static bool TryComputeSinglePass(double* values, int count, double origin, out Moments block)
     {
-        var totals = Added<MeanBefore>(values, count, T.All(origin), T.All(0));
+        var totals = Accumulate<MeanBefore>(values, count, T.All(origin), T.All(0));
         Twofold s1 = Lanes.Total(totals.S1, totals.E1),
             s2 = Lanes.Total(totals.S2, totals.E2);
-        var off = (s1 / count).Value;
+        var shift = (s1 / count).Value;
         // Σ(d − shift)² = Σd² − shift · Σd, and similarly for the higher powers.
-        var squares = s2 - (s1 * off);
-        var square = off * off;
+        var squares = s2 - (s1 * shift);
+        var shiftSquared = shift * shift;
         if (!TOrder.Fourth)
-            block = Found(count, Twofold.Product(origin, count) + s1, squares, default, default, totals);
+            block = CreateMoments(count, Twofold.Product(origin, count) + s1, squares, default, default, totals);
         else
-            block = Found(
+            block = CreateMoments(
                 count,
                 Twofold.Product(origin, count) + s1,
                 squares,
-                Lanes.Total(totals.S3, totals.E3) - (s2 * (3 * off)) + (s1 * (2 * square)),
+                Lanes.Total(totals.S3, totals.E3) - (s2 * (3 * shift)) + (s1 * (2 * shiftSquared)),
                 Lanes.Total(totals.S4, totals.E4)
-                    - (Lanes.Total(totals.S3, totals.E3) * (4 * off))
-                    + (s2 * (6 * square))
-                    - (s1 * (3 * square * off)),
+                    - (Lanes.Total(totals.S3, totals.E3) * (4 * shift))
+                    + (s2 * (6 * shiftSquared))
+                    - (s1 * (3 * shiftSquared * shift)),
                 totals
             );
-        return count * square <= OffSquaredMost * squares.Value;
+        return count * shiftSquared <= MaxSquaredShift * squares.Value;
     }
 
-    static Moments Found(int count, Twofold sum, Twofold squares, Twofold cubes, Twofold fourths, in Totals totals)
+    static Moments CreateMoments(
+        int count,
+        Twofold sum,
+        Twofold squares,
+        Twofold cubes,
+        Twofold fourths,
+        in Totals totals
+    )
     {
         var mean = sum.High / count;
-        var varies = !(squares.High <= Moments.NothingSquared * mean * mean);
+        var hasVariance = !(squares.High <= Moments.NothingSquared * mean * mean);
         return !TOrder.Fourth
-            ? new(count, sum, varies ? squares : default, default, default, 0, 0)
+            ? new(count, sum, hasVariance ? squares : default, default, default, 0, 0)
             : new(
                 count,
                 sum,
-                varies ? squares : default,
-                varies ? cubes : default,
-                varies ? fourths : default,
-                Least(T.Min(totals.OddMin, totals.EvenMin)),
-                Greatest(T.Max(totals.OddMax, totals.EvenMax))
+                hasVariance ? squares : default,
+                hasVariance ? cubes : default,
+                hasVariance ? fourths : default,
+                HorizontalMin(T.Min(totals.OddMin, totals.EvenMin)),
+                HorizontalMax(T.Max(totals.OddMax, totals.EvenMax))
             );
     }
 
-    static Totals Added<TOrigin>(double* values, int count, T high, T low)
+    static Totals Accumulate<TOrigin>(double* values, int count, T originHigh, T originLow)
         where TOrigin : struct, IOrigin
     {
         var totals = new Totals(T.All(0), T.All(values[0]));
-        var whole = count - (count % StretchLength);
-        if (whole > 0)
-            Whole<TOrigin>(values, whole, high, low, ref totals);
-        if (whole < count)
-            Rest<TOrigin>(values + whole, count - whole, high, low, ref totals);
+        var fullChunksLength = count - (count % ChunkLength);
+        if (fullChunksLength > 0)
+            AccumulateFullChunks<TOrigin>(values, fullChunksLength, originHigh, originLow, ref totals);
+        if (fullChunksLength < count)
+            AccumulateRemainder<TOrigin>(
+                values + fullChunksLength,
+                count - fullChunksLength,
+                originHigh,
+                originLow,
+                ref totals
+            );
         return totals;
     }
 
@@ -170,7 +183,7 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
     /// the loop uses only local variables.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization | MethodImplOptions.NoInlining)]
-    static void Whole<TOrigin>(double* values, int count, T high, T low, ref Totals totals)
+    static void AccumulateFullChunks<TOrigin>(double* values, int count, T originHigh, T originLow, ref Totals totals)
         where TOrigin : struct, IOrigin
     {
         T s1 = totals.S1,
@@ -185,7 +198,7 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
             oddMin = totals.OddMin,
             evenMax = totals.EvenMax,
             oddMax = totals.OddMax;
-        for (var at = 0; at < count; at += StretchLength)
+        for (var offset = 0; offset < count; offset += ChunkLength)
         {
             T even1 = T.All(0),
                 even2 = T.All(0),
@@ -195,14 +208,14 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
                 odd2 = T.All(0),
                 odd3 = T.All(0),
                 odd4 = T.All(0);
-            for (var i = at; i < at + StretchLength; i += 2 * Lanes.Count)
+            for (var i = offset; i < offset + ChunkLength; i += 2 * Lanes.Count)
             {
                 Lanes.Fetch(values + i);
                 T value = T.Load(values + i),
                     next = T.Load(values + i + Lanes.Count);
                 Add<TOrigin>(
                     value,
-                    TOrigin.Guessed ? value - high : (value - high) - low,
+                    TOrigin.Guessed ? value - originHigh : (value - originHigh) - originLow,
                     ref even1,
                     ref even2,
                     ref even3,
@@ -212,7 +225,7 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
                 );
                 Add<TOrigin>(
                     next,
-                    TOrigin.Guessed ? next - high : (next - high) - low,
+                    TOrigin.Guessed ? next - originHigh : (next - originHigh) - originLow,
                     ref odd1,
                     ref odd2,
                     ref odd3,
@@ -222,19 +235,19 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
                 );
             }
             if (TOrigin.Guessed)
-                Carry(ref s1, ref e1, even1 + odd1);
-            Carry(ref s2, ref e2, even2 + odd2);
+                AddCompensated(ref s1, ref e1, even1 + odd1);
+            AddCompensated(ref s2, ref e2, even2 + odd2);
             if (!TOrder.Fourth)
                 continue;
-            Carry(ref s3, ref e3, even3 + odd3);
-            Carry(ref s4, ref e4, even4 + odd4);
+            AddCompensated(ref s3, ref e3, even3 + odd3);
+            AddCompensated(ref s4, ref e4, even4 + odd4);
         }
         (totals.S1, totals.S2, totals.S3, totals.S4) = (s1, s2, s3, s4);
         (totals.E1, totals.E2, totals.E3, totals.E4) = (e1, e2, e3, e4);
         (totals.EvenMin, totals.OddMin, totals.EvenMax, totals.OddMax) = (evenMin, oddMin, evenMax, oddMax);
     }
 
-    static void Rest<TOrigin>(double* values, int count, T high, T low, ref Totals totals)
+    static void AccumulateRemainder<TOrigin>(double* values, int count, T originHigh, T originLow, ref Totals totals)
         where TOrigin : struct, IOrigin
     {
         T s1 = T.All(0),
@@ -243,12 +256,13 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
             s4 = T.All(0);
         for (var i = 0; i < count; i += Lanes.Count)
         {
-            var left = Math.Min(Lanes.Count, count - i);
-            var value = left == Lanes.Count ? T.Load(values + i) : Lanes.Partial<T>(values + i, left, values[i]);
-            var deviation = (value - high) - low;
+            var laneCount = Math.Min(Lanes.Count, count - i);
+            var value =
+                laneCount == Lanes.Count ? T.Load(values + i) : Lanes.Partial<T>(values + i, laneCount, values[i]);
+            var deviation = (value - originHigh) - originLow;
             Add<TOrigin>(
                 value,
-                left == Lanes.Count ? deviation : Lanes.Kept(deviation, left),
+                laneCount == Lanes.Count ? deviation : Lanes.Kept(deviation, laneCount),
                 ref s1,
                 ref s2,
                 ref s3,
@@ -258,19 +272,19 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
             );
         }
         if (TOrigin.Guessed)
-            Carry(ref totals.S1, ref totals.E1, s1);
-        Carry(ref totals.S2, ref totals.E2, s2);
+            AddCompensated(ref totals.S1, ref totals.E1, s1);
+        AddCompensated(ref totals.S2, ref totals.E2, s2);
         if (!TOrder.Fourth)
             return;
-        Carry(ref totals.S3, ref totals.E3, s3);
-        Carry(ref totals.S4, ref totals.E4, s4);
+        AddCompensated(ref totals.S3, ref totals.E3, s3);
+        AddCompensated(ref totals.S4, ref totals.E4, s4);
     }
 
     /// <summary>
     /// A block's sums of powers of deviations (S1 to S4), their rounding errors (E1 to E4), and its minimum and
     /// maximum.
     /// </summary>
-    struct Totals(T zero, T any)
+    struct Totals(T zero, T firstValue)
     {
         public T S1 = zero,
             S2 = zero,
@@ -280,10 +294,10 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
             E2 = zero,
             E3 = zero,
             E4 = zero,
-            EvenMin = any,
-            OddMin = any,
-            EvenMax = any,
-            OddMax = any;
+            EvenMin = firstValue,
+            OddMin = firstValue,
+            EvenMax = firstValue,
+            OddMax = firstValue;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -309,14 +323,14 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
     /// Adds a chunk's sum to the total, and accumulates the rounding error in <paramref name="error"/>.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    static void Carry(ref T sum, ref T error, T stretch)
+    static void AddCompensated(ref T sum, ref T error, T chunkSum)
     {
-        var next = sum + stretch;
-        error += Lanes.Lost(sum, stretch, next);
+        var next = sum + chunkSum;
+        error += Lanes.Lost(sum, chunkSum, next);
         sum = next;
     }
 
-    static double Least(T lanes)
+    static double HorizontalMin(T lanes)
     {
         var v = stackalloc double[Lanes.Count];
         lanes.Store(v);
@@ -325,7 +339,7 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
         return v[0];
     }
 
-    static double Greatest(T lanes)
+    static double HorizontalMax(T lanes)
     {
         var v = stackalloc double[Lanes.Count];
         lanes.Store(v);

@@ -23,7 +23,7 @@ public readonly record struct Moments(
     /// A relative difference between means below 2⁻⁹⁰ is rounding noise. Adjacent doubles differ by 2⁻⁵³, which changes
     /// the mean of 2³⁰ values by 2⁻⁸³.
     /// </summary>
-    const double Nothing = 1.0 / (1L << 60) / (1L << 30);
+    const double MeanNoiseThreshold = 1.0 / (1L << 60) / (1L << 30);
 
     /// <summary>
     /// A sum of squared deviations below 2⁻¹²⁰ times the squared mean is rounding noise. Even one value that differs in
@@ -38,21 +38,21 @@ public readonly record struct Moments(
             n = na + nb;
         var mean = a.Sum / na;
         var d = ((b.Sum / nb) - mean).Value;
-        if (Math.Abs(d) <= Nothing * Math.Abs(mean.High))
+        if (Math.Abs(d) <= MeanNoiseThreshold * Math.Abs(mean.High))
             d = 0;
         var d2 = d * d;
-        var share = na * (nb / n);
+        var weight = na * (nb / n);
         return new(
             a.Count + b.Count,
             a.Sum + b.Sum,
-            a.SquaresSum + b.SquaresSum + (d2 * share),
+            a.SquaresSum + b.SquaresSum + (d2 * weight),
             a.CubesSum
                 + b.CubesSum
-                + ((d2 * d * share * ((na - nb) / n)) + (3 * d * ((na * b.Squares) - (nb * a.Squares)) / n)),
+                + ((d2 * d * weight * ((na - nb) / n)) + (3 * d * ((na * b.Squares) - (nb * a.Squares)) / n)),
             a.FourthsSum
                 + b.FourthsSum
                 + (
-                    (d2 * d2 * share * (((na * na) - (na * nb) + (nb * nb)) / (n * n)))
+                    (d2 * d2 * weight * (((na * na) - (na * nb) + (nb * nb)) / (n * n)))
                     + (6 * d2 * ((na * na * b.Squares) + (nb * nb * a.Squares)) / (n * n))
                     + (4 * d * ((na * b.Cubes) - (nb * a.Cubes)) / n)
                 ),

@@ -46,11 +46,11 @@ public readonly record struct QuantilePlace(int Lower, int Upper, double Weight)
         {
             QuantileMethod.R1 or QuantileMethod.R2 => (n * p) - 1,
             QuantileMethod.R3 => (n * p) - 1 - 0.5,
-            QuantileMethod.R4 => Plotted(p, n, 0, 1),
-            QuantileMethod.R5 => Plotted(p, n, 0.5, 0.5),
-            QuantileMethod.R6 => Plotted(p, n, 0, 0),
-            QuantileMethod.R8 => Plotted(p, n, 1.0 / 3, 1.0 / 3),
-            QuantileMethod.R9 => Plotted(p, n, 3.0 / 8, 3.0 / 8),
+            QuantileMethod.R4 => PlottingPosition(p, n, 0, 1),
+            QuantileMethod.R5 => PlottingPosition(p, n, 0.5, 0.5),
+            QuantileMethod.R6 => PlottingPosition(p, n, 0, 0),
+            QuantileMethod.R8 => PlottingPosition(p, n, 1.0 / 3, 1.0 / 3),
+            QuantileMethod.R9 => PlottingPosition(p, n, 3.0 / 8, 3.0 / 8),
             _ => (n - 1) * p,
         };
         var floor = Math.Floor(position);
@@ -75,12 +75,12 @@ public readonly record struct QuantilePlace(int Lower, int Upper, double Weight)
     {
         if (Weight == 0 || lower == upper)
             return lower;
-        var apart = upper - lower;
-        if (double.IsInfinity(apart) && double.IsFinite(lower) && double.IsFinite(upper))
+        var difference = upper - lower;
+        if (double.IsInfinity(difference) && double.IsFinite(lower) && double.IsFinite(upper))
             return (lower * (1 - Weight)) + (upper * Weight);
-        return Weight < 0.5 ? lower + (apart * Weight) : upper - (apart * (1 - Weight));
+        return Weight < 0.5 ? lower + (difference * Weight) : upper - (difference * (1 - Weight));
     }
 
-    static double Plotted(double p, double n, double alpha, double beta) =>
+    static double PlottingPosition(double p, double n, double alpha, double beta) =>
         (n * p) + (alpha + (p * (1 - alpha - beta))) - 1;
 }

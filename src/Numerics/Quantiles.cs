@@ -22,16 +22,16 @@ public static class Quantiles
         ArgumentOutOfRangeException.ThrowIfLessThan(results.Length, p.Length);
         if (method is < QuantileMethod.R1 or > QuantileMethod.R9)
             return KernelError.Bad("method");
-        foreach (var one in p)
-            if (!(one is >= 0 and <= 1))
+        foreach (var probability in p)
+            if (!(probability is >= 0 and <= 1))
                 return KernelError.Bad("p");
-        using var kept = Kept.Of(x, nan);
-        if (kept.Error.Fault != KernelFault.None)
-            return kept.Error;
-        if (kept.HasNan)
+        using var filtered = Kept.Of(x, nan);
+        if (filtered.Error.Fault != KernelFault.None)
+            return filtered.Error;
+        if (filtered.HasNan)
             results[..p.Length].Fill(double.NaN);
         else
-            Fill(kept.Values, p, method, results);
+            Compute(filtered.Values, p, method, results);
         return KernelError.None;
     }
 
@@ -49,38 +49,38 @@ public static class Quantiles
         var error = Of(x, [0.25, 0.75], method, nan, quartiles);
         if (error.Fault != KernelFault.None)
             return error;
-        var apart = quartiles[1] - quartiles[0];
-        return double.IsInfinity(apart) && double.IsFinite(quartiles[0]) && double.IsFinite(quartiles[1])
-            ? new Outcome<double>(apart, KernelError.Overflow)
-            : apart;
+        var iqr = quartiles[1] - quartiles[0];
+        return double.IsInfinity(iqr) && double.IsFinite(quartiles[0]) && double.IsFinite(quartiles[1])
+            ? new Outcome<double>(iqr, KernelError.Overflow)
+            : iqr;
     }
 
-    static void Fill(ReadOnlySpan<double> x, ReadOnlySpan<double> p, QuantileMethod method, Span<double> results)
+    static void Compute(ReadOnlySpan<double> x, ReadOnlySpan<double> p, QuantileMethod method, Span<double> results)
     {
         var ranks = ArrayPool<int>.Shared.Rent(2 * p.Length);
-        var found = ArrayPool<double>.Shared.Rent(2 * p.Length);
+        var rankValues = ArrayPool<double>.Shared.Rent(2 * p.Length);
         for (var i = 0; i < p.Length; i++)
         {
-            var place = QuantilePlace.Of(p[i], x.Length, method);
-            (ranks[2 * i], ranks[(2 * i) + 1]) = (place.Lower, place.Upper);
+            var position = QuantilePlace.Of(p[i], x.Length, method);
+            (ranks[2 * i], ranks[(2 * i) + 1]) = (position.Lower, position.Upper);
         }
-        var wanted = ranks.AsSpan(0, 2 * p.Length);
-        wanted.Sort();
-        wanted = wanted[..Unique(wanted)];
-        Selection.Of(x, wanted, found);
+        var sortedRanks = ranks.AsSpan(0, 2 * p.Length);
+        sortedRanks.Sort();
+        sortedRanks = sortedRanks[..RemoveDuplicates(sortedRanks)];
+        Selection.Of(x, sortedRanks, rankValues);
         for (var i = 0; i < p.Length; i++)
         {
-            var place = QuantilePlace.Of(p[i], x.Length, method);
-            results[i] = place.Between(
-                found[wanted.BinarySearch(place.Lower)],
-                found[wanted.BinarySearch(place.Upper)]
+            var position = QuantilePlace.Of(p[i], x.Length, method);
+            results[i] = position.Between(
+                rankValues[sortedRanks.BinarySearch(position.Lower)],
+                rankValues[sortedRanks.BinarySearch(position.Upper)]
             );
         }
         ArrayPool<int>.Shared.Return(ranks);
-        ArrayPool<double>.Shared.Return(found);
+        ArrayPool<double>.Shared.Return(rankValues);
     }
 
-    static int Unique(Span<int> sorted)
+    static int RemoveDuplicates(Span<int> sorted)
     {
         var count = 0;
         foreach (var rank in sorted)

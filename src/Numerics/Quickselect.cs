@@ -6,32 +6,32 @@ namespace Pipeline.Numerics;
 /// </summary>
 public static class Quickselect
 {
-    const int SortedBelow = 24;
+    const int SortThreshold = 24;
 
     /// <param name="offset">The rank in the whole series of the smallest value in <paramref name="a"/>.</param>
     public static void Of(Span<double> a, int offset, ReadOnlySpan<int> ranks, Span<double> values) =>
-        Of(a, offset, ranks, values, 2 * (32 - int.LeadingZeroCount(a.Length)));
+        Select(a, offset, ranks, values, 2 * (32 - int.LeadingZeroCount(a.Length)));
 
-    static void Of(Span<double> a, int offset, ReadOnlySpan<int> ranks, Span<double> values, int depthLeft)
+    static void Select(Span<double> a, int offset, ReadOnlySpan<int> ranks, Span<double> values, int remainingDepth)
     {
         while (!ranks.IsEmpty)
         {
-            if (a.Length <= SortedBelow || depthLeft-- == 0)
+            if (a.Length <= SortThreshold || remainingDepth-- == 0)
             {
                 a.Sort();
                 for (var i = 0; i < ranks.Length; i++)
                     values[i] = a[ranks[i] - offset];
                 return;
             }
-            var cut = Partition(a);
-            var left = 0;
-            while (left < ranks.Length && ranks[left] - offset < cut)
-                left++;
-            Of(a[..cut], offset, ranks[..left], values, depthLeft);
-            a = a[cut..];
-            ranks = ranks[left..];
-            values = values[left..];
-            offset += cut;
+            var splitIndex = Partition(a);
+            var leftRankCount = 0;
+            while (leftRankCount < ranks.Length && ranks[leftRankCount] - offset < splitIndex)
+                leftRankCount++;
+            Select(a[..splitIndex], offset, ranks[..leftRankCount], values, remainingDepth);
+            a = a[splitIndex..];
+            ranks = ranks[leftRankCount..];
+            values = values[leftRankCount..];
+            offset += splitIndex;
         }
     }
 
@@ -41,10 +41,10 @@ public static class Quickselect
     /// </summary>
     static int Partition(Span<double> a)
     {
-        var pivot = Median(
-            Median(a[0], a[a.Length / 8], a[a.Length / 4]),
-            Median(a[(a.Length / 2) - 1], a[a.Length / 2], a[(a.Length / 2) + 1]),
-            Median(a[^1], a[a.Length - (a.Length / 8)], a[a.Length - (a.Length / 4)])
+        var pivot = MedianOfThree(
+            MedianOfThree(a[0], a[a.Length / 8], a[a.Length / 4]),
+            MedianOfThree(a[(a.Length / 2) - 1], a[a.Length / 2], a[(a.Length / 2) + 1]),
+            MedianOfThree(a[^1], a[a.Length - (a.Length / 8)], a[a.Length - (a.Length / 4)])
         );
         int i = -1,
             j = a.Length;
@@ -58,5 +58,5 @@ public static class Quickselect
         }
     }
 
-    static double Median(double a, double b, double c) => Math.Max(Math.Min(a, b), Math.Min(Math.Max(a, b), c));
+    static double MedianOfThree(double a, double b, double c) => Math.Max(Math.Min(a, b), Math.Min(Math.Max(a, b), c));
 }

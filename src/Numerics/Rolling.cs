@@ -11,7 +11,7 @@ public static class Rolling
 {
     /// <returns>The number of results, n − window + 1, where n is the count after applying the NaN policy.</returns>
     public static Outcome<int> Mean(ReadOnlySpan<double> x, int window, NanPolicy nan, Span<double> results) =>
-        Scaled<WindowSum>(x, window, 0, nan, results, 1);
+        ComputeWithScaling<WindowSum>(x, window, 0, nan, results, 1);
 
     public static Outcome<int> Deviation(
         ReadOnlySpan<double> x,
@@ -22,22 +22,22 @@ public static class Rolling
     ) =>
         ddof < 0 ? KernelError.Bad("ddof")
         : window <= ddof ? KernelError.Bad("window")
-        : Scaled<WindowMoments>(x, window, ddof, nan, results, 2);
+        : ComputeWithScaling<WindowMoments>(x, window, ddof, nan, results, 2);
 
     public static Outcome<int> Min(ReadOnlySpan<double> x, int window, NanPolicy nan, Span<double> results)
     {
-        using var kept = Kept.Of(x, nan, Math.Max(1, window));
-        return Checked(kept, window, results) is { Failed: true } bad
-            ? bad
-            : SlidingFold.Run<WindowLeast>(kept.Values, window, 0, results);
+        using var filtered = Kept.Of(x, nan, Math.Max(1, window));
+        return Validate(filtered, window, results) is { Failed: true } failure
+            ? failure
+            : SlidingFold.Run<WindowLeast>(filtered.Values, window, 0, results);
     }
 
     public static Outcome<int> Max(ReadOnlySpan<double> x, int window, NanPolicy nan, Span<double> results)
     {
-        using var kept = Kept.Of(x, nan, Math.Max(1, window));
-        return Checked(kept, window, results) is { Failed: true } bad
-            ? bad
-            : SlidingFold.Run<WindowGreatest>(kept.Values, window, 0, results);
+        using var filtered = Kept.Of(x, nan, Math.Max(1, window));
+        return Validate(filtered, window, results) is { Failed: true } failure
+            ? failure
+            : SlidingFold.Run<WindowGreatest>(filtered.Values, window, 0, results);
     }
 
     public static Outcome<int> Median(
@@ -48,10 +48,10 @@ public static class Rolling
         CancellationToken cancel
     )
     {
-        using var kept = Kept.Of(x, nan, Math.Max(1, window));
-        return Checked(kept, window, results) is { Failed: true } bad
-            ? bad
-            : SlidingMedian.Run(kept.Values, window, results, cancel);
+        using var filtered = Kept.Of(x, nan, Math.Max(1, window));
+        return Validate(filtered, window, results) is { Failed: true } failure
+            ? failure
+            : SlidingMedian.Run(filtered.Values, window, results, cancel);
     }
 
     /// <summary>
@@ -59,7 +59,7 @@ public static class Rolling
     /// raised to <paramref name="power"/>. After scaling, terms below about 10⁻³⁰⁰ of the largest term underflow to
     /// zero.
     /// </summary>
-    static Outcome<int> Scaled<TPart>(
+    static Outcome<int> ComputeWithScaling<TPart>(
         ReadOnlySpan<double> x,
         int window,
         int ddof,
@@ -69,39 +69,39 @@ public static class Rolling
     )
         where TPart : unmanaged, IWindow<TPart>
     {
-        using var kept = Kept.Of(x, nan, Math.Max(1, window));
-        if (Checked(kept, window, results) is { Failed: true } bad)
-            return bad;
-        var largest = LargestFinite(kept.Values);
+        using var filtered = Kept.Of(x, nan, Math.Max(1, window));
+        if (Validate(filtered, window, results) is { Failed: true } failure)
+            return failure;
+        var maxMagnitude = MaxFiniteMagnitude(filtered.Values);
         var limit = power == 1 ? 1e290 : 1e140;
-        if (largest < limit && (power == 1 || largest > 1 / limit || largest == 0))
-            return SlidingFold.Run<TPart>(kept.Values, window, ddof, results);
-        var exponent = -Math.ILogB(largest);
-        var count = SlidingFold.Run<TPart>(kept.Scaled(exponent), window, ddof, results);
+        if (maxMagnitude < limit && (power == 1 || maxMagnitude > 1 / limit || maxMagnitude == 0))
+            return SlidingFold.Run<TPart>(filtered.Values, window, ddof, results);
+        var exponent = -Math.ILogB(maxMagnitude);
+        var count = SlidingFold.Run<TPart>(filtered.Scaled(exponent), window, ddof, results);
         foreach (ref var result in results[..count])
             result = Math.ScaleB(result, -exponent);
         return count;
     }
 
-    static Outcome<int> Checked(in Kept kept, int window, Span<double> results)
+    static Outcome<int> Validate(in Kept filtered, int window, Span<double> results)
     {
         if (window < 1)
             return KernelError.Bad("window");
-        if (kept.Error.Fault != KernelFault.None)
-            return kept.Error;
-        ArgumentOutOfRangeException.ThrowIfLessThan(results.Length, kept.Values.Length - window + 1);
+        if (filtered.Error.Fault != KernelFault.None)
+            return filtered.Error;
+        ArgumentOutOfRangeException.ThrowIfLessThan(results.Length, filtered.Values.Length - window + 1);
         return 0;
     }
 
-    static double LargestFinite(ReadOnlySpan<double> x)
+    static double MaxFiniteMagnitude(ReadOnlySpan<double> x)
     {
-        var largest = Math.Abs(TensorPrimitives.MaxMagnitude(x));
-        if (double.IsFinite(largest))
-            return largest;
-        largest = 0;
+        var maxMagnitude = Math.Abs(TensorPrimitives.MaxMagnitude(x));
+        if (double.IsFinite(maxMagnitude))
+            return maxMagnitude;
+        maxMagnitude = 0;
         foreach (var value in x)
             if (double.IsFinite(value))
-                largest = Math.Max(largest, Math.Abs(value));
-        return largest;
+                maxMagnitude = Math.Max(maxMagnitude, Math.Abs(value));
+        return maxMagnitude;
     }
 }

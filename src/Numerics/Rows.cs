@@ -24,33 +24,33 @@ public static class Rows
     {
         rows = length;
         if (nan == NanPolicy.Raise && !NotFinite.AllFinite(columns[..(length * count)]))
-            return KernelError.NotFinite(FirstNotFinite(columns, length, count));
+            return KernelError.NotFinite(FindFirstNonFiniteRow(columns, length, count));
         if (nan == NanPolicy.Omit && NotFinite.AnyNan(columns[..(length * count)]))
-            rows = Omit(columns, length, count);
+            rows = RemoveNanRows(columns, length, count);
         return KernelError.None;
     }
 
-    static int Omit(Span<double> columns, int length, int count)
+    static int RemoveNanRows(Span<double> columns, int length, int columnCount)
     {
-        var kept = 0;
+        var outputRow = 0;
         for (var row = 0; row < length; row++)
         {
-            var whole = true;
-            for (var i = 0; i < count; i++)
-                whole &= !double.IsNaN(columns[(i * length) + row]);
-            if (!whole)
+            var isComplete = true;
+            for (var i = 0; i < columnCount; i++)
+                isComplete &= !double.IsNaN(columns[(i * length) + row]);
+            if (!isComplete)
                 continue;
-            for (var i = 0; i < count; i++)
-                columns[(i * length) + kept] = columns[(i * length) + row];
-            kept++;
+            for (var i = 0; i < columnCount; i++)
+                columns[(i * length) + outputRow] = columns[(i * length) + row];
+            outputRow++;
         }
-        return kept;
+        return outputRow;
     }
 
-    static int FirstNotFinite(ReadOnlySpan<double> columns, int length, int count)
+    static int FindFirstNonFiniteRow(ReadOnlySpan<double> columns, int length, int columnCount)
     {
         for (var row = 0; row < length; row++)
-        for (var i = 0; i < count; i++)
+        for (var i = 0; i < columnCount; i++)
             if (!double.IsFinite(columns[(i * length) + row]))
                 return row;
         return length;

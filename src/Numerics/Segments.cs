@@ -42,13 +42,13 @@ public static unsafe class Segments
             if (x.Length <= Length)
                 return fold.Of(values, x.Length);
             var segments = Of(x.Length);
-            var parts = ArrayPool<TPart>.Shared.Rent(segments);
-            fixed (TPart* part = parts)
-                Run(new FoldWork<TFold, TPart>(fold, values, x.Length, part), segments, x.Length);
-            var merged = parts[0];
+            var partials = ArrayPool<TPart>.Shared.Rent(segments);
+            fixed (TPart* partialsPtr = partials)
+                Run(new FoldWork<TFold, TPart>(fold, values, x.Length, partialsPtr), segments, x.Length);
+            var merged = partials[0];
             for (var i = 1; i < segments; i++)
-                merged = TFold.Merge(merged, parts[i]);
-            ArrayPool<TPart>.Shared.Return(parts);
+                merged = TFold.Merge(merged, partials[i]);
+            ArrayPool<TPart>.Shared.Return(partials);
             return merged;
         }
     }
@@ -66,14 +66,14 @@ public static unsafe class Segments
         new Crew<TWork>(work, segments).Run();
     }
 
-    readonly struct FoldWork<TFold, TPart>(TFold fold, double* values, int count, TPart* parts) : ISegmentWork
+    readonly struct FoldWork<TFold, TPart>(TFold fold, double* values, int count, TPart* partials) : ISegmentWork
         where TFold : struct, IFold<TPart>
         where TPart : unmanaged
     {
         public void Do(int segment)
         {
-            var from = segment * Length;
-            parts[segment] = fold.Of(values + from, Math.Min(Length, count - from));
+            var start = segment * Length;
+            partials[segment] = fold.Of(values + start, Math.Min(Length, count - start));
         }
     }
 }

@@ -11,25 +11,25 @@ namespace Pipeline.Numerics;
 public static class Selection
 {
     /// <summary>Shorter inputs use quickselect, because the sample would be a large part of the input.</summary>
-    const int BracketedFrom = 8192;
+    const int MinLengthForBrackets = 8192;
 
     /// <summary>
     /// Each bracket is compared with every value, so quickselect is used if more brackets are needed.
     /// </summary>
-    const int BracketsMax = 16;
+    const int MaxBrackets = 16;
 
     /// <param name="x">The input, which must not be empty or contain NaN.</param>
     /// <param name="ranks">Distinct zero-based ranks in ascending order.</param>
     /// <param name="values">Receives the value at each rank. −0 is returned as +0.</param>
     public static void Of(ReadOnlySpan<double> x, ReadOnlySpan<int> ranks, Span<double> values)
     {
-        if (x.Length < BracketedFrom || !Bracketed(x, ranks, values))
-            Copied(x, ranks, values);
+        if (x.Length < MinLengthForBrackets || !TrySelectWithBrackets(x, ranks, values))
+            QuickselectOnCopy(x, ranks, values);
         for (var i = 0; i < ranks.Length; i++)
             values[i] += 0.0;
     }
 
-    static void Copied(ReadOnlySpan<double> x, ReadOnlySpan<int> ranks, Span<double> values)
+    static void QuickselectOnCopy(ReadOnlySpan<double> x, ReadOnlySpan<int> ranks, Span<double> values)
     {
         var rented = ArrayPool<double>.Shared.Rent(x.Length);
         var copy = rented.AsSpan(0, x.Length);
@@ -38,27 +38,29 @@ public static class Selection
         ArrayPool<double>.Shared.Return(rented);
     }
 
-    static bool Bracketed(ReadOnlySpan<double> x, ReadOnlySpan<int> ranks, Span<double> values)
+    static bool TrySelectWithBrackets(ReadOnlySpan<double> x, ReadOnlySpan<int> ranks, Span<double> values)
     {
-        Span<Bracket> brackets = stackalloc Bracket[BracketsMax];
+        Span<Bracket> brackets = stackalloc Bracket[MaxBrackets];
         var count = Sample.Brackets(x, ranks, brackets);
         if (count == 0)
             return false;
         brackets = brackets[..count];
-        var room = 0;
+        var capacity = 0;
         foreach (ref var bracket in brackets)
-            (bracket.Start, room) = (room, room + bracket.Room);
-        var rented = ArrayPool<double>.Shared.Rent(room);
+            (bracket.Start, capacity) = (capacity, capacity + bracket.Room);
+        var rented = ArrayPool<double>.Shared.Rent(capacity);
         Sieve.Run(x, brackets, rented);
-        var found = true;
+        var succeeded = true;
         foreach (ref readonly var bracket in brackets)
-            found &= bracket.Inside <= bracket.Room && Within(x, bracket, rented.AsSpan(bracket.Start), ranks, values);
+            succeeded &=
+                bracket.Inside <= bracket.Room
+                && TrySelectInBracket(x, bracket, rented.AsSpan(bracket.Start), ranks, values);
         ArrayPool<double>.Shared.Return(rented);
-        return found;
+        return succeeded;
     }
 
     /// <summary>Selects the ranks of one bracket. Returns false if any of them is outside the bracket.</summary>
-    static bool Within(
+    static bool TrySelectInBracket(
         ReadOnlySpan<double> x,
         in Bracket bracket,
         Span<double> inside,
@@ -66,10 +68,10 @@ public static class Selection
         Span<double> values
     )
     {
-        var notAboveLow = x.Length - (int)bracket.AboveLow;
+        var countAtOrBelowLow = x.Length - (int)bracket.AboveLow;
         int first = bracket.FirstRank,
             end = bracket.EndRank;
-        for (; first < end && ranks[first] < notAboveLow; first++)
+        for (; first < end && ranks[first] < countAtOrBelowLow; first++)
         {
             if (ranks[first] < Sieve.Below(x, bracket.Low))
                 return false;
@@ -83,19 +85,19 @@ public static class Selection
         }
         if (first == end)
             return true;
-        var rest = ArrayPool<int>.Shared.Rent(end - first);
+        var rankBuffer = ArrayPool<int>.Shared.Rent(end - first);
         for (var i = first; i < end; i++)
-            rest[i - first] = ranks[i] - notAboveLow;
-        var kept = inside[..bracket.Inside];
-        var restRanks = rest.AsSpan(0, end - first);
+            rankBuffer[i - first] = ranks[i] - countAtOrBelowLow;
+        var candidates = inside[..bracket.Inside];
+        var relativeRanks = rankBuffer.AsSpan(0, end - first);
         // With many ties, a bracket can contain nearly all values, and recursing wouldn't shrink it.
         if (
-            kept.Length < BracketedFrom
-            || kept.Length > x.Length / 4
-            || !Bracketed(kept, restRanks, values[first..end])
+            candidates.Length < MinLengthForBrackets
+            || candidates.Length > x.Length / 4
+            || !TrySelectWithBrackets(candidates, relativeRanks, values[first..end])
         )
-            Quickselect.Of(kept, 0, restRanks, values[first..end]);
-        ArrayPool<int>.Shared.Return(rest);
+            Quickselect.Of(candidates, 0, relativeRanks, values[first..end]);
+        ArrayPool<int>.Shared.Return(rankBuffer);
         return true;
     }
 }

@@ -17,28 +17,28 @@ public static unsafe class Sieve
             double* values = x,
                 scratch = kept
         )
-        fixed (Bracket* first = brackets)
+        fixed (Bracket* bracketsPtr = brackets)
         {
             var segments = Segments.Of(x.Length);
             switch (Simd.Width)
             {
                 case 512:
                     Segments.Run(
-                        new Work<Lanes512>(values, x.Length, first, brackets.Length, scratch),
+                        new ScanWork<Lanes512>(values, x.Length, bracketsPtr, brackets.Length, scratch),
                         segments,
                         x.Length
                     );
                     break;
                 case 256:
                     Segments.Run(
-                        new Work<Lanes256>(values, x.Length, first, brackets.Length, scratch),
+                        new ScanWork<Lanes256>(values, x.Length, bracketsPtr, brackets.Length, scratch),
                         segments,
                         x.Length
                     );
                     break;
                 default:
                     Segments.Run(
-                        new Work<LanesScalar>(values, x.Length, first, brackets.Length, scratch),
+                        new ScanWork<LanesScalar>(values, x.Length, bracketsPtr, brackets.Length, scratch),
                         segments,
                         x.Length
                     );
@@ -80,26 +80,34 @@ public static unsafe class Sieve
         return count;
     }
 
-    readonly struct Work<T>(double* values, int count, Bracket* brackets, int bracketCount, double* scratch)
+    readonly struct ScanWork<T>(double* values, int count, Bracket* brackets, int bracketCount, double* scratch)
         : ISegmentWork
         where T : struct, ILanes<T>
     {
         [SkipLocalsInit]
         public void Do(int segment)
         {
-            var block = stackalloc double[BlockLength + Lanes.Count];
+            var matches = stackalloc double[BlockLength + Lanes.Count];
             var end = Math.Min(count, (segment + 1) * Segments.Length);
             var above = stackalloc long[bracketCount];
             var below = stackalloc long[bracketCount];
             new Span<long>(above, bracketCount).Clear();
             new Span<long>(below, bracketCount).Clear();
-            for (var at = segment * Segments.Length; at < end; at += BlockLength)
+            for (var blockStart = segment * Segments.Length; blockStart < end; blockStart += BlockLength)
             {
-                var length = Math.Min(BlockLength, end - at);
+                var length = Math.Min(BlockLength, end - blockStart);
                 for (var i = 0; i < bracketCount; i++)
-                    Keep(
-                        block,
-                        Scan(values + at, length, brackets[i].Low, brackets[i].High, block, ref above[i], ref below[i]),
+                    AppendToBracket(
+                        matches,
+                        Scan(
+                            values + blockStart,
+                            length,
+                            brackets[i].Low,
+                            brackets[i].High,
+                            matches,
+                            ref above[i],
+                            ref below[i]
+                        ),
                         brackets + i
                     );
             }
@@ -110,24 +118,24 @@ public static unsafe class Sieve
             }
         }
 
-        void Keep(double* block, int inside, Bracket* bracket)
+        void AppendToBracket(double* matches, int insideCount, Bracket* bracket)
         {
-            if (inside == 0)
+            if (insideCount == 0)
                 return;
-            var end = Interlocked.Add(ref bracket->Inside, inside);
+            var end = Interlocked.Add(ref bracket->Inside, insideCount);
             if (end <= bracket->Room)
-                new ReadOnlySpan<double>(block, inside).CopyTo(
-                    new Span<double>(scratch + bracket->Start + end - inside, inside)
+                new ReadOnlySpan<double>(matches, insideCount).CopyTo(
+                    new Span<double>(scratch + bracket->Start + end - insideCount, insideCount)
                 );
         }
 
         [MethodImpl(MethodImplOptions.AggressiveOptimization)]
         static int Scan(
-            double* from,
+            double* source,
             int length,
             double low,
             double high,
-            double* block,
+            double* matches,
             ref long aboveLow,
             ref long belowHigh
         )
@@ -136,20 +144,20 @@ public static unsafe class Sieve
                 highs = T.All(high);
             long above = 0,
                 below = 0;
-            int inside = 0,
+            int insideCount = 0,
                 i = 0;
             for (; i <= length - Lanes.Count; i += Lanes.Count)
-                inside += T.Keep(T.Load(from + i), lows, highs, block + inside, ref above, ref below);
+                insideCount += T.Keep(T.Load(source + i), lows, highs, matches + insideCount, ref above, ref below);
             for (; i < length; i++)
             {
-                above += from[i] > low ? 1 : 0;
-                below += from[i] < high ? 1 : 0;
-                if (from[i] > low && from[i] < high)
-                    block[inside++] = from[i];
+                above += source[i] > low ? 1 : 0;
+                below += source[i] < high ? 1 : 0;
+                if (source[i] > low && source[i] < high)
+                    matches[insideCount++] = source[i];
             }
             aboveLow += above;
             belowHigh += below;
-            return inside;
+            return insideCount;
         }
     }
 }

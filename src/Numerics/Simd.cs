@@ -11,8 +11,8 @@ public static class Simd
 {
     public static readonly int Width = Choose(Environment.GetEnvironmentVariable("PIPELINE_SIMD"));
 
-    internal static int Choose(string? wanted) =>
-        wanted switch
+    internal static int Choose(string? setting) =>
+        setting switch
         {
             "512" => 512,
             "256" => 256,
@@ -20,6 +20,6 @@ public static class Simd
             null or "" => Vector512.IsHardwareAccelerated ? 512
             : Vector128.IsHardwareAccelerated ? 256
             : 0,
-            _ => throw new ArgumentException($"PIPELINE_SIMD is '{wanted}', but must be scalar, 256 or 512."),
+            _ => throw new ArgumentException($"PIPELINE_SIMD is '{setting}', but must be scalar, 256 or 512."),
         };
 }

@@ -17,23 +17,23 @@ public static class SlidingFold
     {
         var count = x.Length - window + 1;
         var rented = ArrayPool<TPart>.Shared.Rent(window);
-        var ends = rented.AsSpan(0, window);
+        var suffixes = rented.AsSpan(0, window);
         for (var start = 0; start < count; start += window)
         {
-            ends[window - 1] = TPart.Of(x[start + window - 1]);
+            suffixes[window - 1] = TPart.Of(x[start + window - 1]);
             for (var i = window - 2; i >= 0; i--)
-                ends[i] = TPart.Merge(TPart.Of(x[start + i]), ends[i + 1]);
-            results[start] = TPart.Result(ends[0], window, ddof);
-            var next = start + window;
-            var last = Math.Min(window, count - start);
-            if (last <= 1)
+                suffixes[i] = TPart.Merge(TPart.Of(x[start + i]), suffixes[i + 1]);
+            results[start] = TPart.Result(suffixes[0], window, ddof);
+            var nextBlockStart = start + window;
+            var windowsInBlock = Math.Min(window, count - start);
+            if (windowsInBlock <= 1)
                 continue;
-            var beginning = TPart.Of(x[next]);
-            results[start + 1] = TPart.Result(TPart.Merge(ends[1], beginning), window, ddof);
-            for (var i = 2; i < last; i++)
+            var prefix = TPart.Of(x[nextBlockStart]);
+            results[start + 1] = TPart.Result(TPart.Merge(suffixes[1], prefix), window, ddof);
+            for (var i = 2; i < windowsInBlock; i++)
             {
-                beginning = TPart.Merge(beginning, TPart.Of(x[next + i - 1]));
-                results[start + i] = TPart.Result(TPart.Merge(ends[i], beginning), window, ddof);
+                prefix = TPart.Merge(prefix, TPart.Of(x[nextBlockStart + i - 1]));
+                results[start + i] = TPart.Result(TPart.Merge(suffixes[i], prefix), window, ddof);
             }
         }
         ArrayPool<TPart>.Shared.Return(rented);

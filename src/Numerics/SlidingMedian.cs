@@ -21,7 +21,7 @@ public static class SlidingMedian
             if (!double.IsNaN(x[i]))
                 Insert(rented.AsSpan(0, ++count), x[i]);
             if (i >= window - 1)
-                results[i - window + 1] = count == window ? Middle(rented, window) : double.NaN;
+                results[i - window + 1] = count == window ? GetMedian(rented, window) : double.NaN;
         }
         ArrayPool<double>.Shared.Return(rented);
         cancel.ThrowIfCancellationRequested();
@@ -30,20 +30,20 @@ public static class SlidingMedian
 
     static void Remove(Span<double> sorted, double value)
     {
-        var at = First(sorted, value);
-        sorted[(at + 1)..].CopyTo(sorted[at..]);
+        var index = LowerBound(sorted, value);
+        sorted[(index + 1)..].CopyTo(sorted[index..]);
     }
 
     static void Insert(Span<double> sorted, double value)
     {
-        var before = sorted[..^1];
-        var at = First(before, value);
-        before[at..].CopyTo(sorted[(at + 1)..]);
-        sorted[at] = value;
+        var existing = sorted[..^1];
+        var index = LowerBound(existing, value);
+        existing[index..].CopyTo(sorted[(index + 1)..]);
+        sorted[index] = value;
     }
 
     /// <summary>Returns the index of the first element that is not less than <paramref name="value"/>.</summary>
-    static int First(ReadOnlySpan<double> sorted, double value)
+    static int LowerBound(ReadOnlySpan<double> sorted, double value)
     {
         int low = 0,
             high = sorted.Length;
@@ -58,7 +58,7 @@ public static class SlidingMedian
         return low;
     }
 
-    static double Middle(double[] sorted, int count)
+    static double GetMedian(double[] sorted, int count)
     {
         if (count % 2 != 0)
             return sorted[count / 2] + 0.0;

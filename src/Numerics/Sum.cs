@@ -9,20 +9,20 @@ namespace Pipeline.Numerics;
 /// </summary>
 public static class Sum
 {
-    public static Outcome<double> Of(ReadOnlySpan<double> x, NanPolicy nan) => Of(x, nan, 1);
+    public static Outcome<double> Of(ReadOnlySpan<double> x, NanPolicy nan) => SumAndDivide(x, nan, 1);
 
-    internal static Outcome<double> Of(ReadOnlySpan<double> x, NanPolicy nan, long divisor)
+    internal static Outcome<double> SumAndDivide(ReadOnlySpan<double> x, NanPolicy nan, long divisor)
     {
         if (x.IsEmpty)
             return KernelError.Empty;
-        var value = (Twofold(x) / divisor).Value;
-        return double.IsFinite(value) ? value : Unusual(x, nan, divisor);
+        var value = (ComputeUnchecked(x) / divisor).Value;
+        return double.IsFinite(value) ? value : ComputeSlowPath(x, nan, divisor);
     }
 
     /// <summary>
     /// Returns the double-double sum. It isn't finite if any value isn't finite or an intermediate sum overflows.
     /// </summary>
-    internal static Twofold Twofold(ReadOnlySpan<double> x) =>
+    internal static Twofold ComputeUnchecked(ReadOnlySpan<double> x) =>
         Simd.Width switch
         {
             512 => Segments.Fold<SumFold<Lanes512>, Twofold>(x, default),
@@ -31,26 +31,26 @@ public static class Sum
         };
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    static Outcome<double> Unusual(ReadOnlySpan<double> x, NanPolicy nan, long divisor)
+    static Outcome<double> ComputeSlowPath(ReadOnlySpan<double> x, NanPolicy nan, long divisor)
     {
-        using var kept = Kept.Of(x, nan);
-        if (kept.Error.Fault != KernelFault.None)
-            return kept.Error;
-        if (kept.Values.Length < x.Length)
-            return Of(kept.Values, nan, divisor == 1 ? 1 : kept.Values.Length);
-        if (NotFinite.Count(x) is { None: false } strange)
-            return strange.Total;
+        using var filtered = Kept.Of(x, nan);
+        if (filtered.Error.Fault != KernelFault.None)
+            return filtered.Error;
+        if (filtered.Values.Length < x.Length)
+            return SumAndDivide(filtered.Values, nan, divisor == 1 ? 1 : filtered.Values.Length);
+        if (NotFinite.Count(x) is { None: false } nonFinite)
+            return nonFinite.Total;
         // All values are finite, so the sum overflowed. Scaling by 2⁻⁶⁴ prevents that for any input length, and the
         // bits that it drops are below the result's precision.
-        var scaled = kept.Scaled(-64);
-        var value = Math.ScaleB((Twofold(scaled) / divisor).Value, 64);
+        var scaled = filtered.Scaled(-64);
+        var value = Math.ScaleB((ComputeUnchecked(scaled) / divisor).Value, 64);
         return double.IsFinite(value) ? value : new Outcome<double>(value, KernelError.Overflow);
     }
 }
 
 public static class Mean
 {
-    public static Outcome<double> Of(ReadOnlySpan<double> x, NanPolicy nan) => Sum.Of(x, nan, x.Length);
+    public static Outcome<double> Of(ReadOnlySpan<double> x, NanPolicy nan) => Sum.SumAndDivide(x, nan, x.Length);
 }
 
 public readonly unsafe struct SumFold<T> : IFold<Twofold>
@@ -64,20 +64,20 @@ public readonly unsafe struct SumFold<T> : IFold<Twofold>
             error1 = T.All(0);
         var i = count - (count % (2 * Lanes.Count));
         if (i > 0)
-            Whole(values, i, ref sum0, ref error0, ref sum1, ref error1);
+            SumVectorPairs(values, i, ref sum0, ref error0, ref sum1, ref error1);
         if (i <= count - Lanes.Count)
         {
-            Add(ref sum0, ref error0, T.Load(values + i));
+            AddCompensated(ref sum0, ref error0, T.Load(values + i));
             i += Lanes.Count;
         }
         if (i < count)
-            Add(ref sum1, ref error1, Lanes.Partial<T>(values + i, count - i, 0));
+            AddCompensated(ref sum1, ref error1, Lanes.Partial<T>(values + i, count - i, 0));
         return Lanes.Total(sum0, error0) + Lanes.Total(sum1, error1);
     }
 
     /// <summary>Sums pairs of full vectors. All calls are inlined, so the sums stay in registers.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization | MethodImplOptions.NoInlining)]
-    static void Whole(double* values, int count, ref T even, ref T evenError, ref T odd, ref T oddError)
+    static void SumVectorPairs(double* values, int count, ref T even, ref T evenError, ref T odd, ref T oddError)
     {
         T sum0 = even,
             sum1 = odd,
@@ -86,8 +86,8 @@ public readonly unsafe struct SumFold<T> : IFold<Twofold>
         for (var i = 0; i < count; i += 2 * Lanes.Count)
         {
             Lanes.Fetch(values + i);
-            Add(ref sum0, ref error0, T.Load(values + i));
-            Add(ref sum1, ref error1, T.Load(values + i + Lanes.Count));
+            AddCompensated(ref sum0, ref error0, T.Load(values + i));
+            AddCompensated(ref sum1, ref error1, T.Load(values + i + Lanes.Count));
         }
         (even, evenError, odd, oddError) = (sum0, error0, sum1, error1);
     }
@@ -95,7 +95,7 @@ public readonly unsafe struct SumFold<T> : IFold<Twofold>
     public static Twofold Merge(in Twofold left, in Twofold right) => left + right;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    static void Add(ref T sum, ref T error, T value)
+    static void AddCompensated(ref T sum, ref T error, T value)
     {
         var next = sum + value;
         error += Lanes.Lost(sum, value, next);

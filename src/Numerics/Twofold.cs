@@ -15,8 +15,8 @@ public readonly record struct Twofold(double High, double Low)
     public static Twofold Sum(double a, double b)
     {
         var sum = a + b;
-        var fromB = sum - a;
-        return new(sum, (a - (sum - fromB)) + (b - fromB));
+        var bVirtual = sum - a;
+        return new(sum, (a - (sum - bVirtual)) + (b - bVirtual));
     }
 
     /// <summary>Returns the exact product a · b, unless it overflows or underflows.</summary>
@@ -31,7 +31,7 @@ public readonly record struct Twofold(double High, double Low)
     public static Twofold operator +(Twofold a, double b)
     {
         var sum = Sum(a.High, b);
-        return Renormal(sum.High, sum.Low + a.Low);
+        return Renormalize(sum.High, sum.Low + a.Low);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -39,8 +39,8 @@ public readonly record struct Twofold(double High, double Low)
     {
         var high = Sum(a.High, b.High);
         var low = Sum(a.Low, b.Low);
-        var sum = Renormal(high.High, high.Low + low.High);
-        return Renormal(sum.High, sum.Low + low.Low);
+        var sum = Renormalize(high.High, high.Low + low.High);
+        return Renormalize(sum.High, sum.Low + low.Low);
     }
 
     public static Twofold operator -(Twofold a) => new(-a.High, -a.Low);
@@ -50,18 +50,20 @@ public readonly record struct Twofold(double High, double Low)
     public static Twofold operator *(Twofold a, double b)
     {
         var product = Product(a.High, b);
-        return Renormal(product.High, Math.FusedMultiplyAdd(a.Low, b, product.Low));
+        return Renormalize(product.High, Math.FusedMultiplyAdd(a.Low, b, product.Low));
     }
 
     public static Twofold operator /(Twofold a, double b)
     {
         var quotient = a.High / b;
-        var rest = a - Product(quotient, b);
-        return double.IsFinite(quotient) ? Renormal(quotient, (rest.High + rest.Low) / b) : new(quotient, 0);
+        var remainder = a - Product(quotient, b);
+        return double.IsFinite(quotient)
+            ? Renormalize(quotient, (remainder.High + remainder.Low) / b)
+            : new(quotient, 0);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    static Twofold Renormal(double high, double low)
+    static Twofold Renormalize(double high, double low)
     {
         var sum = high + low;
         return double.IsFinite(sum) ? new(sum, low - (sum - high)) : new(double.IsNaN(sum) ? high : sum, 0);

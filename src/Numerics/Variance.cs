@@ -9,17 +9,17 @@ public static class Variance
 {
     public static Outcome<double> Of(ReadOnlySpan<double> x, int ddof, NanPolicy nan)
     {
-        var moments = Moments(x, ddof, nan);
-        return moments.Failed ? moments.Error : Bounded(moments.Value.Variance(ddof), moments.Value);
+        var moments = ComputeMoments(x, ddof, nan);
+        return moments.Failed ? moments.Error : CheckOverflow(moments.Value.Variance(ddof), moments.Value);
     }
 
     public static Outcome<double> Deviation(ReadOnlySpan<double> x, int ddof, NanPolicy nan)
     {
-        var moments = Moments(x, ddof, nan);
-        return moments.Failed ? moments.Error : Bounded(moments.Value.Deviation(ddof), moments.Value);
+        var moments = ComputeMoments(x, ddof, nan);
+        return moments.Failed ? moments.Error : CheckOverflow(moments.Value.Deviation(ddof), moments.Value);
     }
 
-    static Outcome<Moments> Moments(ReadOnlySpan<double> x, int ddof, NanPolicy nan)
+    static Outcome<Moments> ComputeMoments(ReadOnlySpan<double> x, int ddof, NanPolicy nan)
     {
         if (ddof < 0)
             return KernelError.Bad("ddof");
@@ -29,8 +29,8 @@ public static class Variance
             : KernelError.TooFew(ddof + 1, moments.Value.Count);
     }
 
-    static Outcome<double> Bounded(double value, in Moments of) =>
-        double.IsInfinity(value) && double.IsFinite(of.Squares)
+    static Outcome<double> CheckOverflow(double value, in Moments moments) =>
+        double.IsInfinity(value) && double.IsFinite(moments.Squares)
             ? new Outcome<double>(value, KernelError.Overflow)
             : value;
 }

@@ -1,4 +1,3 @@
-using Pipeline.Hosting;
 using Pipeline.Operations.Advisor;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.DeadLetters;

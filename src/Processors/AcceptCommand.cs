@@ -18,17 +18,17 @@ static class AcceptCommand
         "resume partitions that stopped because their topic was recreated or lost records"
     );
 
-    const string Open = """
+    const string SelectOpenPartitions = """
         SELECT partition, topic_id, next_offset FROM pipeline.offsets
         WHERE consumer = $1 AND topic = $2 AND closed_at IS NULL AND ($3::int IS NULL OR partition = $3) ORDER BY partition
         """;
 
-    const string Accept = """
+    const string InsertAcceptances = """
         INSERT INTO control.acceptances (consumer, topic, partition, kind) SELECT $1, $2, partition, $3 FROM unnest($4::int[]) AS partition
         ON CONFLICT DO NOTHING
         """;
 
-    public static async Task<int> RunAsync(NpgsqlDataSource database, ITopicLogs logs, string[] arguments)
+    public static async Task<int> RunAsync(NpgsqlDataSource database, ITopicMetadata metadata, string[] arguments)
     {
         if (
             arguments is not [("new_log" or "loss") and var kind, var topic, .. var rest]
@@ -44,15 +44,15 @@ static class AcceptCommand
         // Accept only partitions that are affected now. An acceptance for a healthy partition would stay in the table
         // and apply to a future loss.
         var affected = new List<int>();
-        var open = database.Command(Open, Roles.EventsPostgres, topic, partition);
-        foreach (var stored in await open.ToListAsync<StoredLog>(CancellationToken.None))
-            if (await DescribeLossAsync(logs, kind, topic, stored) is { } loss)
+        var query = database.Command(SelectOpenPartitions, Roles.EventsPostgres, topic, partition);
+        foreach (var stored in await query.ToListAsync<PartitionRow>(CancellationToken.None))
+            if (await DescribeLossAsync(metadata, kind, topic, stored) is { } loss)
             {
                 affected.Add(stored.Partition);
                 Console.WriteLine($"{topic}[{stored.Partition}]: {loss}");
             }
         await database
-            .Command(Accept, Roles.EventsPostgres, topic, kind, affected.ToArray())
+            .Command(InsertAcceptances, Roles.EventsPostgres, topic, kind, affected.ToArray())
             .RunAsync(CancellationToken.None);
         Console.WriteLine(
             affected.Count > 0
@@ -68,18 +68,23 @@ static class AcceptCommand
     }
 
     /// <returns>A description of the loss, or null if the partition isn't stopped for this reason.</returns>
-    static async Task<string?> DescribeLossAsync(ITopicLogs logs, string kind, string topic, StoredLog stored)
+    static async Task<string?> DescribeLossAsync(
+        ITopicMetadata metadata,
+        string kind,
+        string topic,
+        PartitionRow stored
+    )
     {
-        var isNewLog = await logs.ReadIdAsync(topic) != PartitionHistory.KafkaIdOf(stored.TopicId);
-        if (isNewLog != (kind == "new_log"))
+        var isRecreated = await metadata.ReadIdAsync(topic) != PartitionHistory.GetKafkaId(stored.TopicId);
+        if (isRecreated != (kind == "new_log"))
             return null;
-        if (isNewLog)
+        if (isRecreated)
             return $"any records of the old topic from offset {stored.NextOffset} on are not stored, and can't be counted";
-        var extent = await logs.ReadExtentAsync(new Confluent.Kafka.TopicPartition(topic, stored.Partition));
+        var extent = await metadata.ReadExtentAsync(new Confluent.Kafka.TopicPartition(topic, stored.Partition));
         return extent.Start > stored.NextOffset
             ? $"{extent.Start - stored.NextOffset} expired records are skipped"
             : null;
     }
 
-    sealed record StoredLog(int Partition, string TopicId, long NextOffset);
+    sealed record PartitionRow(int Partition, string TopicId, long NextOffset);
 }

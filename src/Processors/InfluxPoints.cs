@@ -11,18 +11,22 @@ namespace Pipeline.Processors;
 /// <summary>Writes points to their tenant's bucket, through InfluxDB's circuit breaker.</summary>
 sealed class InfluxPoints(
     InfluxWriter influx,
-    TenantPoints tenants,
+    TenantPointWriter tenants,
     [FromKeyedServices(Dependencies.Influx)] Breaker breaker
 )
 {
     /// <inheritdoc cref="InfluxWriter.WriteAsync(string, ReadOnlyMemory{byte}, CancellationToken)"/>
-    public async Task<WrittenPoints> WriteAsync(string tenant, ReadOnlyMemory<byte> lines, CancellationToken stop)
+    public async Task<PointWriteResult> WriteAsync(
+        string tenant,
+        ReadOnlyMemory<byte> lines,
+        CancellationToken cancellationToken
+    )
     {
         if (tenant == Topics.DefaultTenant)
-            return new(await breaker.RunAsync(s => influx.WriteAsync(lines, s), stop));
-        return await tenants.RefusalAsync(tenant, stop) is { } refusal
-            ? new(0, refusal)
-            : await breaker.RunAsync(s => tenants.WriteAsync(tenant, lines, s), stop);
+            return new(await breaker.RunAsync(token => influx.WriteAsync(lines, token), cancellationToken));
+        return await tenants.GetSkipReasonAsync(tenant, cancellationToken) is { } skipReason
+            ? new(0, skipReason)
+            : await breaker.RunAsync(token => tenants.WriteAsync(tenant, lines, token), cancellationToken);
     }
 }
 
@@ -31,8 +35,11 @@ static class InfluxServices
     public static void AddInflux(this IServiceCollection services)
     {
         services.AddArea<InfluxOptions>(InfluxOptions.Section);
-        services.AddSingleton<PointBuckets>().AddSingleton<PointTroubles>().AddSingleton<TenantPoints>();
-        services.AddSingleton<InfluxWriter>().AddSingleton<InfluxPoints>().AddSingleton<IServerStates, InfluxState>();
+        services.AddSingleton<PointBuckets>().AddSingleton<BucketFailures>().AddSingleton<TenantPointWriter>();
+        services
+            .AddSingleton<InfluxWriter>()
+            .AddSingleton<InfluxPoints>()
+            .AddSingleton<IServerStateReader, InfluxStateReader>();
         services.AddSingleton<PointLookup>().AddSingleton<MissingPointCheck>();
         services.AddDependency(Dependencies.Influx, p => p.GetRequiredService<InfluxWriter>().PingAsync);
     }

@@ -121,7 +121,7 @@ public sealed class KafkaOptions : IValidatableObject
             BootstrapServers = BootstrapServers,
             ClientId = "pipeline-processors",
             AllowAutoCreateTopics = false,
-        }.TunedBy(Client);
+        }.WithOverrides(Client);
 
     public string GroupOf(string consumer) => GroupPrefix + consumer;
 
@@ -165,14 +165,14 @@ public sealed class KafkaOptions : IValidatableObject
             FetchWaitMaxMs = linger > TimeSpan.Zero ? (int)Math.Ceiling(Math.Min(linger.TotalMilliseconds, 50)) : 50,
             // Detect recreated topics and new partitions quickly.
             TopicMetadataRefreshIntervalMs = 10_000,
-        }.TunedBy(Client);
+        }.WithOverrides(Client);
 
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
         if (Client.Count == 0)
             yield break;
         var consumer = Consumer(Roles.EventsPostgres, TimeSpan.Zero);
-        foreach (var conflict in ClientOverrides.Errors(Client, consumer, TopicProducer.Config(this)))
+        foreach (var conflict in ClientOverrides.GetErrors(Client, consumer, TopicProducer.CreateConfig(this)))
             yield return new ValidationResult(conflict, [nameof(Client)]);
         if ((ClientSettings.Error(Admin()) ?? ClientSettings.Error(consumer)) is { } error)
             yield return new ValidationResult($"The Kafka client rejects these settings: {error}", [nameof(Client)]);

@@ -15,7 +15,7 @@ static partial class Log
     );
 
     [LoggerMessage(3, LogLevel.Debug, "{Consumer}: {Partition} is not ready to seek: {Reason}")]
-    public static partial void SeekLater(this ILogger log, string consumer, string partition, string reason);
+    public static partial void SeekDeferred(this ILogger log, string consumer, string partition, string reason);
 
     [LoggerMessage(
         4,
@@ -34,10 +34,10 @@ static partial class Log
     public static partial void Fenced(this ILogger log, string consumer, string partition, string reason);
 
     [LoggerMessage(6, LogLevel.Warning, "{Consumer}: {Partition} is waiting to retry: {Reason}")]
-    public static partial void Waiting(this ILogger log, string consumer, string partition, string reason);
+    public static partial void WaitingToRetry(this ILogger log, string consumer, string partition, string reason);
 
     [LoggerMessage(7, LogLevel.Warning, "{Consumer}: {Partition} was not released cleanly: {Reason}")]
-    public static partial void NotReleased(this ILogger log, string consumer, string partition, string reason);
+    public static partial void ReleaseFailed(this ILogger log, string consumer, string partition, string reason);
 
     [LoggerMessage(8, LogLevel.Warning, "Creating the topics failed and will be retried: {Reason}")]
     public static partial void TopicsNotCreated(this ILogger log, string reason);
@@ -47,7 +47,7 @@ static partial class Log
         LogLevel.Warning,
         "{Topic} has timestamp type {Type}. Set message.timestamp.type to LogAppendTime. Otherwise the producers' clocks determine how long duplicates are detected"
     )]
-    public static partial void TopicTakesProducersTime(this ILogger log, string topic, string type);
+    public static partial void TopicUsesCreateTime(this ILogger log, string topic, string type);
 
     [LoggerMessage(
         21,
@@ -61,7 +61,7 @@ static partial class Log
         LogLevel.Warning,
         "{Consumer}: {Partition} was processed up to offset {Offset}, but it now contains offsets {Start} to {End}. The consumer continues from the earliest offset"
     )]
-    public static partial void PlaceLost(
+    public static partial void OffsetOutOfRange(
         this ILogger log,
         string consumer,
         string partition,
@@ -97,43 +97,43 @@ static partial class Log
         LogLevel.Error,
         "{Consumer}: the record at {Partition} offset {Offset} crashed every process that read it. It is now a dead letter and will not be read again"
     )]
-    public static partial void RecordKills(this ILogger log, string consumer, string partition, long offset);
+    public static partial void PoisonRecordFound(this ILogger log, string consumer, string partition, long offset);
 
     [LoggerMessage(
         16,
         LogLevel.Error,
         "Tenant {Tenant} exceeded its dead-letter quota: {DeadLetters} of its {Records} recent records failed"
     )]
-    public static partial void Flood(this ILogger log, string tenant, long deadLetters, long records);
+    public static partial void DeadLetterQuotaExceeded(this ILogger log, string tenant, long deadLetters, long records);
 
     [LoggerMessage(
         18,
         LogLevel.Warning,
         "{Consumer}: Kafka is not responding, so the process exits without leaving the consumer group"
     )]
-    public static partial void GroupNotLeft(this ILogger log, string consumer);
+    public static partial void LeaveGroupFailed(this ILogger log, string consumer);
 
     [LoggerMessage(30, LogLevel.Information, "Receiving from {Queue}")]
     public static partial void Receiving(this ILogger log, string queue);
 
     [LoggerMessage(31, LogLevel.Warning, "Receiving from {Queue} was interrupted and will resume: {Reason}")]
-    public static partial void ReceiverWaits(this ILogger log, string queue, string reason);
+    public static partial void ReceiverInterrupted(this ILogger log, string queue, string reason);
 
     [LoggerMessage(32, LogLevel.Warning, "RabbitMQ is not ready. The host will retry: {Reason}")]
-    public static partial void RabbitMqWaits(this ILogger log, string reason);
+    public static partial void RabbitMqNotReady(this ILogger log, string reason);
 
     [LoggerMessage(33, LogLevel.Critical, "{Reason}")]
     public static partial void TopologyMismatch(this ILogger log, string reason);
 
     [LoggerMessage(34, LogLevel.Warning, "A message in {Queue} cannot be handled yet and will be retried: {Reason}")]
-    public static partial void MessageWaits(this ILogger log, string queue, string reason);
+    public static partial void MessageDeferred(this ILogger log, string queue, string reason);
 
     [LoggerMessage(
         76,
         LogLevel.Warning,
         "A returned message in {Queue} is being handled immediately because RabbitMQ rejected republishing it: {Reason}"
     )]
-    public static partial void MessageNotRenewed(this ILogger log, string queue, string reason);
+    public static partial void MessageNotRepublished(this ILogger log, string queue, string reason);
 
     [LoggerMessage(
         35,
@@ -143,7 +143,7 @@ static partial class Log
     public static partial void UnreadableMessage(this ILogger log, string queue, string digest);
 
     [LoggerMessage(37, LogLevel.Information, "This process now publishes the dead letters")]
-    public static partial void OutboxTaken(this ILogger log);
+    public static partial void OutboxAcquired(this ILogger log);
 
     [LoggerMessage(
         61,
@@ -157,5 +157,5 @@ static partial class Log
         LogLevel.Error,
         "InfluxDB rejects the points of tenant {Tenant}, so they are skipped. The events are still stored in PostgreSQL. Error: {Reason}"
     )]
-    public static partial void PointsRefused(this ILogger log, string tenant, string reason);
+    public static partial void PointsRejected(this ILogger log, string tenant, string reason);
 }

@@ -39,10 +39,10 @@ static class LongestDurationCommand
             );
             return 2;
         }
-        var before = await limit.ReadAsync(CancellationToken.None);
+        var previous = await limit.ReadAsync(CancellationToken.None);
         await limit.SetAsync(longest, CancellationToken.None);
         Console.WriteLine(
-            $"longest counted duration: {longest}, was {before}. Events that are already stored are not recounted."
+            $"longest counted duration: {longest}, was {previous}. Events that are already stored are not recounted."
         );
         return 0;
     }

@@ -8,34 +8,39 @@ namespace Pipeline.Processors;
 static class MissingServerServices
 {
     /// <summary>Registers each unconfigured server that a role of this process would use.</summary>
-    public static void AddMissing(
+    public static void AddMissingServers(
         this IServiceCollection services,
         IReadOnlySet<string> roles,
         bool withRabbitMq,
         bool withInflux
     )
     {
-        string[] rabbit =
+        string[] rabbitMqEffects =
         [
             roles.Contains(Roles.Analysis) ? "analysis jobs that run long or need a retry are abandoned" : "",
             roles.Contains(Roles.Failures)
                 ? "dead letters stay in PostgreSQL and are published once it is configured"
                 : "",
         ];
-        string[] influx =
+        string[] influxEffects =
         [
             roles.Contains(Roles.EventsInflux) ? "events are not written to it until it is configured" : "",
             roles.Contains(Roles.Schedules) ? "results of scheduled analyses are stored only in PostgreSQL" : "",
         ];
         if (!withRabbitMq)
-            Add(Dependencies.RabbitMq, "RabbitMQ", $"{RabbitMqOptions.Section}:{nameof(RabbitMqOptions.Uri)}", rabbit);
+            Add(
+                Dependencies.RabbitMq,
+                "RabbitMQ",
+                $"{RabbitMqOptions.Section}:{nameof(RabbitMqOptions.Uri)}",
+                rabbitMqEffects
+            );
         if (!withInflux)
-            Add(Dependencies.Influx, "InfluxDB", $"{InfluxOptions.Section}:{nameof(InfluxOptions.Url)}", influx);
+            Add(Dependencies.Influx, "InfluxDB", $"{InfluxOptions.Section}:{nameof(InfluxOptions.Url)}", influxEffects);
 
-        void Add(string name, string server, string setting, string[] without)
+        void Add(string name, string server, string setting, string[] effects)
         {
-            if (string.Join("; ", without.Where(w => w.Length > 0)) is { Length: > 0 } all)
-                services.AddMissingServer(name, server, setting, $"{all}.");
+            if (string.Join("; ", effects.Where(effect => effect.Length > 0)) is { Length: > 0 } description)
+                services.AddMissingServer(name, server, setting, $"{description}.");
         }
     }
 }

@@ -8,5 +8,5 @@ namespace Pipeline.Processors;
 /// </summary>
 static class ProcessName
 {
-    public static string New() => $"{ProcessContext.Current.Name}:{Guid.NewGuid():N}";
+    public static string Create() => $"{ProcessContext.Current.Name}:{Guid.NewGuid():N}";
 }

@@ -18,17 +18,17 @@ sealed class ProcessorMetrics
         _batches,
         _points,
         _skipped,
-        _lost,
-        _halved,
-        _refused,
-        _reduced,
+        _lostOffsets,
+        _splitWrites,
+        _rejectedPoints,
+        _pointsWithoutCustomFields,
         _failures,
         _acquisitions,
         _clientErrors,
         _untrustedHeaders;
     readonly System.Collections.Concurrent.ConcurrentBag<ConsumerHost> _consumers = [];
     readonly Histogram<double> _delay,
-        _stored;
+        _storageLatency;
     readonly Histogram<long> _records;
     readonly Meter _meter;
 
@@ -52,19 +52,19 @@ sealed class ProcessorMetrics
             "pipeline_write_skipped_events",
             description: "Events that events-influx skipped on purpose, by reason: a validation error (events-postgres dead-letters the event), erased, beyond_retention (older than the bucket's retention) or no_bucket (the tenant has no usable bucket)."
         );
-        _lost = meter.CreateCounter<long>(
+        _lostOffsets = meter.CreateCounter<long>(
             "pipeline_write_lost_offsets",
             description: "Offsets that Kafka deleted before they were read, for consumers that commit their offsets to Kafka. A replay from PostgreSQL can restore the points of events-influx."
         );
-        _halved = meter.CreateCounter<long>(
+        _splitWrites = meter.CreateCounter<long>(
             "pipeline_write_halved_batches",
             description: "Writes that were split in half because InfluxDB rejected them for an invalid line or for their size."
         );
-        _refused = meter.CreateCounter<long>(
+        _rejectedPoints = meter.CreateCounter<long>(
             "pipeline_write_refused_points",
             description: "Points that InfluxDB rejected as invalid. Each becomes a dead letter."
         );
-        _reduced = meter.CreateCounter<long>(
+        _pointsWithoutCustomFields = meter.CreateCounter<long>(
             "pipeline_write_reduced_points",
             description: "Points written without their custom fields because InfluxDB reported a field type conflict."
         );
@@ -84,11 +84,11 @@ sealed class ProcessorMetrics
             "pipeline_process_client_errors",
             description: "Kafka client errors, by error code. The client recovers automatically."
         );
-        _delay = Seconds(
+        _delay = CreateSecondsHistogram(
             "pipeline_process_delay_seconds",
             "Time from the broker timestamp of a batch's oldest event to the commit of the batch."
         );
-        _stored = Seconds(
+        _storageLatency = CreateSecondsHistogram(
             "pipeline_process_stored_seconds",
             "Time from the receipt of each event to the commit of its row."
         );
@@ -101,7 +101,7 @@ sealed class ProcessorMetrics
         ConsumerLoadMetrics.Add(meter, _consumers);
     }
 
-    Histogram<double> Seconds(string name, string description) =>
+    Histogram<double> CreateSecondsHistogram(string name, string description) =>
         _meter.CreateHistogram<double>(
             name,
             "s",
@@ -116,31 +116,31 @@ sealed class ProcessorMetrics
     {
         _meter.CreateObservableGauge(
             "pipeline_process_group_joining",
-            () => _consumers.Select(r => new Measurement<int>(r.Group.IsJoining ? 1 : 0, Label("road", r.Name))),
+            () => _consumers.Select(c => new Measurement<int>(c.Group.IsJoining ? 1 : 0, Label("road", c.Name))),
             description: "1 while a consumer waits for its group to rebalance."
         );
         _meter.CreateObservableCounter(
             "pipeline_process_rebalances",
-            () => _consumers.Select(r => new Measurement<long>(r.Group.Rebalances, Label("road", r.Name))),
+            () => _consumers.Select(c => new Measurement<long>(c.Group.Rebalances, Label("road", c.Name))),
             description: "How often a consumer was assigned partitions or had some revoked."
         );
         _meter.CreateObservableGauge(
             "pipeline_process_queued_records",
             () =>
-                _consumers.Select(r => new Measurement<long>(
-                    r.Workers.Sum(w => (long)w.Queue.Count),
-                    Label("road", r.Name)
+                _consumers.Select(c => new Measurement<long>(
+                    c.Workers.Sum(w => (long)w.Queue.Count),
+                    Label("road", c.Name)
                 )),
             description: "Records queued in memory for processing."
         );
         _meter.CreateObservableGauge(
             "pipeline_process_lag_records",
-            () => _consumers.SelectMany(Lags),
+            () => _consumers.SelectMany(MeasureLag),
             description: "Consumer lag in records, by consumer and partition."
         );
         _meter.CreateObservableGauge(
             "pipeline_process_oldest_seconds",
-            () => _consumers.Select(r => new Measurement<double>(OldestSeconds(r, clock), Label("road", r.Name))),
+            () => _consumers.Select(c => new Measurement<double>(GetOldestAgeSeconds(c, clock), Label("road", c.Name))),
             "s",
             "Age of the oldest record that is queued or being processed, based on its broker timestamp; 0 when there is none."
         );
@@ -150,11 +150,11 @@ sealed class ProcessorMetrics
     /// Returns the lag of each assigned partition, including those that are waiting for a server. It is based on the
     /// last end offset that the client has seen.
     /// </summary>
-    static IEnumerable<Measurement<long>> Lags(ConsumerHost consumer)
+    static IEnumerable<Measurement<long>> MeasureLag(ConsumerHost consumer)
     {
-        var ends = consumer.Group.LogEnds;
+        var ends = consumer.Group.EndOffsets;
         return consumer
-            .Workers.Where(w => w.HasPlace && ends.ContainsKey(w.Partition))
+            .Workers.Where(w => w.HasOffset && ends.ContainsKey(w.Partition))
             .Select(w => new Measurement<long>(
                 Math.Max(0, ends[w.Partition] - w.NextOffset),
                 Label("road", consumer.Name),
@@ -162,7 +162,7 @@ sealed class ProcessorMetrics
             ));
     }
 
-    public void Processed(string consumer, int records)
+    public void RecordBatchSize(string consumer, int records)
     {
         if (records > 0)
             _records.Record(records, Label("road", consumer));
@@ -171,7 +171,7 @@ sealed class ProcessorMetrics
     /// <summary>
     /// Publishes the dead-letter counters as 0, so that <c>increase()</c> sees the first dead letter.
     /// </summary>
-    public void Begin()
+    public void InitializeCounters()
     {
         foreach (var reason in Enum.GetValues<FaultReason>())
             if (reason != FaultReason.None)
@@ -179,40 +179,40 @@ sealed class ProcessorMetrics
     }
 
     /// <summary>Publishes a consumer's counters as 0, so that <c>increase()</c> sees their first increment.</summary>
-    public void Begin(string consumer)
+    public void InitializeCounters(string consumer)
     {
-        var road = Label("road", consumer);
+        var consumerLabel = Label("road", consumer);
         foreach (var kind in (string[])[.. Dependencies.All, "other", "fenced", "stopped", "invalid", "fatal"])
-            _failures.Add(0, road, Label("kind", kind));
+            _failures.Add(0, consumerLabel, Label("kind", kind));
         foreach (
             var code in (ErrorCode[])
                 [ErrorCode.Local_Transport, ErrorCode.Local_AllBrokersDown, ErrorCode.Local_Resolve]
         )
-            _clientErrors.Add(0, road, Label("code", code.ToString()));
+            _clientErrors.Add(0, consumerLabel, Label("code", code.ToString()));
         if (consumer == Roles.EventsPostgres)
             foreach (var outcome in (string[])["stored", "duplicate", "dead_lettered", "dropped", "absent"])
                 _offsets.Add(0, Label("outcome", outcome));
         if (consumer != Roles.EventsInflux)
             return;
-        _refused.Add(0, road);
-        _reduced.Add(0, road);
-        _lost.Add(0, road);
+        _rejectedPoints.Add(0, consumerLabel);
+        _pointsWithoutCustomFields.Add(0, consumerLabel);
+        _lostOffsets.Add(0, consumerLabel);
         var faults = Enum.GetValues<FaultReason>()
             .Where(r => r != FaultReason.None)
             .Select(r => new EventFault(r).Code);
         foreach (var reason in (string[])[.. faults, "erased", "beyond_retention", "no_bucket"])
-            _skipped.Add(0, road, Label("reason", reason));
+            _skipped.Add(0, consumerLabel, Label("reason", reason));
     }
 
-    public void Written(string consumer, BatchOutcome outcome, DateTimeOffset now, EventBatch batch)
+    public void RecordCommit(string consumer, BatchOutcome outcome, DateTimeOffset now, EventBatch batch)
     {
         _batches.Add(1, Label("road", consumer));
-        Add("stored", outcome.Stored);
-        Add("duplicate", outcome.Duplicates);
-        Add("dead_lettered", outcome.DeadLettered);
-        Add("dropped", outcome.Dropped);
-        Add("absent", outcome.Absent);
-        DeadLettered(batch.DeadLetters);
+        CountOffsets("stored", outcome.Stored);
+        CountOffsets("duplicate", outcome.Duplicates);
+        CountOffsets("dead_lettered", outcome.DeadLettered);
+        CountOffsets("dropped", outcome.Dropped);
+        CountOffsets("absent", outcome.Absent);
+        CountDeadLetters(batch.DeadLetters);
         if (batch.Conflicting.Count > 0)
             _deadLetters.Add(
                 batch.Conflicting.Count,
@@ -224,52 +224,53 @@ sealed class ProcessorMetrics
                 Label("road", consumer)
             );
         foreach (var row in batch.Events)
-            _stored.Record(
+            _storageLatency.Record(
                 Math.Max(0, (now - DateTimeOffset.UnixEpoch).TotalSeconds - (row.ReceivedAtUs / 1e6)),
                 Label("road", consumer)
             );
     }
 
-    public void DeadLettered(IEnumerable<DeadLetter> deadLetters)
+    public void CountDeadLetters(IEnumerable<DeadLetter> deadLetters)
     {
         foreach (var deadLetter in deadLetters.Where(l => !l.IsErased))
             _deadLetters.Add(1, Label("reason", deadLetter.Fault.Code));
     }
 
-    public void UntrustedHeaders(string consumer, string topic, int records)
+    public void CountUntrustedHeaders(string consumer, string topic, int records)
     {
         if (records > 0)
             _untrustedHeaders.Add(records, Label("road", consumer), Label("topic", topic));
     }
 
     /// <summary>Counts points that are older than the bucket's retention period.</summary>
-    public void Expired(string consumer, int points)
+    public void CountExpired(string consumer, int points)
     {
         if (points > 0)
             _skipped.Add(points, Label("road", consumer), Label("reason", "beyond_retention"));
     }
 
     /// <summary>Counts points that were skipped because their tenant has no usable bucket.</summary>
-    public void WithoutBucket(string consumer, int points) =>
+    public void CountWithoutBucket(string consumer, int points) =>
         _skipped.Add(points, Label("road", consumer), Label("reason", "no_bucket"));
 
-    public void Points(string consumer, int count) => _points.Add(count, Label("road", consumer));
+    public void CountPoints(string consumer, int count) => _points.Add(count, Label("road", consumer));
 
-    public void Skipped(string consumer, EventFault fault) =>
+    public void CountSkipped(string consumer, EventFault fault) =>
         _skipped.Add(1, Label("road", consumer), Label("reason", fault.Code));
 
-    public void Erased(string consumer) => _skipped.Add(1, Label("road", consumer), Label("reason", "erased"));
+    public void CountErased(string consumer) => _skipped.Add(1, Label("road", consumer), Label("reason", "erased"));
 
-    public void PlaceLost(string consumer, long offsets) => _lost.Add(offsets, Label("road", consumer));
+    public void CountLostOffsets(string consumer, long offsets) => _lostOffsets.Add(offsets, Label("road", consumer));
 
-    public void Halved(string consumer) => _halved.Add(1, Label("road", consumer));
+    public void CountSplitWrite(string consumer) => _splitWrites.Add(1, Label("road", consumer));
 
-    public void Reduced(string consumer, int points) => _reduced.Add(points, Label("road", consumer));
+    public void CountWithoutCustomFields(string consumer, int points) =>
+        _pointsWithoutCustomFields.Add(points, Label("road", consumer));
 
-    public void Refused(string consumer) => _refused.Add(1, Label("road", consumer));
+    public void CountRejected(string consumer) => _rejectedPoints.Add(1, Label("road", consumer));
 
     /// <summary>Counts a failure by kind. A transient failure is labeled with its dependency.</summary>
-    public void Failure(string consumer, Failure failure) =>
+    public void CountFailure(string consumer, Failure failure) =>
         _failures.Add(
             1,
             Label("road", consumer),
@@ -286,31 +287,31 @@ sealed class ProcessorMetrics
             )
         );
 
-    public void Acquired(string consumer) => _acquisitions.Add(1, Label("road", consumer));
+    public void CountAcquisition(string consumer) => _acquisitions.Add(1, Label("road", consumer));
 
-    public void ClientError(string consumer, string code) =>
+    public void CountClientError(string consumer, string code) =>
         _clientErrors.Add(1, Label("road", consumer), Label("code", code));
 
     /// <summary>Includes the consumer in the gauges, such as lag and queue length.</summary>
-    public void Watch(ConsumerHost consumer) => _consumers.Add(consumer);
+    public void Observe(ConsumerHost consumer) => _consumers.Add(consumer);
 
-    static double OldestSeconds(ConsumerHost consumer, TimeProvider clock) =>
-        consumer.Workers.Min(w => w.OldestMs) is { } oldest
+    static double GetOldestAgeSeconds(ConsumerHost consumer, TimeProvider clock) =>
+        consumer.Workers.Min(w => w.OldestTimestampMs) is { } oldest
             ? Math.Max(0, (clock.GetUtcNow().ToUnixTimeMilliseconds() - oldest) / 1000.0)
             : 0;
 
     /// <summary>Adds the gauge of tenants that exceed their dead-letter quota.</summary>
-    public void Watch(FloodReporter floods) =>
+    public void Observe(FloodReporter floods) =>
         _meter.CreateObservableGauge(
             "pipeline_process_flooding_tenants",
             () => floods.Flooding.Count,
             description: "Tenants whose events become dead letters faster than their quota allows."
         );
 
-    void Add(string outcome, long n)
+    void CountOffsets(string outcome, long count)
     {
-        if (n > 0)
-            _offsets.Add(n, Label("outcome", outcome));
+        if (count > 0)
+            _offsets.Add(count, Label("outcome", outcome));
     }
 
     static KeyValuePair<string, object?> Label(string name, string value) => new(name, value);

@@ -70,7 +70,7 @@ static class ProcessorsHost
                 {
                     ["--accept", .. var accepted] => AcceptCommand.RunAsync(
                         services.GetRequiredService<NpgsqlDataSource>(),
-                        services.GetRequiredService<ITopicLogs>(),
+                        services.GetRequiredService<ITopicMetadata>(),
                         accepted
                     ),
                     ["--longest-duration", .. var longest] => LongestDurationCommand.RunAsync(
@@ -80,7 +80,7 @@ static class ProcessorsHost
                     _ => null,
                 },
             Commands = [AcceptCommand.Usage, LongestDurationCommand.Usage],
-            LookCloser = ScheduleNames.Errors,
+            LookCloser = ScheduleNameValidator.GetErrors,
             DescribeError = PostgresErrors.Describe,
             AddressSettings = "--urls, ASPNETCORE_URLS and Pipeline:Analysis:GrpcAddress",
             Map = app => app.MapProcessors(),
@@ -91,8 +91,10 @@ static class ProcessorsHost
         var (services, configuration) = (builder.Services, builder.Configuration);
         // The roles are needed before the options are validated. Read only this setting, so that errors in the others
         // are reported by the normal validation.
-        var given = configuration[$"{ProcessorsOptions.Section}:{nameof(ProcessorsOptions.Roles)}"];
-        var roles = (given is null ? new ProcessorsOptions() : new ProcessorsOptions { Roles = given }).RoleSet;
+        var configuredRoles = configuration[$"{ProcessorsOptions.Section}:{nameof(ProcessorsOptions.Roles)}"];
+        var roles = (
+            configuredRoles is null ? new ProcessorsOptions() : new ProcessorsOptions { Roles = configuredRoles }
+        ).RoleSet;
         var (withRabbitMq, withInflux) = (
             configuration.IsConfigured(RabbitMqOptions.Section),
             configuration.IsConfigured(InfluxOptions.Section)
@@ -111,8 +113,8 @@ static class ProcessorsHost
         services.AddConsuming(roles);
         services.AddSingleton<DeadLetterWriter>().AddSingleton<DeadLetterStore>();
         if (withRabbitMq)
-            services.AddSingleton<IQueueRetention>(_ => RabbitMqRetention.Of(configuration));
-        services.AddMissing(roles, withRabbitMq, withInflux);
+            services.AddSingleton<IQueueRetention>(_ => RabbitMqRetention.FromConfiguration(configuration));
+        services.AddMissingServers(roles, withRabbitMq, withInflux);
         builder.AddRoles(roles, withRabbitMq, withInflux);
         if (withInflux && (roles.Contains(Roles.EventsInflux) || roles.Contains(Roles.Schedules)))
             services.AddInflux();
@@ -145,7 +147,7 @@ static class ProcessorsHost
             services.AddEngine();
             services.AddAnalytics();
             builder.AddGrpcAddresses();
-            builder.TakeLargeBodies();
+            builder.ConfigureForLargeBodies();
         }
         if (roles.Contains(Roles.Analysis))
             services.AddLabelAnalysis().AddAnalysisJobs(withRabbitMq);
@@ -158,7 +160,7 @@ static class ProcessorsHost
     static void MapProcessors(this WebApplication app)
     {
         // Create the counters at startup, so that they are published before their first increment.
-        app.Services.GetRequiredService<ProcessorMetrics>().Begin();
+        app.Services.GetRequiredService<ProcessorMetrics>().InitializeCounters();
         app.Services.GetRequiredService<JobMetrics>();
         app.Services.GetRequiredService<RetryMetrics>();
         app.Services.GetRequiredService<RetentionMetrics>();

@@ -5,17 +5,17 @@ using Python.Runtime;
 
 // This process embeds a Python interpreter and serves the calls of one host (see docs/python-workers.md).
 // EmbeddedProcess starts it, and python/pipeline_runtime/embedded.py handles the calls.
-var given = args.Chunk(2).ToDictionary(pair => pair[0], pair => pair[1]);
+var options = args.Chunk(2).ToDictionary(pair => pair[0], pair => pair[1]);
 var input = Console.OpenStandardInput();
 var token = new byte[64];
 input.ReadExactly(token);
 
 // Standard input closes when the host exits. This thread then kills the process, even if Python is in an infinite loop.
-new Thread(EndWithHost) { IsBackground = true }.Start();
+new Thread(ExitWithHost) { IsBackground = true }.Start();
 
 // Open the stream explicitly to match the host's sharing mode. The host also writes the file, and finally deletes it.
 using var file = new FileStream(
-    given["--memory"],
+    options["--memory"],
     FileMode.Open,
     FileAccess.ReadWrite,
     FileShare.ReadWrite | FileShare.Delete
@@ -31,28 +31,28 @@ using var mapped = MemoryMappedFile.CreateFromFile(
 using var view = mapped.CreateViewAccessor();
 
 // The interpreter's path determines which virtual environment and packages Python uses.
-Runtime.PythonDLL = given["--library"];
-PythonEngine.ProgramName = given["--interpreter"];
+Runtime.PythonDLL = options["--library"];
+PythonEngine.ProgramName = options["--interpreter"];
 PythonEngine.Initialize(setSysArgv: false, initSigs: false);
 using (Py.GIL())
 {
     using var path = Py.Import("sys").GetAttr("path");
-    path.InvokeMethod("insert", 0.ToPython(), given["--runtime"].ToPython()).Dispose();
+    path.InvokeMethod("insert", 0.ToPython(), options["--runtime"].ToPython()).Dispose();
     // This call never returns. The process exits inside it.
     Py.Import("pipeline_runtime.embedded")
         .InvokeMethod(
             "serve",
-            int.Parse(given["--port"]).ToPython(),
+            int.Parse(options["--port"]).ToPython(),
             Encoding.ASCII.GetString(token).ToPython(),
-            given["--algorithms"].ToPython(),
+            options["--algorithms"].ToPython(),
             view.SafeMemoryMappedViewHandle.DangerousGetHandle().ToInt64().ToPython(),
-            int.Parse(given["--array-bytes"]).ToPython(),
-            long.Parse(given["--memory-bytes"]).ToPython(),
+            int.Parse(options["--array-bytes"]).ToPython(),
+            long.Parse(options["--memory-bytes"]).ToPython(),
             new Func<long>(() => Environment.WorkingSet).ToPython()
         );
 }
 
-void EndWithHost()
+void ExitWithHost()
 {
     while (input.ReadByte() >= 0) { }
     Process.GetCurrentProcess().Kill();

@@ -126,7 +126,7 @@ static class ReplicaReads
             return await next(context);
         }
         // A value that PostgreSQL rejects would fail on the primary too, and says nothing about the replica.
-        catch (Exception e) when (StoreFilter.IsUnavailable(e) && PostgresFaults.Classify(e) != StoreFault.Refused)
+        catch (Exception e) when (StoreFilter.IsUnavailable(e) && PostgresFaults.Classify(e) != StoreFault.Rejected)
         {
             replica.Suspend(e);
         }

@@ -6,7 +6,7 @@ static partial class Log
     public static partial void Migrated(this ILogger log, string files);
 
     [LoggerMessage(2, LogLevel.Warning, "The schema check is waiting and will retry. {Reason}")]
-    public static partial void MigrationWaits(this ILogger log, string reason);
+    public static partial void MigrationWaiting(this ILogger log, string reason);
 
     [LoggerMessage(
         3,
@@ -16,5 +16,5 @@ static partial class Log
     public static partial void MigrationFailed(this ILogger log, string reason);
 
     [LoggerMessage(4, LogLevel.Warning, "The schema update is waiting for this transaction to end: {Holder}")]
-    public static partial void MigrationHeld(this ILogger log, string holder);
+    public static partial void MigrationBlocked(this ILogger log, string holder);
 }

@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Analysis;
 using static Pipeline.Analysis.Tests.NativeEngine;
 
 namespace Pipeline.Analysis.Tests;

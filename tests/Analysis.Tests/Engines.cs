@@ -19,8 +19,8 @@ static class Engines
         clock ??= TimeProvider.System;
         return new AnalysisEngine(
             new AlgorithmRegistry(python),
-            new AlgorithmRuns(settings, python, clock, NullLogger<AlgorithmRuns>.Instance),
-            new RememberedResults(cache ?? new ResultCache(settings, clock), shared)
+            new AlgorithmRunner(settings, python, clock, NullLogger<AlgorithmRunner>.Instance),
+            new TieredResultCache(cache ?? new ResultCache(settings, clock), shared)
         );
     }
 }

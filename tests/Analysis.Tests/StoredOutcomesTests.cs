@@ -42,7 +42,7 @@ public sealed class StoredOutcomesTests
     {
         var result = JsonSerializer.Serialize(new { indexes = Enumerable.Range(0, outliers) });
 
-        var outcome = JobLimits.Bounded(
+        var outcome = JobLimits.EnforceSizeLimit(
             Complete(new(null, null, null) { EventTimes = new DateTime[outliers] }, result)
         );
 
@@ -61,7 +61,7 @@ public sealed class StoredOutcomesTests
     {
         var buffer = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(buffer))
-            AnalysisAnswer.Write(json, null, Complete(events, result), withMetadata: false);
+            AnalysisResponseWriter.Write(json, null, Complete(events, result), withMetadata: false);
         var metadata = JsonElement.Parse(buffer.WrittenSpan).GetProperty("metadata");
         return metadata.TryGetProperty(field, out var value) ? value.GetRawText() : null;
     }

@@ -17,7 +17,7 @@ public sealed class StoredWindowTests
             StringComparison.Ordinal
         );
         Assert.Null(AnalysisRequestReader.Read(Encoding.UTF8.GetBytes(json), out var request));
-        return StoredWindow.Of((EventsInput)request!.Input!, unit, TimeZoneInfo.FindSystemTimeZoneById(zone), Now);
+        return StoredWindow.Resolve((EventsInput)request!.Input!, unit, TimeZoneInfo.FindSystemTimeZoneById(zone), Now);
     }
 
     [Theory]
@@ -67,7 +67,7 @@ public sealed class StoredWindowTests
     public void The_buckets_after_a_window_have_local_dates()
     {
         var window = Window("'to':'2026-10-24'", BucketUnit.Day, "Europe/Berlin");
-        Assert.Equal(["2026-10-25", "2026-10-26", "2026-10-27"], window.Dates(window.BucketsAfter().Take(3)));
+        Assert.Equal(["2026-10-25", "2026-10-26", "2026-10-27"], window.GetLocalDates(window.BucketsAfter().Take(3)));
         Assert.Empty(Window("'to':'9999-12-31'", BucketUnit.Month, "UTC").BucketsAfter());
     }
 }

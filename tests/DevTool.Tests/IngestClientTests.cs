@@ -27,7 +27,7 @@ public sealed class IngestClientTests : IDisposable
             Enumerable.Repeat(new Scripted(HttpStatusCode.ServiceUnavailable, Soon), 50)
         );
         var (tally, events) = await SimulateAsync(ingest);
-        Assert.Equal((events.Count, 0), (tally.Accepted, tally.Refused));
+        Assert.Equal((events.Count, 0), (tally.Accepted, tally.Rejected));
         Assert.Equal(events.Order(), ingest.Accepted.Order());
         Assert.InRange(ingest.Requests.Count, 51, int.MaxValue);
     }
@@ -40,7 +40,7 @@ public sealed class IngestClientTests : IDisposable
             new Scripted(HttpStatusCode.ServiceUnavailable, Soon)
         );
         var (tally, events) = await SimulateAsync(ingest);
-        Assert.Equal((events.Count, 0), (tally.Accepted, tally.Refused));
+        Assert.Equal((events.Count, 0), (tally.Accepted, tally.Rejected));
         Assert.Equal(events.Order(), ingest.Accepted.Order());
         Assert.Contains(ingest.Requests, request =>
             request.SequenceEqual([ingest.Requests[0][1], ingest.Requests[0][3]])
@@ -93,16 +93,16 @@ public sealed class IngestClientTests : IDisposable
         Assert.Equal([lines, lines], ingest.Requests);
     }
 
-    static async Task<(Tally Tally, List<string> Events)> SimulateAsync(ScriptedIngest ingest)
+    static async Task<(SendCounts Tally, List<string> Events)> SimulateAsync(ScriptedIngest ingest)
     {
         var events = new SimulatedWork(Work)
             .Events()
             .Select(e => System.Text.Encoding.UTF8.GetString(e.Bytes.Span))
             .ToList();
         using var http = new HttpClient { BaseAddress = ingest.Url };
-        var tally = new Tally();
-        await new EventsByHttp(new IngestClient(http, _ => { }), new Pace(null), tally, Work.Seed).Send(
-            tally.Count(new SimulatedWork(Work).Events()),
+        var tally = new SendCounts();
+        await new EventsByHttp(new IngestClient(http, _ => { }), new SendPacer(null), tally, Work.Seed).Send(
+            tally.Track(new SimulatedWork(Work).Events()),
             CancellationToken.None
         );
         return (tally, events);

@@ -1,7 +1,6 @@
 using System.IO.Compression;
 using System.Text;
 using Pipeline.Cli.Demo.Simulation;
-using Pipeline.Support;
 
 namespace Pipeline.DevTool.Tests;
 

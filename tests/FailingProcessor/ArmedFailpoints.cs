@@ -51,7 +51,7 @@ static class ArmedRecords
         if (Environment.GetEnvironmentVariable(Variable)?.Split(':', 2) is not [var action, var text])
             return;
         var marker = Encoding.UTF8.GetBytes(text);
-        ReadFailpoint.Passed = value =>
+        ReadFailpoint.Handler = value =>
         {
             if (value.AsSpan().IndexOf(marker) >= 0)
                 Act(action);

@@ -13,7 +13,7 @@ namespace Pipeline.FailingProcessor;
 /// </summary>
 sealed class FailingProcessor(
     KafkaOptions kafka,
-    ITopicLogs logs,
+    ITopicMetadata logs,
     NpgsqlDataSource database,
     RabbitMqTopology topology,
     FailingWork work
@@ -25,25 +25,25 @@ sealed class FailingProcessor(
 
     public IReadOnlyList<string> TopicNames { get; } = [.. kafka.Events.Select(t => t.Name)];
 
-    public async Task ReadyAsync(CancellationToken stop)
+    public async Task WaitUntilReadyAsync(CancellationToken cancellationToken)
     {
         await using (var command = database.CreateCommand(FailingWork.Schema))
-            await command.ExecuteNonQueryAsync(stop);
-        await topology.Declared.WaitAsync(stop);
+            await command.ExecuteNonQueryAsync(cancellationToken);
+        await topology.Declared.WaitAsync(cancellationToken);
     }
 
     public IPartitionProcessor Open(TopicPartition partition, IRecordSource source) =>
         new FailingPartition(logs, partition, source, work);
 }
 
-sealed class FailingPartition(ITopicLogs logs, TopicPartition partition, IRecordSource source, FailingWork work)
+sealed class FailingPartition(ITopicMetadata logs, TopicPartition partition, IRecordSource source, FailingWork work)
     : IPartitionProcessor
 {
     ConsumerPartition? _log;
 
     public PartitionCounts Counts { get; private set; } = PartitionCounts.None;
 
-    public async Task<long> AcquireAsync(CancellationToken stop)
+    public async Task<long> AcquireAsync(CancellationToken cancellationToken)
     {
         _log = new ConsumerPartition(
             FailingProcessor.Consumer,
@@ -51,15 +51,16 @@ sealed class FailingPartition(ITopicLogs logs, TopicPartition partition, IRecord
             await logs.ReadIdAsync(partition.Topic),
             partition.Partition.Value
         );
-        return await source.CommittedAsync(partition, stop) ?? (await logs.ReadExtentAsync(partition)).Start;
+        return await source.ReadCommittedOffsetAsync(partition, cancellationToken)
+            ?? (await logs.ReadExtentAsync(partition)).Start;
     }
 
-    public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop)
+    public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken)
     {
         // 1. Outcomes are recorded. A crash after it executes the records again.
-        var failed = await work.FirstAttemptsAsync(_log!, batch.Records, stop);
+        var failed = await work.FirstAttemptsAsync(_log!, batch.Records, cancellationToken);
         // 2. RabbitMQ confirmed what failed. A crash after it hands it over again.
-        await work.Retries.FailAsync(failed, stop);
+        await work.Retries.RetryOrDeadLetterAsync(failed, cancellationToken);
         var retried = failed.Count(f => f.Cause.Kind == FailureCause.Transient);
         Counts += new PartitionCounts(DeadLetters: failed.Count - retried, HandedOver: retried);
         // 3. Only now the offset moves.
@@ -73,7 +74,7 @@ static class FailingServices
     {
         services
             .AddSingleton<FailingWork>()
-            .AddRetries(FailingProcessor.Consumer, p => new RetriedConsumer(
+            .AddRetries(FailingProcessor.Consumer, p => new ConsumerRetryHandlers(
                 FailingProcessor.Consumer,
                 p.GetRequiredService<FailingWork>().RetryAsync
             ));

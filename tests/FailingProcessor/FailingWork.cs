@@ -29,7 +29,7 @@ sealed partial class FailingWork(
     NpgsqlDataSource database,
     RetryQueues retries,
     [FromKeyedServices(Dependencies.Postgres)] Breaker postgres,
-    RecordReading reading,
+    ParseGuard reading,
     TimeProvider clock
 )
 {
@@ -65,7 +65,7 @@ sealed partial class FailingWork(
         foreach (var record in records)
         {
             if (await CauseAsync(log, record.Message.Value, 1, stop) is { } cause)
-                failed.Add(FailedRecord.Of(record, log, Topics.DefaultTenant, cause, clock.GetUtcNow()));
+                failed.Add(FailedRecord.FromKafka(record, log, Topics.DefaultTenant, cause, clock.GetUtcNow()));
             else
                 succeeded.Add(record.Offset.Value);
         }
@@ -78,13 +78,13 @@ sealed partial class FailingWork(
     {
         await NoteAsync(
             $"INSERT INTO failing.attempts (topic_id, partition, \"offset\", attempt) SELECT $1, $2, unnest($3), {record.Attempt + 1}",
-            record.Log,
+            record.Source,
             [record.Offset],
             stop
         );
-        if (await CauseAsync(record.Log, record.Value, record.Attempt + 1, stop) is { } cause)
+        if (await CauseAsync(record.Source, record.Value, record.Attempt + 1, stop) is { } cause)
             throw new RecordFailedException(cause);
-        await SucceededAsync(record.Log, [record.Offset], stop);
+        await SucceededAsync(record.Source, [record.Offset], stop);
     }
 
     /// <returns>Null where the record succeeds.</returns>
@@ -92,7 +92,7 @@ sealed partial class FailingWork(
     {
         try
         {
-            return await reading.TogetherAsync(log.ToString(), () => Cause(value, attempt), stop);
+            return await reading.RunAsync(log.ToString(), () => Cause(value, attempt), stop);
         }
         catch (InvalidOperationException e)
         {

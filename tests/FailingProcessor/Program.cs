@@ -22,7 +22,7 @@ return await (
                 builder.Services.AddFailingProcessor();
             if (Environment.GetEnvironmentVariable("PIPELINE_STOPPED_ANALYSIS_CLOCK") is not null)
                 builder.Services.AddSingleton(p =>
-                    ActivatorUtilities.CreateInstance<AlgorithmRuns>(p, new FakeTimeProvider())
+                    ActivatorUtilities.CreateInstance<AlgorithmRunner>(p, new FakeTimeProvider())
                 );
         },
     }

@@ -25,12 +25,12 @@ static class PythonHost
             .Range(0, options.PythonWorkersMax)
             .Select(_ =>
                 engine.CallAsync(
-                    PythonCall.Of("blocks_the_alarm", new double[20_000], TimeSpan.FromMinutes(5)),
+                    PythonCall.Create("blocks_the_alarm", new double[20_000], TimeSpan.FromMinutes(5)),
                     CancellationToken.None
                 )
             )
             .ToList();
-        while (engine.Pool.Idle > 0 || engine.Pool.Living < options.PythonWorkersMax)
+        while (engine.Pool.Idle > 0 || engine.Pool.WorkerCount < options.PythonWorkersMax)
             await Task.Delay(10);
         Console.WriteLine($"calls run: {engine.State}");
         foreach (var call in calls)

@@ -88,7 +88,7 @@ public sealed class HttpsTests : IDisposable
         Assert.Empty(Errors());
     }
 
-    IEnumerable<string> Errors() => HttpsServices.Errors(NewBuilder().Configuration, _folder);
+    IEnumerable<string> Errors() => HttpsServices.GetErrors(NewBuilder().Configuration, _folder);
 
     void Write(TestCertificate certificate)
     {
@@ -111,7 +111,7 @@ public sealed class HttpsTests : IDisposable
         builder.Services.AddSingleton<TimeProvider>(_clock);
         builder.AddHttps();
         var app = builder.Build();
-        app.UseHttpsOnly();
+        app.UseHstsOnDefaultPort();
         app.MapGet("/", (HttpContext http) => http.Connection.Id);
         await app.StartAsync(Stop);
         return app;

@@ -18,7 +18,7 @@ public sealed class SecretFilesTests : IDisposable
             ("of the file", "of the file"),
             (settings["Pipeline:Influx:Token"], settings["Kestrel:Certificates:Default:Password"])
         );
-        Assert.Empty(KnownSettings.Errors(settings));
+        Assert.Empty(KnownSettings.GetErrors(settings));
         settings = SettingSources.NewBuilder([.. given, "--Pipeline:Influx:Token=typed"]).Configuration;
         Assert.Equal("typed", settings["Pipeline:Influx:Token"]);
     }

@@ -1,5 +1,3 @@
-using Pipeline.Support;
-
 namespace Pipeline.Numerics.Tests;
 
 /// <summary>

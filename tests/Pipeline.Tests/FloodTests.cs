@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
-using Pipeline.Oracle;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests;

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Pipeline.Oracle;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests;

@@ -237,7 +237,7 @@ public sealed class ConfigurationTests
         };
         Assert.Empty(options.Validate(new ValidationContext(options)));
         Assert.Equal(7, options.Consumer("any", TimeSpan.Zero).FetchMinBytes);
-        Assert.Equal("none", Processors.AnalysisJobs.TopicProducer.Config(options).Get("compression.type"));
+        Assert.Equal("none", Processors.AnalysisJobs.TopicProducer.CreateConfig(options).Get("compression.type"));
     }
 
     [Fact]

@@ -34,7 +34,7 @@ static class Records
             IsPartitionEOF = true,
         };
 
-    public static RecordReading Reading(int faultyMax = 100) =>
+    public static ParseGuard Reading(int faultyMax = 100) =>
         new(
             new Turns(int.MaxValue),
             new ProcessingDeadline(TimeSpan.FromSeconds(30), TimeProvider.System),

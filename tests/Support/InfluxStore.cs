@@ -83,7 +83,7 @@ public sealed class InfluxStore : IAsyncDisposable
 
     /// <summary>The bucket of a tenant, which the product makes, and which goes with this one.</summary>
     public InfluxStore Of(string tenant) =>
-        new(new InfluxOptions { Bucket = Bucket }.BucketOf(tenant), Url, Token, _org, IsV1) { _mayBeMissing = true };
+        new(new InfluxOptions { Bucket = Bucket }.GetBucket(tenant), Url, Token, _org, IsV1) { _mayBeMissing = true };
 
     /// <summary>A token of v2 that reads and writes this bucket and may do nothing else.</summary>
     public async Task<string> TokenOfAsync()

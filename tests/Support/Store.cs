@@ -34,7 +34,7 @@ public sealed class Store : IAsyncDisposable
     /// <summary>As the consumer has them: an owner is one session.</summary>
     public NpgsqlDataSource Sessions { get; }
 
-    internal WorkSessions Work => new(Sessions, SchemaReady.Now);
+    internal WorkSessions Work => new(Sessions, SchemaReady.Completed);
 
     /// <param name="server">Another server than the run's.</param>
     public static Task<Store> EmptyAsync(string? server = null) => MakeAsync(server, "");
@@ -85,7 +85,7 @@ public sealed class Store : IAsyncDisposable
     internal static ConsumerPartition Log(int partition = 0, string topicId = "topic-id") =>
         new("events-postgres", "efficiency.events", topicId, partition);
 
-    internal EventWriter Writer(string owner = "one", Action<ArmedPoint>? armed = null, bool acceptNewLogs = false)
+    internal EventWriter Writer(string owner = "one", Action<WriteFailpoint>? armed = null, bool acceptNewLogs = false)
     {
         var writer = new EventWriter(
             new PostgresEventStore(
@@ -103,7 +103,7 @@ public sealed class Store : IAsyncDisposable
         string owner = "one",
         long start = 0,
         long end = 1_000_000,
-        Action<ArmedPoint>? armed = null
+        Action<WriteFailpoint>? armed = null
     )
     {
         var writer = Writer(owner, armed);

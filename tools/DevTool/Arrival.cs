@@ -22,7 +22,7 @@ sealed record Behind(string Store, long? Next, LogEnd Log, long UpTo)
 /// <param name="Balance">Null where PostgreSQL could not be asked.</param>
 /// <param name="Behind">Partitions that PostgreSQL lacks events of; where it has everything, those of InfluxDB.</param>
 /// <param name="Missing">What is waited for, in words; null when everything has arrived.</param>
-sealed record Arrived(Balance? Balance, IReadOnlyList<Behind> Behind, string? Missing)
+sealed record Arrived(ConservationSnapshot? Balance, IReadOnlyList<Behind> Behind, string? Missing)
 {
     /// <summary>Events that are not in PostgreSQL yet.</summary>
     public long InFlight =>
@@ -33,7 +33,7 @@ sealed record Arrived(Balance? Balance, IReadOnlyList<Behind> Behind, string? Mi
 }
 
 /// <summary>Waits until PostgreSQL, and InfluxDB where it is given, have taken everything that a topic holds.</summary>
-sealed class Arrival(Books books, LogEnds log)
+sealed class Arrival(ConservationReader books, LogEnds log)
 {
     public const string Postgres = "PostgreSQL";
 
@@ -81,7 +81,7 @@ sealed class Arrival(Books books, LogEnds log)
         try
         {
             // Before the log's ends: what is stored meanwhile is then behind at worst, and seen at the next look.
-            var balance = await books.Read(stop);
+            var balance = await books.ReadAsync(stop);
             var ends = log.Read();
             var behind = BehindOf(Postgres, ends, balance.NextOffsets);
             if (behind.Count > 0)
@@ -111,9 +111,14 @@ sealed class Arrival(Books books, LogEnds log)
         }
     }
 
-    async Task<Arrived> LookAtInflux(InfluxPoints influx, Balance balance, List<LogEnd> ends, CancellationToken stop)
+    async Task<Arrived> LookAtInflux(
+        InfluxPoints influx,
+        ConservationSnapshot balance,
+        List<LogEnd> ends,
+        CancellationToken stop
+    )
     {
-        var (places, stored) = (log.Committed(ends), balance.Of("stored") - await books.CountLabels(stop));
+        var (places, stored) = (log.Committed(ends), balance.CountOf("stored") - await books.CountLabelsAsync(stop));
         var behind = BehindOf("InfluxDB", ends, places);
         if (behind.Count > 0 && (_counted == 0 || Stopwatch.GetElapsedTime(_counted) > CountsEvery))
             (_points, _counted) = (await influx.CountIfItAnswers(stop) ?? _points, Stopwatch.GetTimestamp());

@@ -6,11 +6,11 @@ namespace Pipeline.DevTool;
 static class BooksArguments
 {
     /// <summary>Reads <c>--postgres</c>, <c>--topic</c> and <c>--consumer</c>.</summary>
-    public static Books OpenBooks(this Arguments arguments) =>
+    public static ConservationReader OpenBooks(this Arguments arguments) =>
         new(
             ConnectionString(arguments.Text("postgres")),
             arguments.Text("topic", Topics.EfficiencyEvents),
-            arguments.Text("consumer", Books.EventsPostgres)
+            arguments.Text("consumer", ConservationReader.EventsPostgres)
         );
 
     /// <summary>Npgsql reads no URIs; psql and our environment variables use them.</summary>

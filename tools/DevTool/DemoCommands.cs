@@ -21,7 +21,7 @@ static class DemoCommands
     public static async Task<int> SummarizeAsync(Arguments arguments, CancellationToken cancellationToken)
     {
         await using var books = arguments.Has("postgres") ? arguments.OpenBooks() : null;
-        var users = arguments.Number("users", WeekTable.PeopleMax, 1, UsersMax);
+        var users = arguments.Number("users", TeamTable.MaxPeople, 1, UsersMax);
         return await DemoSummary.PrintAsync(arguments.Url("url"), books, users, cancellationToken);
     }
 }

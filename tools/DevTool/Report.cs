@@ -34,15 +34,15 @@ static class Report
         );
     }
 
-    static void Print(Books books, Balance balance, Arrived seen, long? points)
+    static void Print(ConservationReader books, ConservationSnapshot balance, Arrived seen, long? points)
     {
-        Console.WriteLine($"PostgreSQL: {balance.Ledger} ids in the ledger, {balance.Rows} event rows");
+        Console.WriteLine($"PostgreSQL: {balance.LedgerEntries} ids in the ledger, {balance.Rows} event rows");
         if (points is not null)
             Console.WriteLine($"InfluxDB:   {points} points");
         Console.WriteLine(
             $"{books.Consumer} on {books.Topic}, {balance.NextOffsets.Count} partitions, one SQL snapshot:"
         );
-        Console.WriteLine($"  {"next_offset − first_offset", -36}{balance.Advanced, 8}");
+        Console.WriteLine($"  {"next_offset − first_offset", -36}{balance.ConsumedOffsets, 8}");
         foreach (var (outcome, n) in balance.ByOutcome)
             Console.WriteLine($"  {"− " + outcome, -36}{n, 8}");
         Console.WriteLine($"  {"(in flight: log end − next_offset)", -36}{seen.InFlight, 8}");

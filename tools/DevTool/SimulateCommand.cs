@@ -72,9 +72,11 @@ static class SimulateCommand
         }
         arguments.OnlyNamed(Names);
         var options = OptionsOf(arguments);
-        var tally = new Tally();
-        var pace = new Pace(arguments.Has("speed") ? arguments.Decimal("speed", 0, 0, SpeedMax, above: true) : null);
-        var events = tally.Count(new SimulatedWork(options).Events());
+        var tally = new SendCounts();
+        var pace = new SendPacer(
+            arguments.Has("speed") ? arguments.Decimal("speed", 0, 0, SpeedMax, above: true) : null
+        );
+        var events = tally.Track(new SimulatedWork(options).Events());
         if (arguments.Has("count"))
             Exhaust(events, stop);
         else if (arguments.Find("out") is { } path)
@@ -88,7 +90,7 @@ static class SimulateCommand
         Arguments arguments,
         IEnumerable<SimulatedEvent> events,
         SimulationOptions options,
-        (Pace Pace, Tally Tally) run,
+        (SendPacer Pace, SendCounts Tally) run,
         CancellationToken stop
     )
     {
@@ -98,7 +100,7 @@ static class SimulateCommand
         {
             await Send(arguments, events, options.Seed, pace, tally, stop);
         }
-        catch (Exception) when (tally.Accepted + tally.Refused > 0)
+        catch (Exception) when (tally.Accepted + tally.Rejected > 0)
         {
             // Whatever ends it, also Ctrl-C: what was sent until then was sent.
             Print(options, tally, pace.Elapsed, sends: true);
@@ -121,11 +123,11 @@ static class SimulateCommand
         var defaults = new SimulationOptions { Until = default };
         var options = new SimulationOptions
         {
-            Users = arguments.Number("users", defaults.Users, 1, SimulationOptions.UsersMax),
-            Days = arguments.Number("days", defaults.Days, 1, SimulationOptions.DaysMax),
-            Rate = arguments.Decimal("rate", defaults.Rate, 0, SimulationOptions.RateMax, above: true),
+            Users = arguments.Number("users", defaults.Users, 1, SimulationOptions.MaxUsers),
+            Days = arguments.Number("days", defaults.Days, 1, SimulationOptions.MaxDays),
+            Rate = arguments.Decimal("rate", defaults.Rate, 0, SimulationOptions.MaxRate, above: true),
             Seed = arguments.Number("seed", defaults.Seed),
-            Projects = arguments.Number("projects", defaults.Projects, 0, SimulationOptions.UsersMax),
+            Projects = arguments.Number("projects", defaults.Projects, 0, SimulationOptions.MaxUsers),
             // Whole seconds, so that the line that repeats the run can say it.
             Until = DateTimeOffset.FromUnixTimeSeconds(
                 arguments.Time("until", TimeProvider.System.GetUtcNow()).ToUnixTimeSeconds()
@@ -135,13 +137,13 @@ static class SimulateCommand
             DuplicateShare = arguments.Decimal("duplicates", defaults.DuplicateShare, 0, 1),
             SkewShare = arguments.Decimal("skew", defaults.SkewShare, 0, 1),
         };
-        if (options.Fault is { } fault)
+        if (options.ValidationError is { } fault)
             throw new UsageException(fault);
         if (!arguments.Has("events"))
             return options;
         if (arguments.Has("rate"))
             throw new UsageException("specify either --events or --rate, not both");
-        var most = Math.Min(int.MaxValue, SimulationOptions.RateMax / options.WithEvents(1).Rate);
+        var most = Math.Min(int.MaxValue, SimulationOptions.MaxRate / options.WithEvents(1).Rate);
         return options.WithEvents(arguments.Number("events", 0, 1, (int)most));
     }
 
@@ -167,15 +169,15 @@ static class SimulateCommand
         Arguments arguments,
         IEnumerable<SimulatedEvent> events,
         int seed,
-        Pace pace,
-        Tally tally,
+        SendPacer pace,
+        SendCounts tally,
         CancellationToken stop
     )
     {
         switch (arguments.Text("to", "http"))
         {
             case "topic":
-                await EventsByTopic.Send(
+                await KafkaEventSender.SendAsync(
                     events,
                     Address(arguments, "kafka", "KAFKA"),
                     arguments.Text("topic", Contracts.Topics.EfficiencyEvents),
@@ -203,21 +205,21 @@ static class SimulateCommand
             $"there is no address to send to. Run ./dev up first, or set {variable} or --{name} to an address"
         );
 
-    static int Print(SimulationOptions options, Tally tally, TimeSpan elapsed, bool sends)
+    static int Print(SimulationOptions options, SendCounts tally, TimeSpan elapsed, bool sends)
     {
         if (sends)
             tally.PrintSent();
         else
-            tally.PrintMade();
+            tally.PrintGenerated();
         var what = sends
-            ? $"{tally.Made} sent, {tally.Accepted} accepted, {tally.Refused} rejected"
-            : $"{tally.Made} events";
+            ? $"{tally.Generated} sent, {tally.Accepted} accepted, {tally.Rejected} rejected"
+            : $"{tally.Generated} events";
         Console.WriteLine(
-            $"{what} in {elapsed.TotalSeconds:0.0} s ({tally.Made / elapsed.TotalSeconds:0}/s), {options.ProjectCount} projects, {options.Rate:0.##} events per hour of work"
+            $"{what} in {elapsed.TotalSeconds:0.0} s ({tally.Generated / elapsed.TotalSeconds:0}/s), {options.ProjectCount} projects, {options.Rate:0.##} events per hour of work"
         );
         Console.WriteLine(
             $"seed {options.Seed}, until {options.Until:yyyy-MM-dd'T'HH:mm:ss'Z'}: to repeat this run, use --seed {options.Seed} --until {options.Until:yyyy-MM-dd'T'HH:mm:ss'Z'}"
         );
-        return sends && tally.Accepted != tally.Made ? 1 : 0;
+        return sends && tally.Accepted != tally.Generated ? 1 : 0;
     }
 }

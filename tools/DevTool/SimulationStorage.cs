@@ -1,6 +1,5 @@
 using System.Text;
 using Pipeline.Cli.Demo.Simulation;
-using Pipeline.DevTool.Sending;
 
 namespace Pipeline.DevTool;
 
@@ -10,11 +9,11 @@ sealed class SimulationStorage : IAsyncDisposable
     /// <summary>Without any progress.</summary>
     static readonly TimeSpan GivesUpAfter = TimeSpan.FromSeconds(60);
 
-    readonly Books _books;
+    readonly ConservationReader _books;
     readonly LogEnds _log;
     readonly string _kafka;
     List<LogEnd> _endsBefore = [];
-    Balance _before = Balance.Nothing;
+    ConservationSnapshot _before = ConservationSnapshot.Empty;
 
     SimulationStorage(Arguments arguments)
     {
@@ -29,12 +28,12 @@ sealed class SimulationStorage : IAsyncDisposable
         if (!arguments.Has("postgres"))
             return null;
         var storage = new SimulationStorage(arguments);
-        storage._before = await storage._books.Read(stop);
+        storage._before = await storage._books.ReadAsync(stop);
         storage._endsBefore = storage._log.Read();
         return storage;
     }
 
-    public async Task Wait(Tally tally, CancellationToken stop)
+    public async Task Wait(SendCounts tally, CancellationToken stop)
     {
         var ends = _log.Read();
         if (ends.Sum(end => end.High) - _endsBefore.Sum(end => end.High) < tally.Accepted)
@@ -53,7 +52,7 @@ sealed class SimulationStorage : IAsyncDisposable
             throw new FailureException(
                 $"some events are not stored, and there was no progress for {patience.Limit.TotalSeconds:0} s: {missing}"
             );
-        Console.WriteLine($"all events have arrived in PostgreSQL: {seen.Balance!.InWords(_before)}");
+        Console.WriteLine($"all events have arrived in PostgreSQL: {seen.Balance!.FormatOutcomes(_before)}");
     }
 
     /// <summary>A call that shows something of what was sent.</summary>

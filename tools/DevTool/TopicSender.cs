@@ -25,7 +25,7 @@ static class TopicSender
             Partitioner = Partitioner.Murmur2Random,
             LogConnectionClose = false,
         };
-        using var room = await TopicPace.OpenAsync(configuration.BootstrapServers, topic);
+        using var room = await TopicThrottle.OpenAsync(configuration.BootstrapServers, topic);
         var delivered = 0;
         var problem = default(Error);
         using var reported = new CountdownEvent(events.Count);
@@ -33,10 +33,10 @@ static class TopicSender
         foreach (var line in events)
         {
             var message = ToMessage(line, rawKey, tenant);
-            var ticket = await room.TakeAsync(message.Key, message.Value.Length, stop);
+            var ticket = await room.ReserveAsync(message.Key, message.Value.Length, stop);
             producer.Produce(topic, message, report =>
             {
-                room.Settle(ticket, report);
+                room.RecordDelivery(ticket, report);
                 if (report.Error.IsError)
                     problem = report.Error;
                 else

@@ -79,7 +79,7 @@ static class CacheEndpoints
     )
     {
         var pending = engines.SendToAllAsync(HttpMethod.Get, Path, http.RequestAborted);
-        var store = await StoreAsync(
+        var store = await QueryStoreAsync(
             async () =>
             {
                 var size = await results.GetSizeAsync(http.RequestAborted);
@@ -108,7 +108,7 @@ static class CacheEndpoints
     {
         // 1. Purge PostgreSQL first, so that engines can't reload purged results from it. A crash after this step
         // leaves the engines unchanged.
-        var store = await StoreAsync(
+        var store = await QueryStoreAsync(
             async () => new StorePurge(await results.PurgeAsync(algorithm, http.RequestAborted), null),
             error => new StorePurge(null, error)
         );
@@ -135,7 +135,7 @@ static class CacheEndpoints
 
     sealed record Removal(long Removed);
 
-    static async Task<T> StoreAsync<T>(Func<Task<T>> query, Func<string, T> unavailable)
+    static async Task<T> QueryStoreAsync<T>(Func<Task<T>> query, Func<string, T> onUnavailable)
     {
         try
         {
@@ -143,7 +143,7 @@ static class CacheEndpoints
         }
         catch (Exception e) when (StoreFilter.IsUnavailable(e))
         {
-            return unavailable(StoreFilter.UnavailableMessage);
+            return onUnavailable(StoreFilter.UnavailableMessage);
         }
     }
 

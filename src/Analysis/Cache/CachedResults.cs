@@ -49,8 +49,8 @@ sealed class CachedResults(NpgsqlDataSource database)
     ) => database.Command(AddSql, key, algorithm, result).RunAsync(cancellationToken);
 
     /// <returns>The number of results deleted.</returns>
-    public Task<int> TrimAsync(TimeSpan maxAge, long bytesMax, CancellationToken cancellationToken) =>
-        database.Command(TrimSql, maxAge, (decimal)bytesMax).RunAsync(cancellationToken);
+    public Task<int> TrimAsync(TimeSpan maxAge, long maxBytes, CancellationToken cancellationToken) =>
+        database.Command(TrimSql, maxAge, (decimal)maxBytes).RunAsync(cancellationToken);
 
     /// <param name="algorithm">Null for all algorithms.</param>
     /// <returns>The number of results deleted.</returns>

@@ -17,11 +17,11 @@ readonly record struct CacheStatistics(int Entries, long Bytes, long Hits, long 
 sealed class ResultCache(AnalysisSettings settings, TimeProvider clock)
 {
     /// <summary>The estimated size of an entry without its result.</summary>
-    const int EntryBytes = 200;
+    const int EntryOverheadBytes = 200;
 
     readonly Lock _sync = new();
     readonly Dictionary<CacheKey, LinkedListNode<Entry>> _entries = [];
-    readonly LinkedList<Entry> _byUse = new();
+    readonly LinkedList<Entry> _lruList = new();
     long _bytes,
         _hits,
         _misses,
@@ -29,7 +29,7 @@ sealed class ResultCache(AnalysisSettings settings, TimeProvider clock)
 
     sealed record Entry(CacheKey Key, string Algorithm, ReadOnlyMemory<byte> Result, DateTimeOffset ExpiresAt)
     {
-        public long Bytes => EntryBytes + Result.Length;
+        public long Bytes => EntryOverheadBytes + Result.Length;
     }
 
     public CacheStatistics Statistics
@@ -42,8 +42,8 @@ sealed class ResultCache(AnalysisSettings settings, TimeProvider clock)
     }
 
     /// <summary>Whether a call is expensive enough to be cached.</summary>
-    public bool ShouldCache(AlgorithmDescription algorithm, long values) =>
-        settings.CacheBytesMax > 0 && algorithm.Cost.Of(values) >= settings.CacheFrom;
+    public bool ShouldCache(AlgorithmDescription algorithm, long valueCount) =>
+        settings.CacheBytesMax > 0 && algorithm.Cost.Estimate(valueCount) >= settings.CacheFrom;
 
     public ReadOnlyMemory<byte>? Find(CacheKey key)
     {
@@ -54,8 +54,8 @@ sealed class ResultCache(AnalysisSettings settings, TimeProvider clock)
                 if (node.Value.ExpiresAt > clock.GetUtcNow())
                 {
                     _hits++;
-                    _byUse.Remove(node);
-                    _byUse.AddFirst(node);
+                    _lruList.Remove(node);
+                    _lruList.AddFirst(node);
                     return node.Value.Result;
                 }
                 Remove(node);
@@ -77,10 +77,10 @@ sealed class ResultCache(AnalysisSettings settings, TimeProvider clock)
                 Remove(existing);
             while (_bytes + entry.Bytes > settings.CacheBytesMax)
             {
-                Remove(_byUse.Last!);
+                Remove(_lruList.Last!);
                 _evicted++;
             }
-            _entries[key] = _byUse.AddFirst(entry);
+            _entries[key] = _lruList.AddFirst(entry);
             _bytes += entry.Bytes;
         }
     }
@@ -99,7 +99,7 @@ sealed class ResultCache(AnalysisSettings settings, TimeProvider clock)
 
     void Remove(LinkedListNode<Entry> node)
     {
-        _byUse.Remove(node);
+        _lruList.Remove(node);
         _entries.Remove(node.Value.Key);
         _bytes -= node.Value.Bytes;
     }
@@ -113,7 +113,7 @@ readonly record struct CacheKey(UInt128 High, UInt128 Low)
 {
     /// <param name="tenant">Without it, a cache hit would reveal that another tenant sent the request.</param>
     /// <param name="engine">Identifies the engine that computes the result, and the version of its code.</param>
-    public static CacheKey Of(
+    public static CacheKey Create(
         string tenant,
         string engine,
         AlgorithmDescription algorithm,
@@ -140,16 +140,16 @@ readonly record struct CacheKey(UInt128 High, UInt128 Low)
     {
         switch (input)
         {
-            case ValuesInput one:
+            case ValuesInput values:
                 Add(hash, "values");
-                Add(hash, MemoryMarshal.AsBytes(one.Values.Span));
+                Add(hash, MemoryMarshal.AsBytes(values.Values.Span));
                 break;
-            case ColumnsInput many:
-                Add(hash, $"columns {many.Names.Count}");
-                for (var i = 0; i < many.Names.Count; i++)
+            case ColumnsInput columns:
+                Add(hash, $"columns {columns.Names.Count}");
+                for (var i = 0; i < columns.Names.Count; i++)
                 {
-                    Add(hash, many.Names[i]);
-                    Add(hash, MemoryMarshal.AsBytes(many.Columns[i].Span));
+                    Add(hash, columns.Names[i]);
+                    Add(hash, MemoryMarshal.AsBytes(columns.Columns[i].Span));
                 }
                 break;
             case LabelsInput labels:

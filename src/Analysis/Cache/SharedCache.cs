@@ -29,7 +29,10 @@ sealed class SharedCache(
 
     public async Task<byte[]?> FindAsync(CacheKey key, CancellationToken cancellationToken)
     {
-        var found = await TryAsync(token => results.FindAsync(Bytes(key), settings.CacheFor, token), cancellationToken);
+        var found = await TryAsync(
+            token => results.FindAsync(ToBytes(key), settings.CacheFor, token),
+            cancellationToken
+        );
         Interlocked.Increment(ref found is null ? ref _misses : ref _hits);
         return found;
     }
@@ -42,7 +45,7 @@ sealed class SharedCache(
     ) =>
         result.Length > settings.SharedCacheBytesMax / 4
             ? Task.CompletedTask
-            : TryAsync(token => results.AddAsync(Bytes(key), algorithm, result, token), cancellationToken);
+            : TryAsync(token => results.AddAsync(ToBytes(key), algorithm, result, token), cancellationToken);
 
     async Task<T?> TryAsync<T>(Func<CancellationToken, Task<T>> query, CancellationToken cancellationToken)
     {
@@ -62,5 +65,5 @@ sealed class SharedCache(
         }
     }
 
-    static byte[] Bytes(CacheKey key) => MemoryMarshal.AsBytes(new ReadOnlySpan<CacheKey>(in key)).ToArray();
+    static byte[] ToBytes(CacheKey key) => MemoryMarshal.AsBytes(new ReadOnlySpan<CacheKey>(in key)).ToArray();
 }

@@ -5,18 +5,19 @@ namespace Pipeline.Analysis.Gateway;
 /// <summary>
 /// Forwards the caller's key, which the engine checks again, and the tenant whose events an analysis may read.
 /// </summary>
-sealed class CredentialForwarder(IHttpContextAccessor callers, HttpMessageHandler inner) : DelegatingHandler(inner)
+sealed class CredentialForwarder(IHttpContextAccessor contextAccessor, HttpMessageHandler inner)
+    : DelegatingHandler(inner)
 {
-    static readonly string[] Names = ["X-API-Key", "Authorization"];
+    static readonly string[] CredentialHeaders = ["X-API-Key", "Authorization"];
 
     protected override Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request,
         CancellationToken cancellationToken
     )
     {
-        if (callers.HttpContext is { } http)
+        if (contextAccessor.HttpContext is { } http)
         {
-            foreach (var name in Names)
+            foreach (var name in CredentialHeaders)
                 if (http.Request.Headers.TryGetValue(name, out var values))
                     request.Headers.TryAddWithoutValidation(name, [.. values]);
             request.Headers.TryAddWithoutValidation(AccessServices.TenantHeader, http.Tenant());

@@ -86,7 +86,7 @@ static class EngineEndpoints
         }
         var limit = new JsonBodyLimit(options.BodyBytesMax, options.InFlightBytesMax);
         var isBatch = path.EndsWith("batch", StringComparison.Ordinal);
-        using var body = new RequestBody(engines.Budget, isBatch ? limit.BytesMax : limit.WithLabels);
+        using var body = new RequestBody(engines.Budget, isBatch ? limit.BytesMax : limit.BytesMaxWithLabels);
         var problem = await body.ReadAsync(http.Request, http.RequestAborted);
         if (problem is { Status: 413 } || (problem is null && !limit.Allows(body.Span)))
             problem = new Problem(413, "body_too_large", limit.Message);

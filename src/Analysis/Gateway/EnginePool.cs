@@ -5,7 +5,6 @@ using Microsoft.Extensions.Options;
 using Pipeline.Contracts;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Engines;
-using Pipeline.Hosting.Http;
 
 namespace Pipeline.Analysis.Gateway;
 
@@ -25,7 +24,7 @@ sealed record EngineResponse(Uri Address, int Pending, JsonElement? State, strin
 sealed class EnginePool : IDisposable
 {
     /// <summary>How many times a request may fail over from a hung engine.</summary>
-    const int MovesMax = 2;
+    const int MaxFailovers = 2;
 
     static readonly TimeSpan StateTimeout = TimeSpan.FromSeconds(3);
 
@@ -33,8 +32,12 @@ sealed class EnginePool : IDisposable
     readonly TimeSpan _avoidFor;
     readonly HttpClient _http;
 
-    /// <param name="callers">Set if callers authenticate with keys.</param>
-    public EnginePool(IOptions<EngineOptions> options, IEngineDirectory directory, IHttpContextAccessor? callers = null)
+    /// <param name="contextAccessor">Set if callers authenticate with keys.</param>
+    public EnginePool(
+        IOptions<EngineOptions> options,
+        IEngineDirectory directory,
+        IHttpContextAccessor? contextAccessor = null
+    )
     {
         (_directory, _avoidFor) = (directory, options.Value.AvoidFor);
         Budget = new InFlightBytes(options.Value.InFlightBytesMax);
@@ -53,7 +56,9 @@ sealed class EnginePool : IDisposable
                 RequestHeaderEncodingSelector = (_, _) => System.Text.Encoding.UTF8,
             }
         );
-        _http = new HttpClient(callers is null ? connections : new CredentialForwarder(callers, connections))
+        _http = new HttpClient(
+            contextAccessor is null ? connections : new CredentialForwarder(contextAccessor, connections)
+        )
         {
             Timeout = options.Value.AnswerTimeout,
         };
@@ -79,9 +84,9 @@ sealed class EnginePool : IDisposable
         CancellationToken cancellationToken
     )
     {
-        var (failures, moves, rejection, tried) = (0, 0, (HttpResponseMessage?)null, new List<Engine>());
-        var key = body is { } json ? new Lazy<ulong>(() => RequestKey.Of(tenant, json.Span)) : null;
-        while (Next(tried, rejection, key) is { } engine)
+        var (failures, failovers, rejection, tried) = (0, 0, (HttpResponseMessage?)null, new List<Engine>());
+        var key = body is { } json ? new Lazy<ulong>(() => RequestKey.Compute(tenant, json.Span)) : null;
+        while (ChooseNextEngine(tried, rejection, key) is { } engine)
         {
             var abandoned = engine.Abandoned;
             try
@@ -108,7 +113,7 @@ sealed class EnginePool : IDisposable
                 if (abandoned.IsCancellationRequested)
                 {
                     // Limit failovers, because this request may be causing the hangs.
-                    if (++moves > MovesMax)
+                    if (++failovers > MaxFailovers)
                         break;
                     // Engines that failed earlier may have recovered, so they can be tried again.
                     tried.RemoveAll(other => other != engine);
@@ -142,7 +147,7 @@ sealed class EnginePool : IDisposable
     )
     {
         var (rejection, tried) = ((HttpResponseMessage?)null, new List<Engine>());
-        while (Next(tried, rejection, key: null) is { } engine)
+        while (ChooseNextEngine(tried, rejection, key: null) is { } engine)
         {
             try
             {
@@ -159,10 +164,10 @@ sealed class EnginePool : IDisposable
             }
             catch (Exception e) when (IsEngineFailure(e, cancellationToken))
             {
-                var failedByClient = body.ClientFailure is not null || body.Rejection is not null;
-                if (!failedByClient)
+                var isClientFailure = body.ClientFailure is not null || body.Rejection is not null;
+                if (!isClientFailure)
                     engine.RecordFailure(e.Message, _avoidFor);
-                if (failedByClient || body.HasStarted)
+                if (isClientFailure || body.HasStarted)
                 {
                     rejection?.Dispose();
                     return null;
@@ -176,7 +181,7 @@ sealed class EnginePool : IDisposable
     /// Chooses an engine that hasn't been tried. After a rejection, hung engines are skipped, because returning the
     /// rejection is better than waiting for them.
     /// </summary>
-    Engine? Next(List<Engine> tried, HttpResponseMessage? rejection, Lazy<ulong>? key)
+    Engine? ChooseNextEngine(List<Engine> tried, HttpResponseMessage? rejection, Lazy<ulong>? key)
     {
         var next = _directory.Choose(
             e => !tried.Contains(e) && (rejection is null || e.Health != EngineHealth.Hung),

@@ -10,7 +10,7 @@ static class RequestKey
     const ulong Basis = 14695981039346656037,
         Prime = 1099511628211;
 
-    public static ulong Of(string tenant, ReadOnlySpan<byte> json)
+    public static ulong Compute(string tenant, ReadOnlySpan<byte> json)
     {
         var hash = Add(Basis, Encoding.UTF8.GetBytes(tenant));
         var reader = new Utf8JsonReader(json.StartsWith(Encoding.UTF8.Preamble) ? json[3..] : json);

@@ -20,9 +20,9 @@ static class AnalyticsInputs
         if (sizes.Length - sizes.Count(0) > 1)
             throw Invalid("Set only one of data, columns, texts and labels_json.", "");
         if (request.LabelsJson.Length > 0)
-            return Labels(request.LabelsJson);
+            return ReadLabels(request.LabelsJson);
         if (request.Columns.Count > 0)
-            return Columns(request.Columns);
+            return ReadColumns(request.Columns);
         if (request.Texts.Count > 0)
             return request.Texts.Count <= AnalysisLimits.TextsMax
                 ? new TextsInput([.. request.Texts])
@@ -37,7 +37,7 @@ static class AnalyticsInputs
     }
 
     /// <summary>A gRPC error has no field for the path, so the message includes it.</summary>
-    static AnalysisInput? Labels(string json) =>
+    static AnalysisInput? ReadLabels(string json) =>
         AnalysisRequestReader.ReadLabels(Encoding.UTF8.GetBytes(json), out var labels) is { } fault
             ? throw new AnalysisException(
                 fault with
@@ -48,7 +48,7 @@ static class AnalyticsInputs
             )
             : labels;
 
-    static ColumnsInput Columns(IReadOnlyList<Column> columns)
+    static ColumnsInput ReadColumns(IReadOnlyList<Column> columns)
     {
         if (columns.Count > AnalysisLimits.ColumnsMax)
             throw TooLarge($"A request is limited to {AnalysisLimits.ColumnsMax} columns.", "/columns");

@@ -13,25 +13,25 @@ static class AnalyticsServices
     /// <summary>The message size limit of every service except the engine.</summary>
     const int SmallMessageBytesMax = 64 * 1024;
 
-    static readonly string[] Names = ["", AnalyticsCalls.Name, "grpc.health.v1.Health"];
+    static readonly string[] HealthServiceNames = ["", AnalyticsGrpcService.Name, "grpc.health.v1.Health"];
 
     public static void AddAnalytics(this IServiceCollection services)
     {
-        services.AddSingleton<AnalyticsCalls>().AddSingleton<MessageLimits>();
+        services.AddSingleton<AnalyticsGrpcService>().AddSingleton<MessageLimits>();
         services.AddGrpc();
         services.PostConfigure<GrpcServiceOptions>(o =>
         {
             o.MaxReceiveMessageSize = SmallMessageBytesMax;
-            o.CompressionProviders = new List<ICompressionProvider> { new CountedGzip() };
-            o.ResponseCompressionAlgorithm = CountedGzip.Name;
+            o.CompressionProviders = new List<ICompressionProvider> { new BudgetedGzipProvider() };
+            o.ResponseCompressionAlgorithm = BudgetedGzipProvider.Name;
         });
         services
-            .AddOptions<GrpcServiceOptions<AnalyticsCalls>>()
+            .AddOptions<GrpcServiceOptions<AnalyticsGrpcService>>()
             .Configure<AnalysisSettings>((o, settings) => o.MaxReceiveMessageSize = settings.GrpcMessageBytesMax);
         services.AddGrpcReflection();
         services.AddGrpcHealthChecks(o =>
         {
-            foreach (var name in Names)
+            foreach (var name in HealthServiceNames)
                 o.Services.Map(name, _ => true);
         });
         // Clients of the health service's Watch method see a change within a second.
@@ -51,25 +51,25 @@ static class AnalyticsServices
     /// </summary>
     public static void MapAnalytics(this IEndpointRouteBuilder app)
     {
-        app.MapGrpcService<AnalyticsCalls>()
+        app.MapGrpcService<AnalyticsGrpcService>()
             .Needs(Scope.Analyses)
             .Add(app.ServiceProvider.GetRequiredService<MessageLimits>().Apply);
         app.MapGrpcHealthChecksService().AllowAnonymous();
         var reflection = app.MapGroup("");
-        ((IEndpointConventionBuilder)reflection).Add(endpoint => EndWithHost(endpoint, app.ServiceProvider));
+        ((IEndpointConventionBuilder)reflection).Add(endpoint => AbortOnShutdown(endpoint, app.ServiceProvider));
         reflection.MapGrpcReflectionService().Needs(Scope.None);
     }
 
     /// <summary>Aborts open calls at shutdown. Otherwise, a client could delay it by keeping a stream open.</summary>
-    static void EndWithHost(EndpointBuilder endpoint, IServiceProvider services)
+    static void AbortOnShutdown(EndpointBuilder endpoint, IServiceProvider services)
     {
-        var answer = endpoint.RequestDelegate!;
+        var next = endpoint.RequestDelegate!;
         endpoint.RequestDelegate = async context =>
         {
             var stopping = services.GetService<GracefulStop>()?.Refusing
                 ?? services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
-            await using var end = stopping.Register(context.Abort);
-            await answer(context);
+            await using var registration = stopping.Register(context.Abort);
+            await next(context);
         };
     }
 }

@@ -21,7 +21,7 @@ static class GrpcAddresses
     const string Urls = "urls",
         HttpPorts = "http_ports",
         HttpsPorts = "https_ports",
-        UrlDefault = "http://localhost:5000";
+        DefaultUrl = "http://localhost:5000";
 
     public static void AddGrpcAddresses(this WebApplicationBuilder builder)
     {
@@ -45,14 +45,14 @@ static class GrpcAddresses
                             : SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint)
             );
         // Kestrel ignores the configured URLs once code adds an address, so add those URLs too, before the gRPC ones.
-        var usual = builder.Configuration.GetSection("Kestrel:Endpoints").Exists()
+        var httpUrls = builder.Configuration.GetSection("Kestrel:Endpoints").Exists()
             ? []
-            : TakeUrls(builder.Configuration);
+            : ReadAndClearUrls(builder.Configuration);
         var listener = new GrpcListener();
         builder.Services.AddSingleton(listener);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
-            foreach (var url in usual)
+            foreach (var url in httpUrls)
                 Listen(kestrel, BindingAddress.Parse(url));
             if (address is not null)
                 kestrel.Listen(address, o => (o.Protocols, listener.Options) = (HttpProtocols.Http2, o));
@@ -65,7 +65,7 @@ static class GrpcAddresses
     /// Reads the configured URLs as ASP.NET Core does, and clears the setting so that Kestrel doesn't warn about
     /// overridden addresses.
     /// </summary>
-    static List<string> TakeUrls(IConfigurationManager configuration)
+    static List<string> ReadAndClearUrls(IConfigurationManager configuration)
     {
         static IEnumerable<string> Split(string? text) =>
             (text ?? "").Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
@@ -78,7 +78,7 @@ static class GrpcAddresses
             ];
         // This is an empty list. With an empty string, ASP.NET Core would fall back to other settings.
         configuration[Urls] = ";";
-        return urls.Count > 0 ? urls : [UrlDefault];
+        return urls.Count > 0 ? urls : [DefaultUrl];
     }
 
     static void Listen(KestrelServerOptions kestrel, BindingAddress url)

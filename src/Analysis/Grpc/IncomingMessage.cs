@@ -11,7 +11,7 @@ namespace Pipeline.Analysis.Grpc;
 /// Enforces the size limit, memory budget and timeout while the single message of a gRPC call is read. The body
 /// consists of a one-byte compression flag, a four-byte big-endian length and the message.
 /// </summary>
-sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes inFlight, TimeSpan timeout)
+sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes budget, TimeSpan timeout)
     : PipeReader,
         IRequestBodyPipeFeature,
         IDisposable
@@ -19,11 +19,11 @@ sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes inFlig
     const int PrefixBytes = 5;
 
     /// <summary>Smaller messages need no reservation, because they use no more memory than their connection.</summary>
-    const int ReservedFrom = 64 * 1024;
+    const int ReservationThresholdBytes = 64 * 1024;
 
-    readonly CancellationTokenSource _patience = new(timeout);
-    long _packed,
-        _reserved;
+    readonly CancellationTokenSource _deadline = new(timeout);
+    long _wireBytes,
+        _reservedBytes;
     bool _hasLength;
 
     public PipeReader Reader => this;
@@ -33,9 +33,9 @@ sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes inFlig
         ReadResult read;
         try
         {
-            read = await body.ReadAsync(_patience.Token);
+            read = await body.ReadAsync(_deadline.Token);
         }
-        catch (OperationCanceledException) when (_patience.IsCancellationRequested)
+        catch (OperationCanceledException) when (_deadline.IsCancellationRequested)
         {
             throw new RpcException(
                 new Status(StatusCode.DeadlineExceeded, $"The message did not arrive within {timeout.TotalSeconds} s.")
@@ -55,7 +55,7 @@ sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes inFlig
         try
         {
             Reserve(length, length);
-            (_packed, _hasLength) = (length, true);
+            (_wireBytes, _hasLength) = (length, true);
         }
         finally
         {
@@ -65,7 +65,7 @@ sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes inFlig
     }
 
     /// <summary>Reserves memory for the total number of bytes that have been decompressed so far.</summary>
-    public void ReserveUnpacked(long bytes) => Reserve(bytes, _packed + bytes);
+    public void ReserveDecompressed(long bytes) => Reserve(bytes, _wireBytes + bytes);
 
     /// <param name="length">The size of the message, either as sent or after decompression.</param>
     /// <param name="bytes">The total memory that the message uses.</param>
@@ -75,14 +75,14 @@ sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes inFlig
             throw new RpcException(
                 new Status(StatusCode.ResourceExhausted, $"The message is larger than the limit of {bytesMax} bytes.")
             );
-        if (bytes <= Math.Max(_reserved, ReservedFrom))
+        if (bytes <= Math.Max(_reservedBytes, ReservationThresholdBytes))
             return;
-        if (!inFlight.TryReserve(bytes - _reserved))
-            throw Refusals.Later(
+        if (!budget.TryReserve(bytes - _reservedBytes))
+            throw RetryableStatus.CreateException(
                 StatusCode.ResourceExhausted,
-                $"The engine is already processing its limit of {inFlight.Max} bytes. Retry later."
+                $"The engine is already processing its limit of {budget.Max} bytes. Retry later."
             );
-        _reserved = bytes;
+        _reservedBytes = bytes;
     }
 
     public override bool TryRead(out ReadResult result) => body.TryRead(out result);
@@ -98,7 +98,7 @@ sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes inFlig
 
     public void Dispose()
     {
-        inFlight.Release(_reserved);
-        _patience.Dispose();
+        budget.Release(_reservedBytes);
+        _deadline.Dispose();
     }
 }

@@ -7,19 +7,19 @@ namespace Pipeline.Analysis.Grpc;
 /// Limits the total memory of incoming gRPC messages, and the time that each may take to arrive. It wraps the endpoint,
 /// because the server buffers a whole message before the service sees the call.
 /// </summary>
-sealed class MessageLimits(AnalysisSettings settings, BinaryBodies inFlight)
+sealed class MessageLimits(AnalysisSettings settings, BinaryBodyBudget budget)
 {
-    const string Status = "grpc-status",
+    const string StatusHeader = "grpc-status",
         Unknown = "2",
         Internal = "13";
 
     public void Apply(EndpointBuilder endpoint)
     {
-        var answer = endpoint.RequestDelegate!;
-        endpoint.RequestDelegate = context => AnswerAsync(context, answer);
+        var next = endpoint.RequestDelegate!;
+        endpoint.RequestDelegate = context => InvokeAsync(context, next);
     }
 
-    async Task AnswerAsync(HttpContext context, RequestDelegate answer)
+    async Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
         // IncomingMessage enforces its own size limit and timeout instead.
         context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = null;
@@ -27,17 +27,17 @@ sealed class MessageLimits(AnalysisSettings settings, BinaryBodies inFlight)
         using var message = new IncomingMessage(
             context.Request.BodyReader,
             settings.GrpcMessageBytesMax,
-            inFlight,
+            budget,
             settings.BodyTimeout
         );
         context.Features.Set<IRequestBodyPipeFeature>(message);
-        CountedGzip.Message = message;
-        await answer(context);
+        BudgetedGzipProvider.CurrentMessage = message;
+        await next(context);
         // gRPC's statuscodes.md specifies INTERNAL for a message that can't be parsed.
-        var place = context.Response.HasStarted
+        var headers = context.Response.HasStarted
             ? context.Features.Get<IHttpResponseTrailersFeature>()?.Trailers
             : context.Response.Headers;
-        if (place is not null && place[Status].ToString() == Unknown)
-            place[Status] = Internal;
+        if (headers is not null && headers[StatusHeader].ToString() == Unknown)
+            headers[StatusHeader] = Internal;
     }
 }

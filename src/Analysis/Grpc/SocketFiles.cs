@@ -11,7 +11,7 @@ namespace Pipeline.Analysis.Grpc;
 /// </summary>
 sealed class SocketFiles : IDisposable
 {
-    const UnixFileMode Mine = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     readonly List<FileStream> _locks = [];
 
@@ -26,16 +26,16 @@ sealed class SocketFiles : IDisposable
         // Take the lock, remove any stale socket, and restrict the new socket's permissions before it starts listening.
         // A leftover lock file means that the previous process was killed.
         var wasKilled = File.Exists(path + ".lock");
-        _locks.Add(Lock(path));
+        _locks.Add(AcquireLock(path));
         if (File.Exists(path) && wasKilled)
             RemoveStale(path, endpoint);
         else if (Path.Exists(path))
-            throw Taken(path);
+            throw PathExistsError(path);
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
             socket.Bind(endpoint);
-            File.SetUnixFileMode(path, Mine);
+            File.SetUnixFileMode(path, OwnerOnly);
             return socket;
         }
         catch (Exception e) when (e is SocketException or IOException or UnauthorizedAccessException)
@@ -46,7 +46,7 @@ sealed class SocketFiles : IDisposable
     }
 
     [UnsupportedOSPlatform("windows")]
-    static FileStream Lock(string path)
+    static FileStream AcquireLock(string path)
     {
         try
         {
@@ -57,7 +57,7 @@ sealed class SocketFiles : IDisposable
                     Mode = FileMode.OpenOrCreate,
                     Access = FileAccess.ReadWrite,
                     Share = FileShare.None,
-                    UnixCreateMode = Mine,
+                    UnixCreateMode = OwnerOnly,
                     Options = FileOptions.DeleteOnClose,
                 }
             );
@@ -76,13 +76,13 @@ sealed class SocketFiles : IDisposable
     /// </summary>
     static void RemoveStale(string path, UnixDomainSocketEndPoint endpoint)
     {
-        using var visitor = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
+        using var probe = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
         {
             Blocking = false,
         };
         try
         {
-            visitor.Connect(endpoint);
+            probe.Connect(endpoint);
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused)
         {
@@ -93,10 +93,10 @@ sealed class SocketFiles : IDisposable
         {
             // Any other error, such as a full backlog, may mean that a process is listening.
         }
-        throw Taken(path);
+        throw PathExistsError(path);
     }
 
-    static IOException Taken(string path) =>
+    static IOException PathExistsError(string path) =>
         new($"{path} already exists and is not a stale socket. Remove it, or choose another path.");
 
     public void Dispose() => _locks.ForEach(l => l.Dispose());

@@ -8,11 +8,11 @@ namespace Pipeline.Analysis.Http;
 /// <summary>The engine's HTTP API, which Ingest calls with single requests or batches of up to 1,000.</summary>
 static class AnalysisEndpoints
 {
-    const long BatchAnswerBytesMax = 64L << 20;
+    const long MaxBatchResultBytes = 64L << 20;
 
-    const int BatchTimeBytesMax = 8 * 1024 * 1024;
+    const int MaxBatchTimestampBytes = 8 * 1024 * 1024;
 
-    static readonly JsonSerializerOptions Listing = new()
+    static readonly JsonSerializerOptions JsonOptions = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
         Converters = { new System.Text.Json.Serialization.JsonStringEnumConverter(JsonNamingPolicy.SnakeCaseLower) },
@@ -26,37 +26,42 @@ static class AnalysisEndpoints
         foreach (var path in (string[])["analysis/analyze", "api/v1/analyze"])
             routes.MapPost(
                 path,
-                (HttpContext http, IAnalysisEngine engine, AnalysisBodies bodies, Float64Bodies floats) =>
-                    Float64Request.Is(http.Request.ContentType)
-                        ? AnalyzeFloat64Async(http, engine, floats)
-                        : AnalyzeAsync(http, engine, bodies)
+                (
+                    HttpContext http,
+                    IAnalysisEngine engine,
+                    JsonBodyReader bodyReader,
+                    Float64BodyReader float64Reader
+                ) =>
+                    Float64Request.MatchesContentType(http.Request.ContentType)
+                        ? AnalyzeFloat64Async(http, engine, float64Reader)
+                        : AnalyzeAsync(http, engine, bodyReader)
             );
         routes.MapPost("analysis/batch", AnalyzeBatchAsync);
         routes.MapGet("analysis/algorithms", (IAnalysisEngine engine) =>
-            TypedResults.Json(new { algorithms = engine.Algorithms }, Listing)
+            TypedResults.Json(new { algorithms = engine.Algorithms }, JsonOptions)
         );
         cache.MapGet("analysis/cache", (ResultCache results, SharedCache shared) =>
-            TypedResults.Json(CacheState(results.Statistics, shared.Statistics), Listing)
+            TypedResults.Json(DescribeCache(results.Statistics, shared.Statistics), JsonOptions)
         );
         cache.MapDelete("analysis/cache", (ResultCache results, string? algorithm) =>
-            TypedResults.Json(new { removed = results.Purge(algorithm) }, Listing)
+            TypedResults.Json(new { removed = results.Purge(algorithm) }, JsonOptions)
         );
     }
 
-    static object CacheState(CacheStatistics own, (long Hits, long Misses) shared) =>
+    static object DescribeCache(CacheStatistics local, (long Hits, long Misses) shared) =>
         new
         {
-            own.Entries,
-            own.Bytes,
-            own.Hits,
-            own.Misses,
-            own.Evicted,
+            local.Entries,
+            local.Bytes,
+            local.Hits,
+            local.Misses,
+            local.Evicted,
             shared_hits = shared.Hits,
             shared_misses = shared.Misses,
         };
 
-    static Task AnalyzeAsync(HttpContext http, IAnalysisEngine engine, AnalysisBodies bodies) =>
-        bodies.ReadAsync(
+    static Task AnalyzeAsync(HttpContext http, IAnalysisEngine engine, JsonBodyReader bodyReader) =>
+        bodyReader.ReadAsync(
             http,
             async body =>
             {
@@ -66,50 +71,55 @@ static class AnalysisEndpoints
                     body,
                     http.RequestAborted
                 );
-                await AnswerAsync(http, id, outcome, withMetadata);
+                await WriteOutcomeAsync(http, id, outcome, withMetadata);
             },
-            fault => FailAsync(http, fault)
+            fault => WriteFaultAsync(http, fault)
         );
 
-    static async Task AnalyzeFloat64Async(HttpContext http, IAnalysisEngine engine, Float64Bodies bodies)
+    static async Task AnalyzeFloat64Async(HttpContext http, IAnalysisEngine engine, Float64BodyReader bodyReader)
     {
-        Float64Request asked;
+        Float64Request parsed;
         try
         {
-            asked = Float64Request.Read(http.Request.Query);
+            parsed = Float64Request.Read(http.Request.Query);
         }
         catch (AnalysisException e)
         {
-            await FailAsync(http, e.Fault);
+            await WriteFaultAsync(http, e.Fault);
             return;
         }
-        await bodies.ReadAsync(
+        await bodyReader.ReadAsync(
             http,
-            asked.ColumnCount,
+            parsed.ColumnCount,
             async values =>
             {
-                var request = asked.With(values) with { Tenant = http.AskedTenant() };
+                var request = parsed.WithValues(values) with { Tenant = http.AskedTenant() };
                 var outcome = await engine.ExecuteAsync(request, http.RequestAborted);
-                await AnswerAsync(http, asked.Request.RequestId, outcome, asked.Request.Options.IncludeMetadata);
+                await WriteOutcomeAsync(
+                    http,
+                    parsed.Request.RequestId,
+                    outcome,
+                    parsed.Request.Options.IncludeMetadata
+                );
                 return outcome.Fault is not { Reason: AnalysisFaultCode.Timeout or AnalysisFaultCode.Cancelled };
             },
-            (fault, status) => FailAsync(http, fault, status)
+            (fault, status) => WriteFaultAsync(http, fault, status)
         );
     }
 
-    static Task AnalyzeBatchAsync(HttpContext http, IAnalysisEngine engine, AnalysisBodies bodies) =>
-        bodies.ReadAsync(
+    static Task AnalyzeBatchAsync(HttpContext http, IAnalysisEngine engine, JsonBodyReader bodyReader) =>
+        bodyReader.ReadAsync(
             http,
             async body =>
             {
                 if (AnalysisBatchReader.Read(body.Span, out var requests) is { } fault)
                 {
-                    await FailAsync(http, fault);
+                    await WriteFaultAsync(http, fault);
                     return;
                 }
                 var tenant = http.AskedTenant();
-                var (answers, bytes) = (new (string?, AnalysisOutcome, bool)[requests.Count], 0L);
-                var timeBytes = 0L;
+                var (responses, resultBytes) = (new (string?, AnalysisOutcome, bool)[requests.Count], 0L);
+                var timestampBytes = 0L;
                 await Parallel.ForEachAsync(
                     Enumerable.Range(0, requests.Count),
                     new ParallelOptions
@@ -117,16 +127,19 @@ static class AnalysisEndpoints
                         MaxDegreeOfParallelism = Environment.ProcessorCount,
                         CancellationToken = http.RequestAborted,
                     },
-                    async (i, stop) =>
+                    async (i, cancellationToken) =>
                     {
-                        answers[i] = await ExecuteAsync(engine, tenant, body[requests[i]], stop);
-                        if (Interlocked.Add(ref timeBytes, answers[i].Item2.DurationTimeBytes) > BatchTimeBytesMax)
-                            answers[i].Item2 = answers[i].Item2.WithoutDurationTimes();
+                        responses[i] = await ExecuteAsync(engine, tenant, body[requests[i]], cancellationToken);
+                        if (
+                            Interlocked.Add(ref timestampBytes, responses[i].Item2.DurationTimeBytes)
+                            > MaxBatchTimestampBytes
+                        )
+                            responses[i].Item2 = responses[i].Item2.WithoutDurationTimes();
                         // A thousand small requests can have a thousand large results.
-                        if (Interlocked.Add(ref bytes, answers[i].Item2.Result.Length) > BatchAnswerBytesMax)
-                            answers[i].Item2 = AnalysisOutcome.Failed(
+                        if (Interlocked.Add(ref resultBytes, responses[i].Item2.Result.Length) > MaxBatchResultBytes)
+                            responses[i].Item2 = AnalysisOutcome.Failed(
                                 AnalysisFaultCode.TooLarge,
-                                $"The results of this batch exceed the limit of {BatchAnswerBytesMax} bytes. Send this request in another batch."
+                                $"The results of this batch exceed the limit of {MaxBatchResultBytes} bytes. Send this request in another batch."
                             );
                     }
                 );
@@ -134,41 +147,43 @@ static class AnalysisEndpoints
                 {
                     json.WriteStartObject();
                     json.WriteStartArray("results");
-                    foreach (var (id, outcome, withMetadata) in answers)
-                        AnalysisAnswer.Write(json, id, outcome, withMetadata);
+                    foreach (var (id, outcome, withMetadata) in responses)
+                        AnalysisResponseWriter.Write(json, id, outcome, withMetadata);
                     json.WriteEndArray();
                     json.WriteEndObject();
                 });
             },
-            fault => FailAsync(http, fault)
+            fault => WriteFaultAsync(http, fault)
         );
 
     static async Task<(string? Id, AnalysisOutcome Outcome, bool WithMetadata)> ExecuteAsync(
         IAnalysisEngine engine,
         string tenant,
         ReadOnlyMemory<byte> json,
-        CancellationToken stop
+        CancellationToken cancellationToken
     ) =>
         AnalysisRequestReader.Read(json.Span, out var request) is { } fault
             ? (null, new AnalysisOutcome(default, fault, null), false)
             : (
                 request!.RequestId,
-                await engine.ExecuteAsync(request with { Tenant = tenant }, stop),
+                await engine.ExecuteAsync(request with { Tenant = tenant }, cancellationToken),
                 request.Options.IncludeMetadata
             );
 
-    static Task AnswerAsync(HttpContext http, string? id, AnalysisOutcome outcome, bool withMetadata) =>
+    static Task WriteOutcomeAsync(HttpContext http, string? id, AnalysisOutcome outcome, bool withMetadata) =>
         outcome.Fault is { } fault
-            ? FailAsync(http, fault, id: id)
-            : WriteAsync(http, StatusCodes.Status200OK, json => AnalysisAnswer.Write(json, id, outcome, withMetadata));
+            ? WriteFaultAsync(http, fault, id: id)
+            : WriteAsync(http, StatusCodes.Status200OK, json =>
+                AnalysisResponseWriter.Write(json, id, outcome, withMetadata)
+            );
 
-    static Task FailAsync(HttpContext http, AnalysisFault fault, int? status = null, string? id = null)
+    static Task WriteFaultAsync(HttpContext http, AnalysisFault fault, int? status = null, string? id = null)
     {
-        var code = status ?? AnalysisAnswer.StatusOf(fault);
+        var code = status ?? AnalysisResponseWriter.GetStatusCode(fault);
         return WriteAsync(
             http,
             code,
-            json => AnalysisAnswer.WriteProblem(json, code, id, fault),
+            json => AnalysisResponseWriter.WriteProblem(json, code, id, fault),
             "application/problem+json"
         );
     }
@@ -177,11 +192,11 @@ static class AnalysisEndpoints
         HttpContext http,
         int status,
         Action<Utf8JsonWriter> write,
-        string type = "application/json"
+        string contentType = "application/json"
     )
     {
         http.Response.StatusCode = status;
-        http.Response.ContentType = type;
+        http.Response.ContentType = contentType;
         if (status == StatusCodes.Status429TooManyRequests || status == StatusCodes.Status503ServiceUnavailable)
             http.Response.Headers.RetryAfter = "1";
         using (var json = new Utf8JsonWriter(http.Response.BodyWriter))

@@ -19,7 +19,7 @@ sealed record Float64Request(AnalysisRequest Request, IReadOnlyList<string>? Col
 
     public int ColumnCount => Columns?.Count ?? 1;
 
-    public static bool Is(string? contentType) =>
+    public static bool MatchesContentType(string? contentType) =>
         contentType?.Split(';', 2)[0].Trim().Equals(ContentType, StringComparison.OrdinalIgnoreCase) == true;
 
     /// <exception cref="AnalysisException">The query string is invalid.</exception>
@@ -34,12 +34,12 @@ sealed record Float64Request(AnalysisRequest Request, IReadOnlyList<string>? Col
                         : $"Unknown parameter. Valid parameters: {string.Join(", ", Known)}."
                 );
         // Reuse the JSON reader, so that errors have the same codes and paths.
-        return AnalysisRequestReader.Read(Json(query), out var request) is { } fault
+        return AnalysisRequestReader.Read(ToJson(query), out var request) is { } fault
             ? throw new AnalysisException(fault)
-            : new Float64Request(request!, query["columns"] is [{ } columns] ? Names(columns) : null);
+            : new Float64Request(request!, query["columns"] is [{ } columns] ? ParseColumnNames(columns) : null);
     }
 
-    static ReadOnlySpan<byte> Json(IQueryCollection query)
+    static ReadOnlySpan<byte> ToJson(IQueryCollection query)
     {
         var buffer = new ArrayBufferWriter<byte>();
         using var json = new Utf8JsonWriter(buffer);
@@ -72,7 +72,7 @@ sealed record Float64Request(AnalysisRequest Request, IReadOnlyList<string>? Col
     /// <summary>
     /// Parses a list of names, or a column count, which gives the names <c>c0</c>, <c>c1</c> and so on.
     /// </summary>
-    static string[] Names(string columns)
+    static string[] ParseColumnNames(string columns)
     {
         if (int.TryParse(columns, NumberStyles.None, CultureInfo.InvariantCulture, out var count))
             return count is >= 1 and <= AnalysisLimits.ColumnsMax
@@ -95,7 +95,7 @@ sealed record Float64Request(AnalysisRequest Request, IReadOnlyList<string>? Col
         new(new AnalysisFault(AnalysisFaultCode.InvalidRequest, message, "/" + NearNames.Shown(name)));
 
     /// <param name="values">The values in column-major order.</param>
-    public AnalysisRequest With(ReadOnlyMemory<double> values)
+    public AnalysisRequest WithValues(ReadOnlyMemory<double> values)
     {
         if (Columns is null)
             return Request with { Input = new ValuesInput(values) };

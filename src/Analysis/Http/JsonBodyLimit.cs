@@ -10,13 +10,13 @@ namespace Pipeline.Analysis.Http;
 /// <param name="InFlightBytesMax">The limit of all bodies together.</param>
 readonly record struct JsonBodyLimit(int BytesMax, long InFlightBytesMax)
 {
-    public int WithLabels => (int)Math.Clamp(InFlightBytesMax / 4 * 3, BytesMax, 3L * BytesMax);
+    public int BytesMaxWithLabels => (int)Math.Clamp(InFlightBytesMax / 4 * 3, BytesMax, 3L * BytesMax);
 
     public string Message =>
         $"The body is larger than the limit of {BytesMax} bytes (counted after decompression). "
-        + $"A single valid request with input.labels may have {WithLabels} bytes.";
+        + $"A single valid request with input.labels may have {BytesMaxWithLabels} bytes.";
 
-    /// <param name="body">At most <see cref="WithLabels"/> bytes.</param>
+    /// <param name="body">At most <see cref="BytesMaxWithLabels"/> bytes.</param>
     public bool Allows(ReadOnlySpan<byte> body) => body.Length <= BytesMax || HasLabels(body, body.Length - BytesMax);
 
     static bool HasLabels(ReadOnlySpan<byte> body, int bytesMin)
@@ -24,7 +24,11 @@ readonly record struct JsonBodyLimit(int BytesMax, long InFlightBytesMax)
         var reader = new Utf8JsonReader(body);
         try
         {
-            if (!reader.Read() || !TryEnter(ref reader, "input"u8) || !TryEnter(ref reader, "labels"u8))
+            if (
+                !reader.Read()
+                || !TryMoveToProperty(ref reader, "input"u8)
+                || !TryMoveToProperty(ref reader, "labels"u8)
+            )
                 return false;
             var (end, depth) = (reader.BytesConsumed + bytesMin, reader.CurrentDepth);
             while (reader.Read() && reader.CurrentDepth > depth)
@@ -39,7 +43,7 @@ readonly record struct JsonBodyLimit(int BytesMax, long InFlightBytesMax)
     }
 
     /// <summary>Moves from the start of an object to the value of one of its fields.</summary>
-    static bool TryEnter(ref Utf8JsonReader reader, ReadOnlySpan<byte> name)
+    static bool TryMoveToProperty(ref Utf8JsonReader reader, ReadOnlySpan<byte> name)
     {
         if (reader.TokenType == JsonTokenType.StartObject)
             for (; reader.Read() && reader.TokenType == JsonTokenType.PropertyName; reader.Skip())

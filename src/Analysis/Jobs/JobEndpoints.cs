@@ -67,7 +67,7 @@ static class JobEndpoints
     {
         if (!http.HasMediaType("application/json"))
             return new Problem(415, "unsupported_media_type", "Content-Type must be application/json.");
-        using var body = new RequestBody(engines.Budget, JobLimits.RequestBytesMax);
+        using var body = new RequestBody(engines.Budget, JobLimits.MaxRequestBytes);
         if (await body.ReadAsync(http.Request, http.RequestAborted) is { } rejection)
             return rejection.Status == 503 ? rejection with { RetryAfter = options.Value.RetryAfter }
                 : rejection.Status == 413 ? TooLarge()
@@ -103,7 +103,7 @@ static class JobEndpoints
             request.Algorithm,
             request.Priority
         );
-        var (submission, state, problem, isTooLarge) = await submitter.SubmitAsync(
+        var (submission, state, error, isTooLarge) = await submitter.SubmitAsync(
             job,
             pseudonymized,
             http.RequestAborted
@@ -118,12 +118,12 @@ static class JobEndpoints
                 Parameter = "/request_id",
             };
         if (isTooLarge)
-            return new Problem(413, "too_large", $"The job exceeds {problem}. Use POST analyze for larger requests.");
-        if (problem is not null)
+            return new Problem(413, "too_large", $"The job exceeds {error}. Use POST analyze for larger requests.");
+        if (error is not null)
             return new Problem(
                 503,
                 "broker_unavailable",
-                $"Kafka did not acknowledge the job ({problem}). Retry the request later."
+                $"Kafka did not acknowledge the job ({error}). Retry the request later."
             )
             {
                 RetryAfter = options.RetryAfter,
@@ -139,7 +139,7 @@ static class JobEndpoints
         new(
             413,
             "too_large",
-            $"A job's request is limited to {JobLimits.RequestBytesMax} bytes. Use POST analyze for larger requests."
+            $"A job's request is limited to {JobLimits.MaxRequestBytes} bytes. Use POST analyze for larger requests."
         );
 
     static async Task<Results<JsonHttpResult<JobDetails>, Problem>> GetAsync(
@@ -150,7 +150,7 @@ static class JobEndpoints
         [Range(0, 60), Description("How many seconds to wait for the job to finish, up to 60.")] double? wait
     )
     {
-        var key = KeyOf(http, id);
+        var key = GetJobKey(http, id);
         if (wait > 0)
             await poller.WaitAsync(key, TimeSpan.FromSeconds(wait.Value), http.RequestAborted);
         return await jobs.FindAsync(key, http.RequestAborted) is { } job
@@ -165,7 +165,7 @@ static class JobEndpoints
         JobSubmissionStore submissions
     )
     {
-        var key = KeyOf(http, id);
+        var key = GetJobKey(http, id);
         var cancelled = await submissions.CancelAsync(key, http.RequestAborted);
         if (await jobs.FindAsync(key, http.RequestAborted) is not { } job)
             return NotFound();
@@ -178,8 +178,8 @@ static class JobEndpoints
     /// Reads the job id from the raw path, because %2F and %252F look the same in the decoded path. NUL is replaced,
     /// because PostgreSQL can't store it and no job id contains it.
     /// </summary>
-    public static JobKey KeyOf(HttpContext http, string id, int behind = 0) =>
-        new(http.Tenant(), (http.LastSegment(behind) ?? id).Replace('\0', '\uFFFD'));
+    public static JobKey GetJobKey(HttpContext http, string id, int trailingSegments = 0) =>
+        new(http.Tenant(), (http.GetRawSegment(trailingSegments) ?? id).Replace('\0', '\uFFFD'));
 
     public static Problem NotFound() =>
         new(404, "no_such_task", "No job has this id. Finished jobs are deleted after their retention period.");

@@ -29,7 +29,7 @@ sealed class JobErasureFilter
     readonly Tombstones _tombstones = new();
     readonly SemaphoreSlim _tombstonesLock = new(1, 1);
 
-    public static bool MayNameUsers(JobResult result) =>
+    public static bool MayReferenceUsers(JobResult result) =>
         result.Metadata is { } metadata
         && (
             metadata.Contains("\"users\"", StringComparison.Ordinal)
@@ -37,13 +37,13 @@ sealed class JobErasureFilter
         );
 
     /// <summary>Returns the users whose events a result was computed from, according to its metadata.</summary>
-    public static List<string> UsersIn(JsonElement metadata)
+    public static List<string> GetUsers(JsonElement metadata)
     {
         var users = new List<JsonElement>();
-        if (metadata.TryGetProperty("users", out var all) && all.ValueKind == JsonValueKind.Array)
-            users.AddRange(all.EnumerateArray());
-        if (metadata.TryGetProperty("user_id", out var one))
-            users.Add(one);
+        if (metadata.TryGetProperty("users", out var userArray) && userArray.ValueKind == JsonValueKind.Array)
+            users.AddRange(userArray.EnumerateArray());
+        if (metadata.TryGetProperty("user_id", out var singleUser))
+            users.Add(singleUser);
         return [.. users.Where(u => u.ValueKind == JsonValueKind.String).Select(u => u.GetString()!)];
     }
 
@@ -59,8 +59,8 @@ sealed class JobErasureFilter
     {
         var users =
             from result in results
-            where MayNameUsers(result)
-            from user in UsersIn(JsonElement.Parse(result.Metadata!))
+            where MayReferenceUsers(result)
+            from user in GetUsers(JsonElement.Parse(result.Metadata!))
             select (result.Key, user);
         var erased = await FindErasedAsync(session, users, cancellationToken);
         return
@@ -80,7 +80,7 @@ sealed class JobErasureFilter
     {
         // The lock ensures that an erasure's tombstone is either visible here or committed after this transaction.
         var version = await session.Command(Tombstones.ReadVersion + " FOR SHARE").SingleAsync<long>(cancellationToken);
-        List<(JobKey Key, byte[] UserHash)> named = [];
+        List<(JobKey Key, byte[] UserHash)> candidates = [];
         await _tombstonesLock.WaitAsync(cancellationToken);
         try
         {
@@ -88,21 +88,21 @@ sealed class JobErasureFilter
             if (!_tombstones.Any)
                 return [];
             foreach (var (key, user) in users)
-                if (_tombstones.HashOf(key.Tenant, user) is { } hash)
-                    named.Add((key, hash));
+                if (_tombstones.GetHashIfErased(key.Tenant, user) is { } hash)
+                    candidates.Add((key, hash));
         }
         finally
         {
             _tombstonesLock.Release();
         }
-        if (named.Count == 0)
+        if (candidates.Count == 0)
             return [];
         return await session
             .Command(
                 ErasedSql,
-                named.Column(n => n.Key.Tenant),
-                named.Column(n => n.Key.RequestId),
-                named.Column(n => n.UserHash)
+                candidates.Column(c => c.Key.Tenant),
+                candidates.Column(c => c.Key.RequestId),
+                candidates.Column(c => c.UserHash)
             )
             .ToListAsync<JobKey>(cancellationToken);
     }

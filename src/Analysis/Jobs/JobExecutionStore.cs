@@ -52,16 +52,15 @@ enum Claim
 
 /// <summary>Records which process runs which job. <see cref="JobResultStore"/> writes the results.</summary>
 /// <param name="owner">The name of this process.</param>
-/// <param name="lease">How long a lease lasts without being renewed.</param>
-sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan lease)
+/// <param name="leaseDuration">How long a lease lasts without being renewed.</param>
+sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan leaseDuration)
 {
-    const int AdmitAttemptsMax = 5;
+    const int MaxAdmitAttempts = 5;
 
     /// <summary>An unfinished job that has an error: see <see cref="Admission.Failed"/>.</summary>
     const string HasFailed = "(t.state < 7 AND t.error_code IS NOT NULL)";
 
-    const string IsGivenAndOwned =
-        "t.tenant = g.tenant AND t.request_id = g.request_id AND t.state = 4 AND t.owner = $3";
+    const string IsOwnedJob = "t.tenant = g.tenant AND t.request_id = g.request_id AND t.state = 4 AND t.owner = $3";
 
     const string IsAdmitted = """
         t.tenant = f.tenant AND t.request_id = f.request_id AND f.same AND f.state < 7
@@ -85,15 +84,18 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
                 g.log_topic, g.log_partition, g.log_offset,
                 t.state = 4 AND t.owner IS DISTINCT FROM $7 AS interrupted,
                 t.state = 4 AND t.owner = $7 AND g.has_result AS has_result,
-                coalesce(t.error_code = '{JobResultStore.NotRead}', false) AS unread,
+                coalesce(t.error_code = '{JobResultStore.NotReadCode}', false) AS unread,
                 coalesce(t.tried_alone_at > clock_timestamp() - $11, false) AS isolated, {HasFailed} AS failed
             FROM given g JOIN control.tasks t USING (tenant, request_id)
             ORDER BY t.tenant, t.request_id FOR NO KEY UPDATE OF t
         ), queued AS (
-            UPDATE control.tasks t SET {JobColumns.Enter(2)}, {Lease.Release}, {SetPosition}
+            UPDATE control.tasks t SET {JobColumns.TransitionTo(2)}, {Lease.Release}, {SetPosition}
             FROM found f WHERE NOT f.runs AND {IsAdmitted} AND (t.state <> 4 OR {Lease.IsExpired})
         ), running AS (
-            UPDATE control.tasks t SET {JobColumns.Enter(2, 4)}, attempts = t.attempts + 1, {Lease.Take("$7", "$8")},
+            UPDATE control.tasks t SET {JobColumns.TransitionTo(2, 4)}, attempts = t.attempts + 1, {Lease.Acquire(
+            "$7",
+            "$8"
+        )},
                 {SetPosition}
             FROM found f WHERE f.runs AND {IsAdmitted}
         ), inserted AS (
@@ -103,7 +105,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
                 CASE WHEN runs THEN ARRAY[1, 2, 4]::smallint[] ELSE ARRAY[1, 2]::smallint[] END,
                 array_fill(clock_timestamp(), ARRAY[CASE WHEN runs THEN 3 ELSE 2 END]), runs::int,
                 least(clock_timestamp(), logged_at), CASE WHEN runs THEN $7 END,
-                CASE WHEN runs THEN {Lease.End("$8")} END, log_topic, log_partition, log_offset
+                CASE WHEN runs THEN {Lease.ExpiresAt("$8")} END, log_topic, log_partition, log_offset
             FROM given g WHERE NOT EXISTS (SELECT FROM found f WHERE f.i = g.i)
             ORDER BY tenant, request_id ON CONFLICT DO NOTHING RETURNING tenant, request_id
         )
@@ -119,7 +121,10 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
                 digest = $6 AS same, {HasFailed} AS failed
             FROM control.tasks t WHERE tenant = $1 AND request_id = $2 FOR NO KEY UPDATE
         ), claimed AS (
-            UPDATE control.tasks t SET {JobColumns.Enter(3, 4)}, attempts = t.attempts + 1, {Lease.Take("$3", "$4")},
+            UPDATE control.tasks t SET {JobColumns.TransitionTo(3, 4)}, attempts = t.attempts + 1, {Lease.Acquire(
+            "$3",
+            "$4"
+        )},
                 tried_alone_at = CASE WHEN $5 THEN clock_timestamp() ELSE t.tried_alone_at END
             FROM seen WHERE t.tenant = $1 AND t.request_id = $2 AND seen.state < 7 AND seen.same AND NOT seen.failed
                 AND (NOT seen.taken OR (seen.expired AND $5))
@@ -135,7 +140,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
             SELECT * FROM unnest($1, $2) AS g(tenant, request_id)
         ), renewed AS (
             UPDATE control.tasks t SET {Lease.Renew("$4")} FROM given g
-            WHERE {IsGivenAndOwned} AND t.lease_until < {Lease.End("$4 * 0.7")}
+            WHERE {IsOwnedJob} AND t.lease_until < {Lease.ExpiresAt("$4 * 0.7")}
         )
         SELECT tenant, request_id FROM control.tasks JOIN given USING (tenant, request_id)
         WHERE state >= 7 OR (state = 4 AND owner IS DISTINCT FROM $3)
@@ -151,7 +156,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
     /// offset, including a few restarts. After that, a record that is read again (for example because a queue was lost)
     /// is isolated again.
     /// </summary>
-    public TimeSpan IsolationMemory { get; init; } = TimeSpan.FromMinutes(10);
+    public TimeSpan IsolationWindow { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>Inserts missing rows and decides what to do with each request. The ids must be distinct.</summary>
     /// <param name="jobs"><c>Runs</c> is true if the job runs at once, and false if it waits in a queue.</param>
@@ -166,7 +171,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
         // attempt sees it.
         for (var attempt = 0; pending.Length > 0; attempt++)
         {
-            if (attempt == AdmitAttemptsMax)
+            if (attempt == MaxAdmitAttempts)
                 throw new NpgsqlException("Other processes kept inserting the same analysis job concurrently.");
             var batch = pending.Column(i => jobs[i]);
             await using var session = await database.OpenConnectionAsync(cancellationToken);
@@ -180,10 +185,10 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
                     batch.Column(j => (short)j.Job.Priority),
                     batch.Column(j => j.Runs),
                     owner,
-                    lease,
+                    leaseDuration,
                     batch.Column(j => j.Job.LoggedAt?.ToUniversalTime()),
                     batch.Column(j => j.Job.HasResult),
-                    IsolationMemory,
+                    IsolationWindow,
                     batch.Column(j => j.Job.Position?.Topic),
                     batch.Column(j => j.Job.Position?.Partition),
                     batch.Column(j => j.Job.Position?.Offset)
@@ -201,14 +206,14 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
     public async Task<Claim> ClaimAsync(NewJob job, bool takeOver, CancellationToken cancellationToken) =>
         (Claim)
             await database
-                .Command(ClaimSql, job.Key.Tenant, job.Key.RequestId, owner, lease, takeOver, job.Digest)
+                .Command(ClaimSql, job.Key.Tenant, job.Key.RequestId, owner, leaseDuration, takeOver, job.Digest)
                 .FirstOrDefaultAsync<int>(cancellationToken);
 
     /// <returns>The jobs that have finished or were cancelled, or that another process has taken over.</returns>
     public async Task<IReadOnlyList<JobKey>> RenewAsync(
         IReadOnlyCollection<JobKey> jobs,
         CancellationToken cancellationToken
-    ) => await database.CommandFor(jobs, RenewSql, owner, lease).ToListAsync<JobKey>(cancellationToken);
+    ) => await database.CommandFor(jobs, RenewSql, owner, leaseDuration).ToListAsync<JobKey>(cancellationToken);
 
     /// <summary>Releases this process's unfinished jobs, so that they aren't suspected of causing a crash.</summary>
     public Task ReleaseAsync(IReadOnlyCollection<JobKey> jobs, CancellationToken cancellationToken) =>
@@ -232,8 +237,8 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
 
     static string ReleaseSql(params int[] states) =>
         $"""
-            UPDATE control.tasks t SET {JobColumns.Enter(states)}, {Lease.Release}
-            FROM unnest($1, $2) AS g(tenant, request_id) WHERE {IsGivenAndOwned}
+            UPDATE control.tasks t SET {JobColumns.TransitionTo(states)}, {Lease.Release}
+            FROM unnest($1, $2) AS g(tenant, request_id) WHERE {IsOwnedJob}
             """;
 
     Task UpdateOwnedAsync(string sql, IReadOnlyCollection<JobKey> jobs, CancellationToken cancellationToken) =>

@@ -38,7 +38,7 @@ sealed record EngineReport<TState>(Uri Address, int Pending, TState? State, stri
 /// <summary>Shows operators the analysis jobs, the workers that run them, and the queues they wait in.</summary>
 static class JobMonitorEndpoints
 {
-    const int SecondsMax = 366 * 86_400;
+    const int MaxSeconds = 366 * 86_400;
 
     public static void MapJobMonitor(this IEndpointRouteBuilder operations)
     {
@@ -95,7 +95,7 @@ static class JobMonitorEndpoints
             string? state,
         [MaxLength(AnalysisLimits.AlgorithmCharactersMax)] string? algorithm,
         [AllowedValues("high", "normal", "low")] string? priority,
-        [FromQuery(Name = "older_than_s"), Range(0, SecondsMax)]
+        [FromQuery(Name = "older_than_s"), Range(0, MaxSeconds)]
         [Description("Only jobs submitted at least this many seconds ago.")]
             int? olderThan,
         [Range(1, 500), Description("The page size. Default 50.")] int? limit,
@@ -116,7 +116,7 @@ static class JobMonitorEndpoints
     static async Task<JsonHttpResult<JobStatistics>> GetStatisticsAsync(
         HttpContext http,
         JobReader jobs,
-        [FromQuery(Name = "within_s"), Range(1, SecondsMax)]
+        [FromQuery(Name = "within_s"), Range(1, MaxSeconds)]
         [Description("Only jobs submitted at most this many seconds ago. Default 3600.")]
             int? within
     )

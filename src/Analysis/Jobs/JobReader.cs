@@ -73,13 +73,13 @@ sealed record JobPage(IReadOnlyList<JobSummary> Tasks, string? NextCursor);
 
 sealed record JobPageKey(DateTime SubmittedAt, string Tenant, string RequestId) : IPageKey<JobPageKey>
 {
-    public static int PartsMax => 4;
+    public static int MaxParts => 4;
 
     public object[] ToParts() => ["task", SubmittedAt, Tenant, RequestId];
 
     public static JobPageKey? FromParts(string[] parts) =>
         parts is ["task", var time, var tenant, var id]
-        && Pager.Time(time) is { } submittedAt
+        && Pager.ParseTime(time) is { } submittedAt
         && submittedAt >= DateTime.UnixEpoch
         && !tenant.Any(char.IsControl)
             ? new(submittedAt, tenant, id)
@@ -161,7 +161,7 @@ sealed class JobReader(NpgsqlDataSource database)
     )
     {
         var command = database.CreateCommand();
-        var where = new Conditions(command.Parameters);
+        var where = new WhereClause(command.Parameters);
         where.Compare("state =", filter.State == TaskState.None ? null : (short)filter.State);
         where.Compare("algorithm =", filter.Algorithm);
         where.Compare("priority =", (short?)filter.Priority);

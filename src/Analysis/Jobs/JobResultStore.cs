@@ -10,7 +10,7 @@ namespace Pipeline.Analysis.Jobs;
 sealed class JobResultStore(NpgsqlDataSource database)
 {
     /// <summary>The error code of a job whose record no processor read.</summary>
-    public const string NotRead = "not_read";
+    public const string NotReadCode = "not_read";
 
     const int BatchSize = 5000;
 
@@ -42,7 +42,7 @@ sealed class JobResultStore(NpgsqlDataSource database)
 
     static string AbandonSql(string cause, string condition) =>
         $"""
-            UPDATE control.tasks t SET {JobColumns.Finish("8")}, error_code = '{NotRead}', error_path = '',
+            UPDATE control.tasks t SET {JobColumns.Finish("8")}, error_code = '{NotReadCode}', error_path = '',
                 error_message = '{cause} Send the same request again.'
             WHERE (tenant, request_id) IN (
                 SELECT tenant, request_id FROM control.tasks WHERE {condition}
@@ -66,7 +66,7 @@ sealed class JobResultStore(NpgsqlDataSource database)
         if (distinct.Count == 0)
             return 0;
         await using var session = await database.OpenConnectionAsync(cancellationToken);
-        if (!distinct.Exists(JobErasureFilter.MayNameUsers))
+        if (!distinct.Exists(JobErasureFilter.MayReferenceUsers))
             return await WriteAsync(session, distinct, cancellationToken);
         // An erasure that the filter doesn't see yet waits for this transaction, and then deletes these results.
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);

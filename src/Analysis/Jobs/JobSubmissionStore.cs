@@ -21,7 +21,7 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
 {
     const string IsSameJob = "tenant = $1 AND request_id = $2 AND digest = $3";
 
-    const string IsAbandonedUnread = $"(state = 8 AND error_code = '{JobResultStore.NotRead}')";
+    const string IsAbandonedUnread = $"(state = 8 AND error_code = '{JobResultStore.NotReadCode}')";
 
     const string InsertSql = """
         INSERT INTO control.tasks (tenant, request_id, digest, algorithm, priority, state, states, entered, submitted_at)
@@ -68,16 +68,16 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
         while (true)
         {
             var insert = Command(InsertSql, job, job.Algorithm, (short)job.Priority);
-            if (await insert.ToListAsync<DateTime>(cancellationToken) is [var at])
-                return (Submission.New, TaskState.Submitted, at);
+            if (await insert.ToListAsync<DateTime>(cancellationToken) is [var submittedAt])
+                return (Submission.New, TaskState.Submitted, submittedAt);
             switch (await Command(ResubmitSql, job).FirstOrDefaultAsync<ExistingJob>(cancellationToken))
             {
-                case { ResubmittedAt: { } again }:
-                    return (Submission.Known, TaskState.Submitted, again);
+                case { ResubmittedAt: { } resubmittedAt }:
+                    return (Submission.Known, TaskState.Submitted, resubmittedAt);
                 case { IsSame: false } other:
                     return (Submission.Conflict, other.State, default);
-                case { State: not TaskState.Submitted, IsUnread: false } known:
-                    return (Submission.Known, known.State, default);
+                case { State: not TaskState.Submitted, IsUnread: false } existing:
+                    return (Submission.Known, existing.State, default);
             }
             // The row was deleted or picked up by a processor in the meantime, so retry.
         }
@@ -95,12 +95,12 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
     /// Deletes the row after the broker rejected the request. If the record reached the topic anyway, the processor
     /// that reads it recreates the row.
     /// </summary>
-    /// <param name="at">
+    /// <param name="submittedAt">
     /// The time that <see cref="SubmitAsync"/> returned. If the job has been resubmitted since, its row is kept,
     /// because that submission may have succeeded.
     /// </param>
-    public Task RemoveAsync(NewJob job, DateTime at, CancellationToken cancellationToken) =>
-        Command($"DELETE FROM control.tasks WHERE {IsSameJob} AND submitted_at = $4 AND state = 1", job, at)
+    public Task RemoveAsync(NewJob job, DateTime submittedAt, CancellationToken cancellationToken) =>
+        Command($"DELETE FROM control.tasks WHERE {IsSameJob} AND submitted_at = $4 AND state = 1", job, submittedAt)
             .RunAsync(cancellationToken);
 
     /// <returns>False if the job doesn't exist or has finished.</returns>

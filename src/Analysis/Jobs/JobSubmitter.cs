@@ -4,12 +4,12 @@ using Pipeline.Sinks.AnalysisJobs;
 namespace Pipeline.Analysis.Jobs;
 
 /// <param name="State">The job's current state.</param>
-/// <param name="Problem">The Kafka error. Null if the request was produced or didn't need to be.</param>
-/// <param name="IsTooLarge">Whether the request exceeds a size limit, which <paramref name="Problem"/> states.</param>
+/// <param name="Error">The Kafka error. Null if the request was produced or didn't need to be.</param>
+/// <param name="IsTooLarge">Whether the request exceeds a size limit, which <paramref name="Error"/> states.</param>
 readonly record struct JobSubmissionResult(
     Submission Submission,
     TaskState State,
-    string? Problem,
+    string? Error,
     bool IsTooLarge = false
 );
 
@@ -19,10 +19,10 @@ readonly record struct JobSubmissionResult(
 /// </summary>
 sealed class JobSubmitter(JobSubmissionStore jobs, IJobProducer producer, TimeProvider clock, ILogger<JobSubmitter> log)
 {
-    const int AttemptsMax = 3;
+    const int MaxAttempts = 3;
 
     /// <summary>The smallest allowed <c>UnreadAfter</c>. No job is abandoned sooner than this.</summary>
-    static readonly TimeSpan UnreadAfterMin = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan MinUnreadAfter = TimeSpan.FromSeconds(1);
 
     static readonly TimeSpan PositionTimeout = TimeSpan.FromSeconds(5);
 
@@ -38,27 +38,23 @@ sealed class JobSubmitter(JobSubmissionStore jobs, IJobProducer producer, TimePr
             var started = clock.GetTimestamp();
             // 1. Insert the row, so that a read right after the response finds the job. After a crash here there is no
             // record, and the job is abandoned as not_read until the client sends the same request again.
-            var (submission, state, at) = await jobs.SubmitAsync(
+            var (submission, state, submittedAt) = await jobs.SubmitAsync(
                 job,
                 attempt == 1 ? cancellationToken : CancellationToken.None
             );
             if (submission == Submission.Conflict || state != TaskState.Submitted)
                 return new(submission, state, null);
             // 2. Produce the record. After a crash here the job runs, and the client's retry gets the same job.
-            var (position, problem, isTooLarge) = await producer.ProduceAsync(
-                job.Key.Tenant,
-                job.Key.RequestId,
-                request
-            );
+            var (position, error, isTooLarge) = await producer.ProduceAsync(job.Key.Tenant, job.Key.RequestId, request);
             if (position is null)
             {
                 if (submission == Submission.New)
-                    await jobs.RemoveAsync(job, at, CancellationToken.None);
-                return new(submission, state, problem, isTooLarge);
+                    await jobs.RemoveAsync(job, submittedAt, CancellationToken.None);
+                return new(submission, state, error, isTooLarge);
             }
             // 3. If the broker was slow, the job may have been abandoned meanwhile, and then its record is not run.
             if (
-                clock.GetElapsedTime(started) < UnreadAfterMin
+                clock.GetElapsedTime(started) < MinUnreadAfter
                 || !await jobs.IsAbandonedUnreadAsync(job, CancellationToken.None)
             )
             {
@@ -67,7 +63,7 @@ sealed class JobSubmitter(JobSubmissionStore jobs, IJobProducer producer, TimePr
                 await TrySetPositionAsync(job, position);
                 return new(submission, state, null);
             }
-            if (attempt == AttemptsMax)
+            if (attempt == MaxAttempts)
                 return new(submission, state, "it took longer than Pipeline:Analysis:UnreadAfter");
         }
     }

@@ -40,7 +40,7 @@ static class LabelAlgorithms
             "Krippendorff 2011",
             "O(n)",
             perLabelUs: 0.1,
-            Alpha
+            RunKrippendorffAlpha
         ),
         Define(
             "majority_vote",
@@ -48,7 +48,7 @@ static class LabelAlgorithms
             "Plurality voting",
             "O(n)",
             perLabelUs: 0.15,
-            Majority
+            RunMajorityVote
         ),
         Define(
             "dawid_skene",
@@ -56,7 +56,7 @@ static class LabelAlgorithms
             "Dawid and Skene 1979",
             "O(rounds × (n × classes + workers × classes²)), or O(rounds × n) for one_coin",
             perLabelUs: 1,
-            Estimate,
+            RunDawidSkene,
             MaxRounds,
             Model
         ),
@@ -66,7 +66,7 @@ static class LabelAlgorithms
             "Kuhn 1955",
             "O(regions³) for each pair of labels on a task",
             perLabelUs: 3,
-            Match
+            RunIouMatching
         ),
     ];
 
@@ -74,7 +74,7 @@ static class LabelAlgorithms
 
     /// <summary>A project's size is unknown until it has been read, and matching grows with the square of the regions.</summary>
     public static bool MayTakeLong(AnalysisInput? input) =>
-        input is ProjectLabelsInput || (input is LabelsInput given && given.Answers.Sum(a => a.Regions.Count) > 2000);
+        input is ProjectLabelsInput || (input is LabelsInput labels && labels.Answers.Sum(a => a.Regions.Count) > 2000);
 
     public static bool Accepts(string algorithm, AnswerKind kind) =>
         algorithm == IouMatching ? kind is AnswerKind.Spans or AnswerKind.Boxes : kind == AnswerKind.Choices;
@@ -91,7 +91,7 @@ static class LabelAlgorithms
         params Parameter[] parameters
     ) => new(name, "1.0", summary, source, complexity, new(parameters), new(0.05, perLabelUs), ["labels"], call =>
         {
-            var labels = call.Input as LabelSet ?? Select(name, (LabelsInput)call.Input!);
+            var labels = call.Input as LabelSet ?? ToLabelSet(name, (LabelsInput)call.Input!);
             if (labels is { Votes.TaskCount: 0, NotCompared: 0 })
                 throw NativeCall.Fault(AnalysisFaultCode.TooFewValues, "There are no labels.", LabelsInput.Path);
             call.Write("n", labels.Votes.Answers.Length);
@@ -99,9 +99,9 @@ static class LabelAlgorithms
             run(call, labels);
         });
 
-    static LabelSet Select(string algorithm, LabelsInput input) =>
+    static LabelSet ToLabelSet(string algorithm, LabelsInput input) =>
         input.Kind == AnswerKind.Other || Accepts(algorithm, input.Kind)
-            ? LabelSet.Of(input, asRegions: algorithm == IouMatching)
+            ? LabelSet.FromInput(input, asRegions: algorithm == IouMatching)
             : throw NativeCall.Fault(
                 AnalysisFaultCode.InvalidInput,
                 $"{algorithm} compares {AcceptedKinds(algorithm)}, but the labels have {input.Kind.Name()}. "
@@ -109,10 +109,10 @@ static class LabelAlgorithms
                 LabelsInput.Path
             );
 
-    static void Alpha(NativeCall call, LabelSet labels)
+    static void RunKrippendorffAlpha(NativeCall call, LabelSet labels)
     {
-        var pairs = PairScores.OfChoices(labels.Votes);
-        var alpha = KrippendorffAlpha.Of(pairs);
+        var pairs = PairScores.FromChoices(labels.Votes);
+        var alpha = KrippendorffAlpha.Compute(pairs);
         call.WriteAgreement(pairs);
         call.Write("alpha", alpha.Value ?? double.NaN);
         call.Write("alpha_low", alpha.Low ?? double.NaN);
@@ -120,9 +120,9 @@ static class LabelAlgorithms
         call.Json.WriteString("alpha_reason", alpha.Reason);
     }
 
-    static void Majority(NativeCall call, LabelSet labels)
+    static void RunMajorityVote(NativeCall call, LabelSet labels)
     {
-        var pairs = PairScores.OfChoices(labels.Votes);
+        var pairs = PairScores.FromChoices(labels.Votes);
         var tasks = Enumerable.Range(0, labels.Votes.TaskCount);
         var best = tasks.Select(pairs.ConsensusOf).ToArray();
         call.WriteByTask("consensus", labels, task => call.WriteLabel(labels.Classes[best[task].Answer]));
@@ -138,13 +138,13 @@ static class LabelAlgorithms
         }
     }
 
-    static void Estimate(NativeCall call, LabelSet labels)
+    static void RunDawidSkene(NativeCall call, LabelSet labels)
     {
         var fit = DawidSkene.Fit(
             labels.Votes,
-            call.Arguments.Integer(MaxRounds.Name),
-            call.Arguments.Text(Model.Name),
-            call.Cancel
+            call.Arguments.GetInteger(MaxRounds.Name),
+            call.Arguments.GetText(Model.Name),
+            call.CancellationToken
         );
         call.Json.WriteString("model", fit.Model);
         call.Write("rounds", fit.Rounds);
@@ -154,9 +154,9 @@ static class LabelAlgorithms
         call.WriteWorkers(labels, fit);
     }
 
-    static void Match(NativeCall call, LabelSet labels)
+    static void RunIouMatching(NativeCall call, LabelSet labels)
     {
-        var pairs = PairScores.OfRegions(labels.Votes, labels.RegionSets, call.Cancel);
+        var pairs = PairScores.FromRegions(labels.Votes, labels.RegionSets, call.CancellationToken);
         call.WriteAgreement(pairs);
         call.Write("not_compared", labels.NotCompared);
         call.WriteByTask("task_agreement", labels, task => call.WriteValue(pairs.AgreementOf(task) ?? double.NaN));

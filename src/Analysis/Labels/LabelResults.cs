@@ -50,21 +50,21 @@ static class LabelResults
     public static void WriteWorkers(this NativeCall call, LabelSet labels, DawidSkene fit)
     {
         var votes = labels.Votes;
-        var workers = new (bool HasVoted, int Compared, double Right)[votes.WorkerCount];
+        var workers = new (bool HasVoted, int Compared, double Correct)[votes.WorkerCount];
         for (var task = 0; task < votes.TaskCount; task++)
         for (var vote = votes.Starts[task]; vote < votes.Starts[task + 1]; vote++)
         {
             ref var worker = ref workers[votes.Workers[vote]];
             worker.HasVoted = true;
             if (votes.CountOf(task) > 1)
-                (worker.Compared, worker.Right) = (worker.Compared + 1, worker.Right + fit.ProbabilityOf(vote));
+                (worker.Compared, worker.Correct) = (worker.Compared + 1, worker.Correct + fit.ProbabilityOf(vote));
         }
         call.Json.WriteStartObject("workers");
         foreach (var (number, worker) in workers.Index().Where(worker => worker.Item.HasVoted))
         {
             call.WriteKey(labels.Workers[number]);
             call.Json.WriteStartObject();
-            call.Write("accuracy", worker.Right / worker.Compared);
+            call.Write("accuracy", worker.Correct / worker.Compared);
             call.Write("tasks_compared", worker.Compared);
             call.Json.WriteEndObject();
         }

@@ -19,10 +19,10 @@ sealed record LabelSet(
     const int NoAnswer = -1;
 
     /// <summary>Groups a request's labels by task, and selects each worker's last one.</summary>
-    public static LabelSet Of(LabelsInput input, bool asRegions)
+    public static LabelSet FromInput(LabelsInput input, bool asRegions)
     {
         var choices = new ChoiceClasses();
-        var regionSets = asRegions ? input.Answers.Select(answer => RegionSet.Of(answer.Regions)).ToList() : [];
+        var regionSets = asRegions ? input.Answers.Select(answer => RegionSet.Create(answer.Regions)).ToList() : [];
         int[] numbers = asRegions
             ? [.. regionSets.Select((set, number) => set.IsComparable ? number : NoAnswer)]
             : [.. input.Answers.Select(answer => choices.Add(answer.Choices))];
@@ -32,7 +32,7 @@ sealed record LabelSet(
         var (starts, tasks) = (new List<int>(input.Tasks.Count + 1), new List<string>(input.Tasks.Count));
         var (count, lastTask, notCompared) = (0, -1, 0L);
         var lastTaskOfWorker = Enumerable.Repeat(-1, input.Workers.Count).ToArray();
-        foreach (var (task, worker, answer) in ByTaskLatestFirst(input))
+        foreach (var (task, worker, answer) in SortByTaskLatestFirst(input))
         {
             // An empty list of choices doesn't count as a label, so it doesn't replace an earlier one.
             if (lastTaskOfWorker[worker] == task || (!asRegions && numbers[answer] == NoAnswer))
@@ -57,7 +57,7 @@ sealed record LabelSet(
     }
 
     /// <summary>Uses a counting sort.</summary>
-    static LabelRow[] ByTaskLatestFirst(LabelsInput input)
+    static LabelRow[] SortByTaskLatestFirst(LabelsInput input)
     {
         var (ends, sorted) = (new int[input.Tasks.Count], new LabelRow[input.Rows.Length]);
         foreach (var row in input.Rows.Span)

@@ -16,11 +16,11 @@ namespace Pipeline.Analysis.Labels;
 sealed class StoredLabelInputs(NpgsqlDataSource database)
 {
     /// <summary>Each read holds a database connection, and keeps a whole project in memory.</summary>
-    const int ReadsMax = 2;
+    const int MaxConcurrentReads = 2;
 
     const int QuestionsShownMax = 20;
 
-    readonly Turns _reading = new(ReadsMax);
+    readonly Turns _readLimiter = new(MaxConcurrentReads);
 
     /// <param name="cancellationToken">Must have a deadline.</param>
     /// <exception cref="AnalysisException">The labels don't exist, are too many or can't be read now.</exception>
@@ -31,7 +31,7 @@ sealed class StoredLabelInputs(NpgsqlDataSource database)
         CancellationToken cancellationToken
     )
     {
-        using var permit = await _reading.TakeAsync(alone: false, cancellationToken);
+        using var permit = await _readLimiter.TakeAsync(alone: false, cancellationToken);
         try
         {
             var (project, people, isLinked) = await ReadProjectAsync(tenant, input.ProjectId, cancellationToken);
@@ -91,10 +91,10 @@ sealed class StoredLabelInputs(NpgsqlDataSource database)
                 $"No labels are stored for project {NearNames.Shown(input.ProjectId)}. GET stats/agreement lists the projects that have labels.",
                 "/project_id"
             );
-        var fitting = all.FindAll(q =>
+        var matching = all.FindAll(q =>
             LabelAlgorithms.Accepts(algorithm, q.Kind) && q.Name == (input.Question ?? q.Name)
         );
-        if (fitting is [var only])
+        if (matching is [var only])
             return only;
         var shown = all.Take(QuestionsShownMax).Select(q => $"{NearNames.Shown(q.Name)} ({q.Kind.Name()})");
         throw Fault(

@@ -9,7 +9,7 @@ namespace Pipeline.Analysis.Native;
 static class ColumnAlgorithms
 {
     /// <summary>Limits the correlation matrix to a million elements.</summary>
-    const int CorrelatedMax = 1000;
+    const int MaxCorrelationColumns = 1000;
 
     static readonly Parameter Confidence = new(
         "confidence",
@@ -39,8 +39,8 @@ static class ColumnAlgorithms
                     Confidence
                 ),
                 new(0.02, 0.01),
-                Series,
-                Correlated
+                SeriesInputKinds,
+                RunCorrelation
             ),
             new(
                 "linear_regression",
@@ -59,8 +59,8 @@ static class ColumnAlgorithms
                     Confidence
                 ),
                 new(0.05, 0.05),
-                Series,
-                Regressed
+                SeriesInputKinds,
+                RunLinearRegression
             ),
             new(
                 "matrix_multiply",
@@ -69,7 +69,7 @@ static class ColumnAlgorithms
                 "Goto and van de Geijn 2008",
                 "O(n · m · p) for n × m by m × p",
                 new ParameterSet(
-                    NanOfMatrix,
+                    MatrixNan,
                     new Parameter("matrix_a", ParameterType.Matrix, "The left matrix, as an array of rows.")
                     {
                         IsRequired = true,
@@ -85,43 +85,43 @@ static class ColumnAlgorithms
                 ),
                 new(0.05, 0.1),
                 [],
-                Multiplied
+                RunMatrixMultiply
             ),
         ];
 
-    static void Correlated(NativeCall call)
+    static void RunCorrelation(NativeCall call)
     {
         var (names, columns) = call.Columns();
         if (columns.Count == 1)
         {
             call.Write(
                 "value",
-                call.Check(Autocorrelation.Of(columns[0].Span, call.Arguments.Integer("lag"), call.Nan))
+                call.Check(Autocorrelation.Of(columns[0].Span, call.Arguments.GetInteger("lag"), call.Nan))
             );
-            call.Write("lag", call.Arguments.Integer("lag"));
+            call.Write("lag", call.Arguments.GetInteger("lag"));
         }
         else if (columns.Count == 2)
         {
             CheckLengths(call, names, columns);
             var r = call.Check(Correlation.Of(columns[0].Span, columns[1].Span, call.Nan));
             call.Write("value", r);
-            Write(call, Inference.OfCorrelation(r, call.Used(columns), call.Arguments.Number("confidence")));
+            Write(call, Inference.ForCorrelation(r, call.CountUsed(columns), call.Arguments.GetNumber("confidence")));
         }
         else
         {
             CheckLengths(call, names, columns);
-            if (columns.Count > CorrelatedMax)
+            if (columns.Count > MaxCorrelationColumns)
                 throw NativeCall.Fault(
                     AnalysisFaultCode.TooLarge,
-                    $"A correlation matrix is limited to {CorrelatedMax} columns, but the input has {columns.Count}.",
+                    $"A correlation matrix is limited to {MaxCorrelationColumns} columns, but the input has {columns.Count}.",
                     "/input/columns"
                 );
             var matrix = new double[columns.Count * columns.Count];
-            call.Check(Correlation.Matrix([.. columns], call.Nan, matrix, call.Cancel));
+            call.Check(Correlation.Matrix([.. columns], call.Nan, matrix, call.CancellationToken));
             WriteNames(call, names);
             call.WriteMatrix("matrix", matrix, columns.Count);
         }
-        call.Write("n", call.Used(columns));
+        call.Write("n", call.CountUsed(columns));
     }
 
     static void Write(NativeCall call, Inference inference)
@@ -155,11 +155,11 @@ static class ColumnAlgorithms
         call.Json.WriteEndArray();
     }
 
-    static void Regressed(NativeCall call)
+    static void RunLinearRegression(NativeCall call)
     {
         var (names, columns) = call.Columns();
         CheckLengths(call, names, columns);
-        var target = Target(call, names);
+        var target = FindTargetColumn(call, names);
         var (y, x) =
             columns.Count == 1
                 ? (
@@ -173,12 +173,12 @@ static class ColumnAlgorithms
                     columns[target],
                     [.. names.Zip(columns, (name, column) => (Name: name, Column: column)).Where((_, i) => i != target)]
                 );
-        var intercept = call.Arguments.Flag("intercept");
+        var intercept = call.Arguments.GetBoolean("intercept");
         var (coefficients, errors) = (
             new double[x.Count + (intercept ? 1 : 0)],
             new double[x.Count + (intercept ? 1 : 0)]
         );
-        var figures = call.Check(
+        var fit = call.Check(
             LinearRegression.Of(
                 [.. x.Select(c => c.Column)],
                 y.Span,
@@ -186,36 +186,39 @@ static class ColumnAlgorithms
                 call.Nan,
                 coefficients,
                 errors,
-                call.Cancel
+                call.CancellationToken
             )
         );
-        string[] of = intercept ? ["intercept", .. x.Select(c => c.Name)] : [.. x.Select(c => c.Name)];
-        var freedom = figures.Rows - figures.Parameters;
-        var criticalT = Inference.CriticalT(call.Arguments.Number("confidence"), freedom);
+        string[] termNames = intercept ? ["intercept", .. x.Select(c => c.Name)] : [.. x.Select(c => c.Name)];
+        var degreesOfFreedom = fit.Rows - fit.Parameters;
+        var criticalT = Inference.CriticalT(call.Arguments.GetNumber("confidence"), degreesOfFreedom);
         // The refined solution leaves residuals far below the precision of the data when the fit is exact.
-        var isExact = figures.ResidualDeviation <= 1e-24 * Math.Abs(TensorPrimitives.MaxMagnitudeNumber(y.Span));
+        var isExact = fit.ResidualDeviation <= 1e-24 * Math.Abs(TensorPrimitives.MaxMagnitudeNumber(y.Span));
         call.Json.WriteStartArray("coefficients");
-        for (var i = 0; i < of.Length; i++)
+        for (var i = 0; i < termNames.Length; i++)
         {
             call.Json.WriteStartObject();
-            call.Json.WriteString("name", of[i]);
+            call.Json.WriteString("name", termNames[i]);
             call.Write("estimate", coefficients[i]);
-            var inference = Inference.OfCoefficient(coefficients[i], errors[i], freedom, criticalT);
+            var inference = Inference.ForCoefficient(coefficients[i], errors[i], degreesOfFreedom, criticalT);
             // After an exact fit, t would be a ratio of rounding errors.
             Write(call, isExact ? inference with { T = double.NaN, P = double.NaN } : inference);
             call.Json.WriteEndObject();
         }
         call.Json.WriteEndArray();
-        call.Write("r_squared", figures.RSquared);
-        call.Write("adjusted_r_squared", 1 - ((1 - figures.RSquared) * (figures.Rows - (intercept ? 1 : 0)) / freedom));
-        call.Write("residual_deviation", figures.ResidualDeviation);
-        call.Write("degrees_of_freedom", freedom);
-        call.Write("n", figures.Rows);
+        call.Write("r_squared", fit.RSquared);
+        call.Write(
+            "adjusted_r_squared",
+            1 - ((1 - fit.RSquared) * (fit.Rows - (intercept ? 1 : 0)) / degreesOfFreedom)
+        );
+        call.Write("residual_deviation", fit.ResidualDeviation);
+        call.Write("degrees_of_freedom", degreesOfFreedom);
+        call.Write("n", fit.Rows);
     }
 
-    static int Target(NativeCall call, IReadOnlyList<string> names)
+    static int FindTargetColumn(NativeCall call, IReadOnlyList<string> names)
     {
-        var target = call.Arguments.TextOrNone("target") ?? (names.Contains("y") ? "y" : names[^1]);
+        var target = call.Arguments.GetTextOrNull("target") ?? (names.Contains("y") ? "y" : names[^1]);
         for (var i = 0; i < names.Count; i++)
             if (names[i] == target)
                 return i;
@@ -226,9 +229,9 @@ static class ColumnAlgorithms
         );
     }
 
-    static void Multiplied(NativeCall call)
+    static void RunMatrixMultiply(NativeCall call)
     {
-        var (a, b) = (call.Arguments.Matrix("matrix_a"), call.Arguments.Matrix("matrix_b"));
+        var (a, b) = (call.Arguments.GetMatrix("matrix_a"), call.Arguments.GetMatrix("matrix_b"));
         if ((long)a.Rows * b.Columns > AnalysisLimits.ValuesMax)
             throw NativeCall.Fault(
                 AnalysisFaultCode.TooLarge,
@@ -237,7 +240,17 @@ static class ColumnAlgorithms
             );
         var product = new double[a.Rows * b.Columns];
         call.Check(
-            MatrixProduct.Of(a.Values, b.Values, a.Rows, a.Columns, b.Rows, b.Columns, call.Nan, product, call.Cancel)
+            MatrixProduct.Of(
+                a.Values,
+                b.Values,
+                a.Rows,
+                a.Columns,
+                b.Rows,
+                b.Columns,
+                call.Nan,
+                product,
+                call.CancellationToken
+            )
         );
         call.WriteMatrix("matrix", product, b.Columns);
         call.Write("rows", a.Rows);

@@ -8,16 +8,21 @@ readonly record struct Inference(double StandardError, double T, double P, doubl
 {
     /// <summary>Computes the statistics of a regression coefficient, like statsmodels' OLS.</summary>
     /// <param name="criticalT">From <see cref="CriticalT"/>.</param>
-    public static Inference OfCoefficient(double estimate, double standardError, int freedom, double criticalT)
+    public static Inference ForCoefficient(
+        double estimate,
+        double standardError,
+        int degreesOfFreedom,
+        double criticalT
+    )
     {
         var (t, margin) = (estimate / standardError, criticalT * standardError);
-        return new(standardError, t, TwoSidedP(t, freedom), estimate - margin, estimate + margin);
+        return new(standardError, t, TwoSidedP(t, degreesOfFreedom), estimate - margin, estimate + margin);
     }
 
     /// <summary>
     /// Computes the statistics of Pearson's r for n pairs, like scipy's <c>pearsonr</c>. The interval uses Fisher's z.
     /// </summary>
-    public static Inference OfCorrelation(double r, int n, double confidence)
+    public static Inference ForCorrelation(double r, int n, double confidence)
     {
         if (double.IsNaN(r))
             return new(double.NaN, double.NaN, double.NaN, double.NaN, double.NaN);
@@ -33,22 +38,28 @@ readonly record struct Inference(double StandardError, double T, double P, doubl
     }
 
     /// <summary>The half-width of a confidence interval, in standard errors.</summary>
-    public static double CriticalT(double confidence, int freedom)
+    public static double CriticalT(double confidence, int degreesOfFreedom)
     {
-        if (freedom < 1)
+        if (degreesOfFreedom < 1)
             return double.NaN;
         // StudentT.InvCDF searches only up to 800 and throws beyond. With one degree of freedom, t is below 1 / alpha.
         var alpha = 1 - confidence;
-        return Brent.FindRoot(t => (TwoSidedP(t, freedom) / alpha) - 1, 0, 1 / alpha, 1e-14, maxIterations: 1000);
+        return Brent.FindRoot(
+            t => (TwoSidedP(t, degreesOfFreedom) / alpha) - 1,
+            0,
+            1 / alpha,
+            1e-14,
+            maxIterations: 1000
+        );
     }
 
     /// <summary>
     /// Both tails of Student's t, which are an incomplete beta function. Small p-values come straight from it and not
     /// from 1 - CDF, so they keep their relative accuracy.
     /// </summary>
-    static double TwoSidedP(double t, int freedom) =>
-        double.IsNaN(t) || freedom < 1 ? double.NaN
+    static double TwoSidedP(double t, int degreesOfFreedom) =>
+        double.IsNaN(t) || degreesOfFreedom < 1 ? double.NaN
         // For a small t, the other argument would round to 1. Here p is above 0.3, so subtracting is harmless.
-        : Math.Abs(t) < 1 ? 1 - Beta.CDF(0.5, freedom / 2.0, t * t / (freedom + (t * t)))
-        : Beta.CDF(freedom / 2.0, 0.5, freedom / (freedom + (t * t)));
+        : Math.Abs(t) < 1 ? 1 - Beta.CDF(0.5, degreesOfFreedom / 2.0, t * t / (degreesOfFreedom + (t * t)))
+        : Beta.CDF(degreesOfFreedom / 2.0, 0.5, degreesOfFreedom / (degreesOfFreedom + (t * t)));
 }

@@ -23,16 +23,21 @@ sealed record NativeAlgorithm(
 }
 
 /// <summary>One call of a native algorithm.</summary>
-sealed class NativeCall(Arguments arguments, AnalysisInput? input, Utf8JsonWriter json, CancellationToken cancel)
+sealed class NativeCall(
+    Arguments arguments,
+    AnalysisInput? input,
+    Utf8JsonWriter json,
+    CancellationToken cancellationToken
+)
 {
     public Arguments Arguments => arguments;
 
     public AnalysisInput? Input => input;
 
-    public CancellationToken Cancel => cancel;
+    public CancellationToken CancellationToken => cancellationToken;
 
     public NanPolicy Nan =>
-        arguments.Text("nan") switch
+        arguments.GetText("nan") switch
         {
             "propagate" => NanPolicy.Propagate,
             "omit" => NanPolicy.Omit,
@@ -40,17 +45,19 @@ sealed class NativeCall(Arguments arguments, AnalysisInput? input, Utf8JsonWrite
         };
 
     public QuantileMethod Method =>
-        (QuantileMethod)(Array.IndexOf(NativeParameters.Methods, arguments.Text("method")) + (int)QuantileMethod.R1);
+        (QuantileMethod)(
+            Array.IndexOf(NativeParameters.QuantileMethods, arguments.GetText("method")) + (int)QuantileMethod.R1
+        );
 
     /// <summary>Returns the input as one series: its values, or its only column.</summary>
-    public ReadOnlySpan<double> Series() =>
+    public ReadOnlySpan<double> GetSeries() =>
         input switch
         {
-            ValuesInput one => one.Values.Span,
+            ValuesInput series => series.Values.Span,
             ColumnsInput { Columns: [var only] } => only.Span,
-            ColumnsInput many => throw Fault(
+            ColumnsInput table => throw Fault(
                 AnalysisFaultCode.InvalidInput,
-                $"This algorithm needs one series, but the input has {many.Columns.Count} columns."
+                $"This algorithm needs one series, but the input has {table.Columns.Count} columns."
             ),
             _ => throw Fault(
                 AnalysisFaultCode.InvalidInput,
@@ -62,16 +69,17 @@ sealed class NativeCall(Arguments arguments, AnalysisInput? input, Utf8JsonWrite
     public (IReadOnlyList<string> Names, IReadOnlyList<ReadOnlyMemory<double>> Columns) Columns() =>
         input switch
         {
-            ColumnsInput many => (many.Names, many.Columns),
-            ValuesInput one => (["values"], [one.Values]),
+            ColumnsInput table => (table.Names, table.Columns),
+            ValuesInput series => (["values"], [series.Values]),
             _ => throw Fault(AnalysisFaultCode.InvalidInput, "This algorithm needs columns or values."),
         };
 
     /// <summary>Counts the values that the result is based on, without omitted NaNs.</summary>
-    public int Used(ReadOnlySpan<double> x) => Nan == NanPolicy.Omit ? x.Length - NotFinite.Count(x).Nan : x.Length;
+    public int CountUsed(ReadOnlySpan<double> x) =>
+        Nan == NanPolicy.Omit ? x.Length - NotFinite.Count(x).Nan : x.Length;
 
     /// <summary>Counts the rows that the result is based on. Omitting a NaN omits its whole row.</summary>
-    public int Used(IReadOnlyList<ReadOnlyMemory<double>> columns) =>
+    public int CountUsed(IReadOnlyList<ReadOnlyMemory<double>> columns) =>
         Nan != NanPolicy.Omit
             ? columns[0].Length
             : Enumerable.Range(0, columns[0].Length).Count(row => !columns.Any(c => double.IsNaN(c.Span[row])));
@@ -84,16 +92,16 @@ sealed class NativeCall(Arguments arguments, AnalysisInput? input, Utf8JsonWrite
         {
             KernelFault.Empty or KernelFault.TooFewValues => Fault(
                 AnalysisFaultCode.TooFewValues,
-                Sentence(error.Message)
+                ToSentence(error.Message)
             ),
             KernelFault.BadParameter => new AnalysisException(
                 new AnalysisFault(
                     AnalysisFaultCode.InvalidParameters,
-                    Sentence(error.Message),
+                    ToSentence(error.Message),
                     $"/parameters/{error.Parameter}"
                 )
             ),
-            _ => Fault(AnalysisFaultCode.InvalidInput, Sentence(error.Message)),
+            _ => Fault(AnalysisFaultCode.InvalidInput, ToSentence(error.Message)),
         };
     }
 
@@ -156,5 +164,5 @@ sealed class NativeCall(Arguments arguments, AnalysisInput? input, Utf8JsonWrite
     public static AnalysisException Fault(AnalysisFaultCode code, string message, string path = "/input") =>
         new(new AnalysisFault(code, message, path));
 
-    static string Sentence(string message) => $"{char.ToUpperInvariant(message[0])}{message.AsSpan(1)}.";
+    static string ToSentence(string message) => $"{char.ToUpperInvariant(message[0])}{message.AsSpan(1)}.";
 }

@@ -3,7 +3,7 @@ namespace Pipeline.Analysis.Native;
 /// <summary>Parameters that several algorithms share.</summary>
 static class NativeParameters
 {
-    public static readonly string[] Methods = ["R-1", "R-2", "R-3", "R-4", "R-5", "R-6", "R-7", "R-8", "R-9"];
+    public static readonly string[] QuantileMethods = ["R-1", "R-2", "R-3", "R-4", "R-5", "R-6", "R-7", "R-8", "R-9"];
 
     public static readonly Parameter Nan = new(
         "nan",
@@ -16,7 +16,7 @@ static class NativeParameters
     };
 
     /// <summary>Doesn't offer <c>omit</c>, because the elements of a matrix can't be skipped.</summary>
-    public static readonly Parameter NanOfMatrix = Nan with
+    public static readonly Parameter MatrixNan = Nan with
     {
         Choices = ["raise", "propagate"],
         Summary =
@@ -47,8 +47,8 @@ static class NativeParameters
         "R-7"
     )
     {
-        Choices = Methods,
+        Choices = QuantileMethods,
     };
 
-    public static readonly string[] Series = ["values", "columns"];
+    public static readonly string[] SeriesInputKinds = ["values", "columns"];
 }

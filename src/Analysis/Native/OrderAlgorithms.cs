@@ -10,11 +10,11 @@ static class OrderAlgorithms
     const int PercentilesMax = 10_000,
         BinsMax = 100_000;
 
-    public const string Selected = "O(n) expected, at most O(n log n)";
+    public const string SelectionComplexity = "O(n) expected, at most O(n log n)";
 
-    const string Ranked = "Hyndman and Fan 1996 (R-1 to R-9), by Floyd and Rivest 1975";
+    const string QuantileCitation = "Hyndman and Fan 1996 (R-1 to R-9), by Floyd and Rivest 1975";
 
-    static readonly AlgorithmCost Selection = new(0.01, 0.005);
+    static readonly AlgorithmCost SelectionCost = new(0.01, 0.005);
 
     static readonly Parameter Scale = new(
         "scale",
@@ -33,40 +33,40 @@ static class OrderAlgorithms
                 "1.0",
                 "The middle value, or the mean of the two middle values.",
                 "Floyd and Rivest 1975; below 8,192 values Hoare 1961",
-                Selected,
+                SelectionComplexity,
                 new ParameterSet(Nan),
-                Selection,
-                Series,
-                c => Scalar(c, x => Numerics.Median.Of(x, c.Nan))
+                SelectionCost,
+                SeriesInputKinds,
+                c => RunScalar(c, x => Numerics.Median.Of(x, c.Nan))
             ),
             new(
                 "mad",
                 "1.0",
                 "Median absolute deviation from the median.",
                 "Hampel 1974, by Floyd and Rivest 1975",
-                Selected,
+                SelectionComplexity,
                 new ParameterSet(Nan, Scale),
-                Selection,
-                Series,
-                c => Scalar(c, x => Numerics.Median.AbsoluteDeviation(x, c.Arguments.Number("scale"), c.Nan))
+                SelectionCost,
+                SeriesInputKinds,
+                c => RunScalar(c, x => Numerics.Median.AbsoluteDeviation(x, c.Arguments.GetNumber("scale"), c.Nan))
             ),
             new(
                 "iqr",
                 "1.0",
                 "Interquartile range: the third quartile minus the first.",
-                Ranked,
-                Selected,
+                QuantileCitation,
+                SelectionComplexity,
                 new ParameterSet(Nan, Method),
-                Selection,
-                Series,
-                c => Scalar(c, x => Quantiles.Iqr(x, c.Method, c.Nan))
+                SelectionCost,
+                SeriesInputKinds,
+                c => RunScalar(c, x => Quantiles.Iqr(x, c.Method, c.Nan))
             ),
             new(
                 "percentile",
                 "1.0",
                 "One percentile of a series.",
-                Ranked,
-                Selected,
+                QuantileCitation,
+                SelectionComplexity,
                 new ParameterSet(
                     Nan,
                     Method,
@@ -76,15 +76,15 @@ static class OrderAlgorithms
                         Maximum = 100,
                     }
                 ),
-                Selection,
-                Series,
-                c => Scalar(c, x => Quantiles.Of(x, c.Arguments.Number("q") / 100, c.Method, c.Nan))
+                SelectionCost,
+                SeriesInputKinds,
+                c => RunScalar(c, x => Quantiles.Of(x, c.Arguments.GetNumber("q") / 100, c.Method, c.Nan))
             ),
             new(
                 "percentiles",
                 "1.0",
                 "Several percentiles of a series, computed together.",
-                Ranked,
+                QuantileCitation,
                 "O(n + (n + p) log p) expected for p percentiles, at most O((n + p) log (n + p))",
                 new ParameterSet(
                     Nan,
@@ -100,9 +100,9 @@ static class OrderAlgorithms
                         Maximum = 100,
                     }
                 ),
-                Selection,
-                Series,
-                Percentiles
+                SelectionCost,
+                SeriesInputKinds,
+                RunPercentiles
             ),
             new(
                 "histogram",
@@ -124,8 +124,8 @@ static class OrderAlgorithms
                     )
                 ),
                 new(0.01, 0.005),
-                Series,
-                Bins
+                SeriesInputKinds,
+                RunHistogram
             ),
             new(
                 "anomalies",
@@ -154,22 +154,22 @@ static class OrderAlgorithms
                     }
                 ),
                 new(0.02, 0.01),
-                Series,
-                Anomalous
+                SeriesInputKinds,
+                RunAnomalies
             ),
         ];
 
-    static void Scalar(NativeCall call, Func<ReadOnlySpan<double>, Outcome<double>> kernel)
+    static void RunScalar(NativeCall call, Func<ReadOnlySpan<double>, Outcome<double>> kernel)
     {
-        var x = call.Series();
+        var x = call.GetSeries();
         call.Write("value", call.Check(kernel(x)));
-        call.Write("n", call.Used(x));
+        call.Write("n", call.CountUsed(x));
     }
 
-    static void Percentiles(NativeCall call)
+    static void RunPercentiles(NativeCall call)
     {
-        var x = call.Series();
-        var q = call.Arguments.Numbers("q");
+        var x = call.GetSeries();
+        var q = call.Arguments.GetNumbers("q");
         if (q.Length > PercentilesMax)
             throw NativeCall.Fault(
                 AnalysisFaultCode.TooLarge,
@@ -180,23 +180,23 @@ static class OrderAlgorithms
         call.Check(Quantiles.Of(x, Array.ConvertAll(q, p => p / 100), call.Method, call.Nan, results));
         call.Write("q", q);
         call.Write("values", results);
-        call.Write("n", call.Used(x));
+        call.Write("n", call.CountUsed(x));
     }
 
-    static void Bins(NativeCall call)
+    static void RunHistogram(NativeCall call)
     {
-        var x = call.Series();
+        var x = call.GetSeries();
         (double, double)? range = null;
-        if (call.Arguments.NumbersOrNone("range") is { } given)
+        if (call.Arguments.GetNumbersOrNull("range") is { } bounds)
             range =
-                given is [var low, var high] && low < high
+                bounds is [var low, var high] && low < high
                     ? (low, high)
                     : throw NativeCall.Fault(
                         AnalysisFaultCode.InvalidParameters,
                         "range must be two numbers, with the lower one first.",
                         "/parameters/range"
                     );
-        var counts = new long[call.Arguments.Integer("bins")];
+        var counts = new long[call.Arguments.GetInteger("bins")];
         var edges = new double[counts.Length + 1];
         call.Check(Histogram.Of(x, range, call.Nan, counts, edges));
         call.Write("counts", counts);
@@ -205,19 +205,20 @@ static class OrderAlgorithms
         call.Write("n", counts.Sum());
     }
 
-    static void Anomalous(NativeCall call)
+    static void RunAnomalies(NativeCall call)
     {
-        var x = call.Series();
-        var threshold = call.Arguments.NumberOrNone("threshold");
+        var x = call.GetSeries();
+        var threshold = call.Arguments.GetNumberOrNull("threshold");
         var fences = call.Check(
-            call.Arguments.Text("method") switch
+            call.Arguments.GetText("method") switch
             {
-                "zscore" => Anomalies.ByScore(x, threshold ?? 3, call.Arguments.Integer("ddof"), call.Nan),
+                "zscore" => Anomalies.ByScore(x, threshold ?? 3, call.Arguments.GetInteger("ddof"), call.Nan),
                 "iqr" => Anomalies.ByQuartiles(
                     x,
                     threshold ?? 1.5,
                     (QuantileMethod)(
-                        Array.IndexOf(Methods, call.Arguments.Text("quantile_method")) + (int)QuantileMethod.R1
+                        Array.IndexOf(QuantileMethods, call.Arguments.GetText("quantile_method"))
+                        + (int)QuantileMethod.R1
                     ),
                     call.Nan
                 ),
@@ -234,6 +235,6 @@ static class OrderAlgorithms
         call.Write("scores", Array.ConvertAll(values, fences.Score));
         call.Write("low", fences.Low);
         call.Write("high", fences.High);
-        call.Write("n", call.Used(x));
+        call.Write("n", call.CountUsed(x));
     }
 }

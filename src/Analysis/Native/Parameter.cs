@@ -26,7 +26,7 @@ sealed record Parameter(string Name, ParameterType Type, string Summary, object?
     public double? ExclusiveMaximum { get; init; }
     public string[]? Choices { get; init; }
 
-    public JsonObject Schema()
+    public JsonObject BuildSchema()
     {
         var schema = new JsonObject
         {
@@ -51,7 +51,7 @@ sealed record Parameter(string Name, ParameterType Type, string Summary, object?
         if (Choices is not null)
             schema["enum"] = new JsonArray([.. Choices.Select(c => JsonValue.Create(c))]);
         // For an array, the limits apply to its items.
-        var limited = Type == ParameterType.Numbers ? schema["items"]!.AsObject() : schema;
+        var numberSchema = Type == ParameterType.Numbers ? schema["items"]!.AsObject() : schema;
         foreach (
             var (keyword, limit) in ((string, double?)[])
                 [
@@ -62,7 +62,7 @@ sealed record Parameter(string Name, ParameterType Type, string Summary, object?
                 ]
         )
             if (limit is { } value)
-                limited[keyword] = value;
+                numberSchema[keyword] = value;
         if (Default is not null)
             schema["default"] = Default is double[] numbers
                 ? new JsonArray([.. numbers.Select(n => JsonValue.Create(n))])
@@ -70,47 +70,51 @@ sealed record Parameter(string Name, ParameterType Type, string Summary, object?
         return schema;
     }
 
-    public object Read(JsonElement given) =>
+    public object Read(JsonElement element) =>
         Type switch
         {
-            ParameterType.Integer => (object)Integer(given),
-            ParameterType.Number => Number(given, ""),
-            ParameterType.Boolean => given.ValueKind is JsonValueKind.True or JsonValueKind.False
-                ? given.GetBoolean()
-                : throw Wrong("true or false"),
-            ParameterType.Text => Text(given),
-            ParameterType.Numbers => Numbers(given),
-            _ => Matrix(given),
+            ParameterType.Integer => (object)ReadInteger(element),
+            ParameterType.Number => ReadNumber(element, ""),
+            ParameterType.Boolean => element.ValueKind is JsonValueKind.True or JsonValueKind.False
+                ? element.GetBoolean()
+                : throw InvalidValue("true or false"),
+            ParameterType.Text => ReadText(element),
+            ParameterType.Numbers => ReadNumbers(element),
+            _ => ReadMatrix(element),
         };
 
-    AnalysisException Wrong(string wanted, string place = "") =>
+    AnalysisException InvalidValue(string expected, string pathSuffix = "") =>
         new(
             new AnalysisFault(
                 AnalysisFaultCode.InvalidParameters,
-                $"{Name} must be {wanted}.",
-                $"/parameters/{Name}{place}"
+                $"{Name} must be {expected}.",
+                $"/parameters/{Name}{pathSuffix}"
             )
         );
 
-    int Integer(JsonElement given)
+    int ReadInteger(JsonElement element)
     {
         // JSON Schema counts 2.0 as an integer.
-        var number = Number(given, "");
+        var number = ReadNumber(element, "");
         return number == Math.Truncate(number) && Math.Abs(number) <= int.MaxValue
             ? (int)number
-            : throw Wrong("a whole number");
+            : throw InvalidValue("a whole number");
     }
 
-    double Number(JsonElement given, string place)
+    double ReadNumber(JsonElement element, string pathSuffix)
     {
-        if (given.ValueKind != JsonValueKind.Number || !given.TryGetDouble(out var number) || !double.IsFinite(number))
-            throw Wrong("a number", place);
+        if (
+            element.ValueKind != JsonValueKind.Number
+            || !element.TryGetDouble(out var number)
+            || !double.IsFinite(number)
+        )
+            throw InvalidValue("a number", pathSuffix);
         if (number < Minimum || number > Maximum || number <= ExclusiveMinimum || number >= ExclusiveMaximum)
-            throw Wrong(Limits(), place);
+            throw InvalidValue(DescribeLimits(), pathSuffix);
         return number;
     }
 
-    string Limits() =>
+    string DescribeLimits() =>
         (Minimum, ExclusiveMinimum, Maximum) switch
         {
             ({ } low, _, { } high) => FormattableString.Invariant($"from {low} to {high}"),
@@ -123,30 +127,32 @@ sealed record Parameter(string Name, ParameterType Type, string Summary, object?
             _ => FormattableString.Invariant($"at most {Maximum}"),
         };
 
-    string Text(JsonElement given)
+    string ReadText(JsonElement element)
     {
-        var text = given.ValueKind == JsonValueKind.String ? given.GetString()! : throw Wrong("a string");
-        return Choices is null || Choices.Contains(text) ? text : throw Wrong($"one of {string.Join(", ", Choices)}");
+        var text = element.ValueKind == JsonValueKind.String ? element.GetString()! : throw InvalidValue("a string");
+        return Choices is null || Choices.Contains(text)
+            ? text
+            : throw InvalidValue($"one of {string.Join(", ", Choices)}");
     }
 
-    double[] Numbers(JsonElement given)
+    double[] ReadNumbers(JsonElement element)
     {
-        if (given.ValueKind != JsonValueKind.Array || given.GetArrayLength() == 0)
-            throw Wrong("an array of numbers");
-        var at = 0;
-        return [.. given.EnumerateArray().Select(n => Number(n, $"/{at++}"))];
+        if (element.ValueKind != JsonValueKind.Array || element.GetArrayLength() == 0)
+            throw InvalidValue("an array of numbers");
+        var index = 0;
+        return [.. element.EnumerateArray().Select(n => ReadNumber(n, $"/{index++}"))];
     }
 
     /// <summary>Reads rows of equal length. A JSON null becomes NaN.</summary>
-    NumberMatrix Matrix(JsonElement given)
+    NumberMatrix ReadMatrix(JsonElement element)
     {
         if (
-            given.ValueKind != JsonValueKind.Array
-            || given.GetArrayLength() == 0
-            || given[0].ValueKind != JsonValueKind.Array
+            element.ValueKind != JsonValueKind.Array
+            || element.GetArrayLength() == 0
+            || element[0].ValueKind != JsonValueKind.Array
         )
-            throw Wrong("an array of rows, each an array of numbers");
-        var (rows, columns) = (given.GetArrayLength(), given[0].GetArrayLength());
+            throw InvalidValue("an array of rows, each an array of numbers");
+        var (rows, columns) = (element.GetArrayLength(), element[0].GetArrayLength());
         if ((long)rows * columns > AnalysisLimits.ValuesMax)
             throw new AnalysisException(
                 new AnalysisFault(
@@ -156,15 +162,15 @@ sealed record Parameter(string Name, ParameterType Type, string Summary, object?
                 )
             );
         var values = new double[rows * columns];
-        var (row, at) = (0, 0);
-        foreach (var line in given.EnumerateArray())
+        var (row, index) = (0, 0);
+        foreach (var rowElement in element.EnumerateArray())
         {
-            if (line.ValueKind != JsonValueKind.Array || line.GetArrayLength() != columns)
-                throw Wrong($"an array of rows of equal length; the first row has {columns} numbers", $"/{row}");
+            if (rowElement.ValueKind != JsonValueKind.Array || rowElement.GetArrayLength() != columns)
+                throw InvalidValue($"an array of rows of equal length; the first row has {columns} numbers", $"/{row}");
             var column = 0;
-            foreach (var number in line.EnumerateArray())
-                values[at++] =
-                    number.ValueKind == JsonValueKind.Null ? double.NaN : Number(number, $"/{row}/{column++}");
+            foreach (var number in rowElement.EnumerateArray())
+                values[index++] =
+                    number.ValueKind == JsonValueKind.Null ? double.NaN : ReadNumber(number, $"/{row}/{column++}");
             row++;
         }
         return new NumberMatrix(rows, columns, values);
@@ -183,7 +189,7 @@ sealed class ParameterSet(params Parameter[] parameters)
             {
                 ["type"] = "object",
                 ["properties"] = new JsonObject(
-                    parameters.Select(p => KeyValuePair.Create(p.Name, (JsonNode?)p.Schema()))
+                    parameters.Select(p => KeyValuePair.Create(p.Name, (JsonNode?)p.BuildSchema()))
                 ),
                 ["required"] = new JsonArray([
                     .. parameters.Where(p => p.IsRequired).Select(p => JsonValue.Create(p.Name)),
@@ -193,10 +199,10 @@ sealed class ParameterSet(params Parameter[] parameters)
         );
 
     /// <exception cref="AnalysisException">A parameter is invalid. The fault contains its path.</exception>
-    public Arguments Read(JsonElement? given)
+    public Arguments Read(JsonElement? element)
     {
         var values = new Dictionary<string, object>(StringComparer.Ordinal);
-        if (given is { } json)
+        if (element is { } json)
             foreach (var property in json.EnumerateObject())
             {
                 var parameter = Array.Find(parameters, p => p.Name == property.Name)
@@ -228,25 +234,25 @@ sealed class ParameterSet(params Parameter[] parameters)
 /// <summary>The validated parameter values of one call, with defaults applied.</summary>
 sealed class Arguments(IReadOnlyDictionary<string, object> values)
 {
-    public int Integer(string name) => (int)values[name];
+    public int GetInteger(string name) => (int)values[name];
 
-    public double Number(string name) =>
+    public double GetNumber(string name) =>
         Convert.ToDouble(values[name], System.Globalization.CultureInfo.InvariantCulture);
 
-    public double? NumberOrNone(string name) =>
+    public double? GetNumberOrNull(string name) =>
         values.TryGetValue(name, out var value)
             ? Convert.ToDouble(value, System.Globalization.CultureInfo.InvariantCulture)
             : null;
 
-    public bool Flag(string name) => (bool)values[name];
+    public bool GetBoolean(string name) => (bool)values[name];
 
-    public string Text(string name) => (string)values[name];
+    public string GetText(string name) => (string)values[name];
 
-    public string? TextOrNone(string name) => (string?)values.GetValueOrDefault(name);
+    public string? GetTextOrNull(string name) => (string?)values.GetValueOrDefault(name);
 
-    public double[] Numbers(string name) => (double[])values[name];
+    public double[] GetNumbers(string name) => (double[])values[name];
 
-    public double[]? NumbersOrNone(string name) => (double[]?)values.GetValueOrDefault(name);
+    public double[]? GetNumbersOrNull(string name) => (double[]?)values.GetValueOrDefault(name);
 
-    public NumberMatrix Matrix(string name) => (NumberMatrix)values[name];
+    public NumberMatrix GetMatrix(string name) => (NumberMatrix)values[name];
 }

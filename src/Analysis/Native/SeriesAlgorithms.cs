@@ -28,8 +28,8 @@ static class SeriesAlgorithms
                     }
                 ),
                 new(0.02, 0.05),
-                Series,
-                Autocorrelated
+                SeriesInputKinds,
+                RunAutocorrelation
             ),
             new(
                 "ewma",
@@ -62,8 +62,8 @@ static class SeriesAlgorithms
                     )
                 ),
                 new(0.02, 0.05),
-                Series,
-                Weighted
+                SeriesInputKinds,
+                RunEwma
             ),
             new(
                 "rolling",
@@ -85,73 +85,73 @@ static class SeriesAlgorithms
                     }
                 ),
                 new(0.02, 0.08),
-                Series,
-                Rolled
+                SeriesInputKinds,
+                RunRolling
             ),
         ];
 
-    static void Autocorrelated(NativeCall call)
+    static void RunAutocorrelation(NativeCall call)
     {
-        var x = call.Series();
-        var n = call.Used(x);
-        var lags = call.Arguments.NumberOrNone("lags") is { } given ? (int)given : Math.Min(40, n - 1);
+        var x = call.GetSeries();
+        var n = call.CountUsed(x);
+        var lags = call.Arguments.GetNumberOrNull("lags") is { } requested ? (int)requested : Math.Min(40, n - 1);
         if (lags < 1 || lags >= n)
             call.Check(KernelError.TooFew(Math.Max(1, lags) + 1, n));
         var results = new double[lags];
-        call.Check(Autocorrelation.Of(x, 1, call.Nan, results, call.Cancel));
+        call.Check(Autocorrelation.Of(x, 1, call.Nan, results, call.CancellationToken));
         call.Write("values", results);
-        call.Write("n", call.Used(x));
+        call.Write("n", call.CountUsed(x));
     }
 
-    static void Weighted(NativeCall call)
+    static void RunEwma(NativeCall call)
     {
-        var x = call.Series();
+        var x = call.GetSeries();
         var results = new double[x.Length];
-        call.Check(Ewma.Of(x, Alpha(call.Arguments), call.Arguments.Flag("adjust"), call.Nan, results));
+        call.Check(Ewma.Of(x, ResolveAlpha(call.Arguments), call.Arguments.GetBoolean("adjust"), call.Nan, results));
         call.Write("values", results);
-        call.Write("n", call.Used(x));
+        call.Write("n", call.CountUsed(x));
     }
 
-    static double Alpha(Arguments arguments)
+    static double ResolveAlpha(Arguments arguments)
     {
-        double?[] given =
+        double?[] alternatives =
         [
-            arguments.NumberOrNone("alpha"),
-            arguments.NumberOrNone("span"),
-            arguments.NumberOrNone("com"),
-            arguments.NumberOrNone("halflife"),
+            arguments.GetNumberOrNull("alpha"),
+            arguments.GetNumberOrNull("span"),
+            arguments.GetNumberOrNull("com"),
+            arguments.GetNumberOrNull("halflife"),
         ];
-        if (given.Count(g => g is not null) != 1)
+        if (alternatives.Count(g => g is not null) != 1)
             throw NativeCall.Fault(
                 AnalysisFaultCode.InvalidParameters,
                 "Set exactly one of alpha, span, com and halflife.",
                 "/parameters"
             );
-        return given switch
+        return alternatives switch
         {
             [{ } alpha, ..] => alpha,
             [_, { } span, ..] => Ewma.AlphaOfSpan(span),
             [_, _, { } center, _] => Ewma.AlphaOfCenterOfMass(center),
-            _ => Ewma.AlphaOfHalfLife(given[3]!.Value),
+            _ => Ewma.AlphaOfHalfLife(alternatives[3]!.Value),
         };
     }
 
-    static void Rolled(NativeCall call)
+    static void RunRolling(NativeCall call)
     {
-        var x = call.Series();
-        var window = call.Arguments.Integer("window");
+        var x = call.GetSeries();
+        var window = call.Arguments.GetInteger("window");
         var results = new double[x.Length];
         var count = call.Check(
-            call.Arguments.Text("statistic") switch
+            call.Arguments.GetText("statistic") switch
             {
-                "std" => Rolling.Deviation(x, window, call.Arguments.Integer("ddof"), call.Nan, results),
+                "std" => Rolling.Deviation(x, window, call.Arguments.GetInteger("ddof"), call.Nan, results),
                 "min" => Rolling.Min(x, window, call.Nan, results),
                 "max" => Rolling.Max(x, window, call.Nan, results),
-                "median" => Rolling.Median(x, window, call.Nan, results, call.Cancel),
+                "median" => Rolling.Median(x, window, call.Nan, results, call.CancellationToken),
                 _ => Rolling.Mean(x, window, call.Nan, results),
             }
         );
         call.Write("values", results.AsSpan(0, count));
-        call.Write("n", call.Used(x));
+        call.Write("n", call.CountUsed(x));
     }
 }

@@ -14,12 +14,15 @@ sealed record AlgorithmFault(string File, string Reason);
 /// </summary>
 sealed class AlgorithmCatalogue(string folder)
 {
-    const int LateMax = 3;
+    const int MaxImportAttempts = 3;
 
-    readonly System.Collections.Concurrent.ConcurrentDictionary<string, (long Length, DateTime Written)> _seen = new(
+    readonly System.Collections.Concurrent.ConcurrentDictionary<
+        string,
+        (long Length, DateTime LastWriteTime)
+    > _lastScan = new(StringComparer.Ordinal);
+    readonly System.Collections.Concurrent.ConcurrentDictionary<string, int> _timeoutCounts = new(
         StringComparer.Ordinal
     );
-    readonly System.Collections.Concurrent.ConcurrentDictionary<string, int> _late = new(StringComparer.Ordinal);
     readonly Lock _sync = new();
     ImmutableSortedDictionary<string, FileAlgorithms> _files = ImmutableSortedDictionary.Create<string, FileAlgorithms>(
         StringComparer.Ordinal
@@ -36,7 +39,7 @@ sealed class AlgorithmCatalogue(string folder)
     /// <summary>
     /// Returns the load error of the file that is named after an algorithm, or null if there is none.
     /// </summary>
-    public string? LoadErrorOf(string algorithm) =>
+    public string? GetLoadError(string algorithm) =>
         _faults.Find(fault => fault.File == $"{algorithm}.py") is { } fault
             ? $"The algorithm {algorithm} could not be loaded from {fault.File}: {fault.Reason}"
             : null;
@@ -45,44 +48,45 @@ sealed class AlgorithmCatalogue(string folder)
     /// Returns the algorithm files that were added, changed or deleted since the last scan. If a shared file changed,
     /// returns all algorithm files.
     /// </summary>
-    public (IReadOnlyList<string> Files, bool Others) Changes()
+    public (IReadOnlyList<string> Files, bool SharedFilesChanged) ScanForChanges()
     {
-        var now = new DirectoryInfo(folder) is { Exists: true } there
-            ? there
+        var current = new DirectoryInfo(folder) is { Exists: true } directory
+            ? directory
                 .EnumerateFiles("*", SearchOption.TopDirectoryOnly)
                 .Where(f => f.Name[0] != '.')
                 .ToDictionary(f => f.Name, f => (f.Length, f.LastWriteTimeUtc))
             : [];
-        var changed = now.Where(f => !_seen.TryGetValue(f.Key, out var before) || before != f.Value)
+        var changed = current
+            .Where(f => !_lastScan.TryGetValue(f.Key, out var previous) || previous != f.Value)
             .Select(f => f.Key)
-            .Concat(_seen.Keys.Except(now.Keys))
+            .Concat(_lastScan.Keys.Except(current.Keys))
             .ToList();
-        _seen.Clear();
-        foreach (var (name, state) in now)
-            _seen[name] = state;
-        var others = changed.Exists(f => !IsAlgorithms(f));
+        _lastScan.Clear();
+        foreach (var (name, state) in current)
+            _lastScan[name] = state;
+        var sharedFilesChanged = changed.Exists(f => !IsAlgorithmFile(f));
         return (
             [
-                .. (others ? now.Keys.Concat(changed) : changed)
-                    .Where(IsAlgorithms)
+                .. (sharedFilesChanged ? current.Keys.Concat(changed) : changed)
+                    .Where(IsAlgorithmFile)
                     .Distinct()
                     .Order(StringComparer.Ordinal),
             ],
-            others
+            sharedFilesChanged
         );
     }
 
-    static bool IsAlgorithms(string file) => file.EndsWith(".py", StringComparison.Ordinal) && file[0] != '_';
+    static bool IsAlgorithmFile(string file) => file.EndsWith(".py", StringComparison.Ordinal) && file[0] != '_';
 
     /// <summary>Makes the next scan report the file as changed.</summary>
-    public void Forget(string file) => _seen.TryRemove(file, out _);
+    public void MarkForReload(string file) => _lastScan.TryRemove(file, out _);
 
-    public bool Holds(string file) => File.Exists(Path.Combine(folder, file));
+    public bool FileExists(string file) => File.Exists(Path.Combine(folder, file));
 
-    public void Found(string file, string digest, IReadOnlyList<AlgorithmDescription> algorithms)
+    public void RecordLoaded(string file, string digest, IReadOnlyList<AlgorithmDescription> algorithms)
     {
-        _late.TryRemove(file, out _);
-        Set(files =>
+        _timeoutCounts.TryRemove(file, out _);
+        Update(files =>
             files.SetItem(
                 file,
                 new(
@@ -93,32 +97,35 @@ sealed class AlgorithmCatalogue(string folder)
         );
     }
 
-    /// <param name="isLate">
-    /// Whether the import timed out. If so, the next scan retries it, up to <see cref="LateMax"/> attempts. Until then,
+    /// <param name="timedOut">
+    /// Whether the import timed out. If so, the next scan retries it, up to <see cref="MaxImportAttempts"/> attempts. Until then,
     /// the file keeps its previous algorithms.
     /// </param>
-    public void Failed(string file, string reason, bool isLate)
+    public void RecordFailure(string file, string reason, bool timedOut)
     {
-        var again = isLate && _late.AddOrUpdate(file, 1, (_, times) => times + 1) < LateMax;
-        Set(files =>
-            files.SetItem(file, new(again && files.TryGetValue(file, out var before) ? before.Entries : [], reason))
+        var willRetry = timedOut && _timeoutCounts.AddOrUpdate(file, 1, (_, count) => count + 1) < MaxImportAttempts;
+        Update(files =>
+            files.SetItem(
+                file,
+                new(willRetry && files.TryGetValue(file, out var previous) ? previous.Entries : [], reason)
+            )
         );
-        if (again)
-            Forget(file);
+        if (willRetry)
+            MarkForReload(file);
         else
-            _late.TryRemove(file, out _);
+            _timeoutCounts.TryRemove(file, out _);
     }
 
     /// <summary>Whether an import timed out and will be retried, so that the catalog may be incomplete.</summary>
-    public bool IsLate => !_late.IsEmpty;
+    public bool HasPendingRetries => !_timeoutCounts.IsEmpty;
 
-    public void Gone(string file)
+    public void Remove(string file)
     {
-        _late.TryRemove(file, out _);
-        Set(files => files.Remove(file));
+        _timeoutCounts.TryRemove(file, out _);
+        Update(files => files.Remove(file));
     }
 
-    void Set(
+    void Update(
         Func<
             ImmutableSortedDictionary<string, FileAlgorithms>,
             ImmutableSortedDictionary<string, FileAlgorithms>
@@ -127,20 +134,20 @@ sealed class AlgorithmCatalogue(string folder)
     {
         // A call that finds its file changed reloads the file concurrently with the polling loop.
         lock (_sync)
-            Enter(_files = change(_files));
+            RebuildIndex(_files = change(_files));
     }
 
-    void Enter(ImmutableSortedDictionary<string, FileAlgorithms> files)
+    void RebuildIndex(ImmutableSortedDictionary<string, FileAlgorithms> files)
     {
         var (entries, faults) = (
             ImmutableDictionary.CreateBuilder<string, AlgorithmEntry>(StringComparer.Ordinal),
             ImmutableList.CreateBuilder<AlgorithmFault>()
         );
-        foreach (var (file, held) in files)
+        foreach (var (file, contents) in files)
         {
-            if (held.Fault is { } fault)
+            if (contents.Fault is { } fault)
                 faults.Add(new(file, fault));
-            foreach (var entry in held.Entries)
+            foreach (var entry in contents.Entries)
                 if (!entries.TryAdd(entry.Algorithm.Name, entry))
                     faults.Add(
                         new(file, $"{entry.Algorithm.Name} is already defined in {entries[entry.Algorithm.Name].File}")

@@ -9,7 +9,7 @@ sealed class ChildProcess : IDisposable
     const int OutputCharactersMax = 4096;
 
     /// <summary>Only these variables are passed on, because the host's environment may contain passwords.</summary>
-    static readonly string[] Kept = OperatingSystem.IsWindows()
+    static readonly string[] InheritedVariables = OperatingSystem.IsWindows()
         ? ["PATH", "SystemRoot", "TEMP", "TMP", "USERPROFILE", "APPDATA", "TZ", "VIRTUAL_ENV"]
         : ["PATH", "HOME", "LANG", "TZ", "VIRTUAL_ENV"];
 
@@ -36,29 +36,29 @@ sealed class ChildProcess : IDisposable
         params ReadOnlySpan<(string Name, string Value)> environment
     )
     {
-        var start = new ProcessStartInfo(program, arguments)
+        var startInfo = new ProcessStartInfo(program, arguments)
         {
             WorkingDirectory = Path.GetPathRoot(AppContext.BaseDirectory),
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        start.Environment.Clear();
-        foreach (var kept in Kept)
-            if (Environment.GetEnvironmentVariable(kept) is { } value)
-                start.Environment[kept] = value;
+        startInfo.Environment.Clear();
+        foreach (var variable in InheritedVariables)
+            if (Environment.GetEnvironmentVariable(variable) is { } value)
+                startInfo.Environment[variable] = value;
         foreach (var (name, value) in environment)
-            start.Environment[name] = value;
-        var process = Process.Start(start) ?? throw new InvalidOperationException($"{program} did not start");
+            startInfo.Environment[name] = value;
+        var process = Process.Start(startInfo) ?? throw new InvalidOperationException($"{program} did not start");
         var child = new ChildProcess(process);
-        process.OutputDataReceived += (_, e) => child.Add(e.Data);
-        process.ErrorDataReceived += (_, e) => child.Add(e.Data);
+        process.OutputDataReceived += (_, e) => child.AppendOutput(e.Data);
+        process.ErrorDataReceived += (_, e) => child.AppendOutput(e.Data);
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
         return child;
     }
 
-    void Add(string? line)
+    void AppendOutput(string? line)
     {
         if (line is null)
             return;
@@ -67,12 +67,12 @@ sealed class ChildProcess : IDisposable
                 $"{_tail}{line}\n" is var all && all.Length > OutputCharactersMax ? all[^OutputCharactersMax..] : all;
     }
 
-    /// <param name="withChildren">Whether to kill its descendants too. Set it if the OS won't kill them.</param>
-    public void Kill(bool withChildren = false)
+    /// <param name="entireProcessTree">Whether to kill its descendants too. Set it if the OS won't kill them.</param>
+    public void Kill(bool entireProcessTree = false)
     {
         try
         {
-            Process.Kill(withChildren);
+            Process.Kill(entireProcessTree);
         }
         catch (Exception e) when (e is InvalidOperationException or Win32Exception or AggregateException)
         {

@@ -11,11 +11,11 @@ sealed class EmbeddedProcess : IWorkerProcess
     EmbeddedProcess(ChildProcess child)
     {
         _child = child;
-        Number = child.Process.Id;
-        Exit = ExitAsync();
+        ProcessId = child.Process.Id;
+        Exit = WaitForExitAsync();
     }
 
-    public int? Number { get; }
+    public int? ProcessId { get; }
 
     public Task<WorkerExit> Exit { get; }
 
@@ -26,7 +26,7 @@ sealed class EmbeddedProcess : IWorkerProcess
         Interpreter interpreter,
         string folder,
         PythonOptions options,
-        string memory,
+        string sharedMemoryPath,
         (int Port, string Token) host
     )
     {
@@ -34,7 +34,7 @@ sealed class EmbeddedProcess : IWorkerProcess
         if (!File.Exists(program))
             throw new InvalidOperationException($"{program} is missing; it is built and published with the host");
         var child = ChildProcess.Start(
-            DotNet(),
+            FindDotNet(),
             [
                 program,
                 "--interpreter",
@@ -46,7 +46,7 @@ sealed class EmbeddedProcess : IWorkerProcess
                 "--algorithms",
                 Path.GetFullPath(options.AlgorithmsIn(folder)),
                 "--memory",
-                memory,
+                sharedMemoryPath,
                 "--port",
                 host.Port.ToString(CultureInfo.InvariantCulture),
                 "--array-bytes",
@@ -67,14 +67,14 @@ sealed class EmbeddedProcess : IWorkerProcess
     /// <summary>
     /// Finds the <c>dotnet</c> executable, which is three folders above this host's runtime directory.
     /// </summary>
-    static string DotNet()
+    static string FindDotNet()
     {
         var name = OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet";
         var file = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", name));
         return File.Exists(file) ? file : name;
     }
 
-    async Task<WorkerExit> ExitAsync()
+    async Task<WorkerExit> WaitForExitAsync()
     {
         using (_child)
         {
@@ -83,5 +83,5 @@ sealed class EmbeddedProcess : IWorkerProcess
         }
     }
 
-    public void Dispose() => _child.Kill(withChildren: true);
+    public void Dispose() => _child.Kill(entireProcessTree: true);
 }

@@ -13,16 +13,16 @@ namespace Pipeline.Analysis.Python;
 /// </summary>
 sealed class EmbeddedWorkers : IWorkerSource
 {
-    static readonly TimeSpan TokenWithin = TimeSpan.FromSeconds(2),
-        OutputWithin = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan TokenTimeout = TimeSpan.FromSeconds(2),
+        OutputTimeout = TimeSpan.FromSeconds(2);
 
     readonly Interpreter _interpreter;
     readonly string _folder;
     readonly PythonOptions _options;
     readonly TimeProvider _clock;
-    readonly TaskCompletionSource<string> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    PythonWorker? _first;
-    int _workers;
+    readonly TaskCompletionSource<string> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    PythonWorker? _firstWorker;
+    int _lastWorkerId;
 
     EmbeddedWorkers(Interpreter interpreter, string folder, PythonOptions options, TimeProvider clock) =>
         (_interpreter, _folder, _options, _clock) = (interpreter, folder, options, clock);
@@ -32,9 +32,9 @@ sealed class EmbeddedWorkers : IWorkerSource
     public int? ProcessId => null;
 
     /// <summary>Completes only on disposal, because embedded workers have no common parent that could fail.</summary>
-    public Task<string> Ended => _ended.Task;
+    public Task<string> Completion => _completion.Task;
 
-    public CancellationToken Gone => CancellationToken.None;
+    public CancellationToken ExitToken => CancellationToken.None;
 
     /// <summary>Starts the first worker, and waits until it has imported the libraries.</summary>
     public static async Task<EmbeddedWorkers> StartAsync(
@@ -42,21 +42,21 @@ sealed class EmbeddedWorkers : IWorkerSource
         string folder,
         PythonOptions options,
         TimeProvider clock,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         var workers = new EmbeddedWorkers(interpreter, folder, options, clock);
-        workers._first = await workers.StartOneAsync(stop);
+        workers._firstWorker = await workers.LaunchWorkerAsync(cancellationToken);
         return workers;
     }
 
-    public async Task<PythonWorker> StartWorkerAsync(CancellationToken stop) =>
-        Interlocked.Exchange(ref _first, null) ?? await StartOneAsync(stop);
+    public async Task<PythonWorker> StartWorkerAsync(CancellationToken cancellationToken) =>
+        Interlocked.Exchange(ref _firstWorker, null) ?? await LaunchWorkerAsync(cancellationToken);
 
-    async Task<PythonWorker> StartOneAsync(CancellationToken stop)
+    async Task<PythonWorker> LaunchWorkerAsync(CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(_options.PythonStartTimeout, _clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stop);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         TemporaryMemory? memory = null;
         EmbeddedProcess? process = null;
         PythonWorker? worker = null;
@@ -66,18 +66,18 @@ sealed class EmbeddedWorkers : IWorkerSource
             listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
             listener.Listen();
             var token = RandomNumberGenerator.GetHexString(64);
-            memory = new TemporaryMemory(SharedMemory.Bytes(_options.PythonArrayBytesMax));
+            memory = new TemporaryMemory(SharedMemory.GetTotalBytes(_options.PythonArrayBytesMax));
             var port = ((IPEndPoint)listener.LocalEndPoint!).Port;
-            process = EmbeddedProcess.Start(_interpreter, _folder, _options, memory.File, (port, token));
+            process = EmbeddedProcess.Start(_interpreter, _folder, _options, memory.FilePath, (port, token));
             worker = new PythonWorker(
-                Interlocked.Increment(ref _workers),
-                await AcceptAsync(listener, token, process, either.Token),
+                Interlocked.Increment(ref _lastWorkerId),
+                await AcceptAsync(listener, token, process, linked.Token),
                 new SharedMemory(memory, _options.PythonArrayBytesMax),
                 process,
                 _clock
             );
-            Hello = await worker.GreetAsync(either.Token);
-            memory.RemoveName();
+            Hello = await worker.ReadHelloAsync(linked.Token);
+            memory.Unlink();
             return worker;
         }
         catch (Exception e)
@@ -89,11 +89,11 @@ sealed class EmbeddedWorkers : IWorkerSource
                 process?.Dispose();
                 memory?.Dispose();
             }
-            stop.ThrowIfCancellationRequested();
+            cancellationToken.ThrowIfCancellationRequested();
             if (!IsExpected(e))
                 throw;
             throw new InvalidOperationException(
-                $"Python did not start: {await ReasonAsync(e, process, either.Token)}",
+                $"Python did not start: {await DescribeFailureAsync(e, process, linked.Token)}",
                 e
             );
         }
@@ -110,27 +110,32 @@ sealed class EmbeddedWorkers : IWorkerSource
                 or FrameException
                 or JsonException;
 
-    async Task<string> ReasonAsync(Exception e, EmbeddedProcess? process, CancellationToken deadline)
+    async Task<string> DescribeFailureAsync(Exception e, EmbeddedProcess? process, CancellationToken deadline)
     {
         // The process was killed, but its output is complete only after it has exited.
         if (process is not null)
-            await Task.WhenAny(process.Exit, Task.Delay(OutputWithin, _clock, CancellationToken.None));
-        var why = deadline.IsCancellationRequested
+            await Task.WhenAny(process.Exit, Task.Delay(OutputTimeout, _clock, CancellationToken.None));
+        var reason = deadline.IsCancellationRequested
             ? $"it was not ready within {_options.PythonStartTimeout.TotalSeconds} s"
             : e.Message;
-        return $"{why}. {process?.Output}".TrimEnd();
+        return $"{reason}. {process?.Output}".TrimEnd();
     }
 
     /// <summary>Accepts the first connection that sends the token. Any local program can connect to the port.</summary>
-    async Task<Socket> AcceptAsync(Socket listener, string token, EmbeddedProcess process, CancellationToken stop)
+    async Task<Socket> AcceptAsync(
+        Socket listener,
+        string token,
+        EmbeddedProcess process,
+        CancellationToken cancellationToken
+    )
     {
         while (true)
         {
-            var accepting = listener.AcceptAsync(stop).AsTask();
-            if (await Task.WhenAny(accepting, process.Exit) != accepting)
+            var acceptTask = listener.AcceptAsync(cancellationToken).AsTask();
+            if (await Task.WhenAny(acceptTask, process.Exit) != acceptTask)
                 throw new InvalidOperationException($"its process exited with code {(await process.Exit).Code}");
-            var socket = await accepting;
-            if (await BeginsWithAsync(socket, token, stop))
+            var socket = await acceptTask;
+            if (await VerifyTokenAsync(socket, token, cancellationToken))
             {
                 socket.NoDelay = true;
                 return socket;
@@ -139,29 +144,32 @@ sealed class EmbeddedWorkers : IWorkerSource
         }
     }
 
-    async Task<bool> BeginsWithAsync(Socket socket, string token, CancellationToken stop)
+    async Task<bool> VerifyTokenAsync(Socket socket, string token, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(TokenWithin, _clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stop);
-        var (said, held) = (new byte[token.Length], 0);
+        using var deadline = new CancellationTokenSource(TokenTimeout, _clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        var (buffer, received) = (new byte[token.Length], 0);
         try
         {
             while (
-                held < said.Length && await socket.ReceiveAsync(said.AsMemory(held), either.Token) is var read and > 0
+                received < buffer.Length
+                && await socket.ReceiveAsync(buffer.AsMemory(received), linked.Token) is var read and > 0
             )
-                held += read;
+                received += read;
         }
-        catch (Exception e) when (e is SocketException or OperationCanceledException && !stop.IsCancellationRequested)
+        catch (Exception e)
+            when (e is SocketException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
             return false;
         }
-        return held == said.Length && CryptographicOperations.FixedTimeEquals(said, Encoding.ASCII.GetBytes(token));
+        return received == buffer.Length
+            && CryptographicOperations.FixedTimeEquals(buffer, Encoding.ASCII.GetBytes(token));
     }
 
     public ValueTask DisposeAsync()
     {
-        Interlocked.Exchange(ref _first, null)?.Dispose();
-        _ended.TrySetResult("the host is stopping");
+        Interlocked.Exchange(ref _firstWorker, null)?.Dispose();
+        _completion.TrySetResult("the host is stopping");
         return ValueTask.CompletedTask;
     }
 }

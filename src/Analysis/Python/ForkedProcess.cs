@@ -5,14 +5,14 @@ namespace Pipeline.Analysis.Python;
 /// <summary>A worker process that the zygote forked, identified by a pidfd. The zygote reports its exit.</summary>
 sealed class ForkedProcess(SafeFileHandle handle, Task<WorkerExit> exit) : IWorkerProcess
 {
-    public int? Number { get; } = Kernel.ProcessOf(handle);
+    public int? ProcessId { get; } = LinuxSyscalls.GetProcessId(handle);
 
     public Task<WorkerExit> Exit => exit;
 
     public void Dispose()
     {
         // The worker is PID 1 of its namespace, so killing it also kills its descendants.
-        Kernel.Kill(handle);
+        LinuxSyscalls.Kill(handle);
         handle.Dispose();
     }
 }

@@ -22,7 +22,7 @@ enum FrameType : ushort
 /// <summary>
 /// The first 16 bytes of a frame (see docs/python-workers.md). Its lengths are validated before memory is allocated.
 /// </summary>
-readonly record struct FrameHead(FrameType Type, int HeaderBytes, int PayloadBytes)
+readonly record struct FramePrefix(FrameType Type, int HeaderBytes, int PayloadBytes)
 {
     public const int Bytes = 16,
         HeaderBytesMax = 16 * 1024 * 1024,
@@ -31,9 +31,9 @@ readonly record struct FrameHead(FrameType Type, int HeaderBytes, int PayloadByt
 
     static ReadOnlySpan<byte> Magic => "PLPY"u8;
 
-    public int Total => Bytes + HeaderBytes + PayloadBytes;
+    public int TotalBytes => Bytes + HeaderBytes + PayloadBytes;
 
-    public static FrameHead Read(ReadOnlySpan<byte> bytes)
+    public static FramePrefix Read(ReadOnlySpan<byte> bytes)
     {
         if (!bytes.StartsWith(Magic))
             throw new FrameException($"a frame starts with the invalid bytes {Convert.ToHexString(bytes[..4])}");
@@ -48,16 +48,16 @@ readonly record struct FrameHead(FrameType Type, int HeaderBytes, int PayloadByt
             throw new FrameException(
                 $"a frame has an unknown type or is too large: type {(int)type}, header {header} bytes, payload {payload} bytes"
             );
-        return new FrameHead(type, (int)header, (int)payload);
+        return new FramePrefix(type, (int)header, (int)payload);
     }
 
-    public void Write(Span<byte> to)
+    public void Write(Span<byte> destination)
     {
-        Magic.CopyTo(to);
-        BinaryPrimitives.WriteUInt16LittleEndian(to[4..], Version);
-        BinaryPrimitives.WriteUInt16LittleEndian(to[6..], (ushort)Type);
-        BinaryPrimitives.WriteInt32LittleEndian(to[8..], HeaderBytes);
-        BinaryPrimitives.WriteInt32LittleEndian(to[12..], PayloadBytes);
+        Magic.CopyTo(destination);
+        BinaryPrimitives.WriteUInt16LittleEndian(destination[4..], Version);
+        BinaryPrimitives.WriteUInt16LittleEndian(destination[6..], (ushort)Type);
+        BinaryPrimitives.WriteInt32LittleEndian(destination[8..], HeaderBytes);
+        BinaryPrimitives.WriteInt32LittleEndian(destination[12..], PayloadBytes);
     }
 }
 
@@ -70,7 +70,7 @@ sealed class FrameWriter
     readonly ArrayBufferWriter<byte> _frame = new(4096);
     readonly Utf8JsonWriter _json;
     FrameType _type;
-    int _header;
+    int _headerBytes;
 
     public FrameWriter() => _json = new Utf8JsonWriter(_frame, new JsonWriterOptions { SkipValidation = true });
 
@@ -80,7 +80,7 @@ sealed class FrameWriter
     public Utf8JsonWriter Begin(FrameType type)
     {
         _frame.ResetWrittenCount();
-        _frame.Advance(FrameHead.Bytes);
+        _frame.Advance(FramePrefix.Bytes);
         _type = type;
         _json.Reset();
         _json.WriteStartObject();
@@ -91,10 +91,10 @@ sealed class FrameWriter
     {
         _json.WriteEndObject();
         _json.Flush();
-        _header = _frame.WrittenCount - FrameHead.Bytes;
+        _headerBytes = _frame.WrittenCount - FramePrefix.Bytes;
     }
 
-    public Span<byte> Payload(int bytes)
+    public Span<byte> ReservePayload(int bytes)
     {
         var span = _frame.GetSpan(bytes)[..bytes];
         _frame.Advance(bytes);
@@ -104,12 +104,12 @@ sealed class FrameWriter
     public ReadOnlyMemory<byte> End()
     {
         var frame = System.Runtime.InteropServices.MemoryMarshal.AsMemory(_frame.WrittenMemory);
-        var head = new FrameHead(_type, _header, frame.Length - FrameHead.Bytes - _header);
-        if (head.HeaderBytes > FrameHead.HeaderBytesMax)
+        var prefix = new FramePrefix(_type, _headerBytes, frame.Length - FramePrefix.Bytes - _headerBytes);
+        if (prefix.HeaderBytes > FramePrefix.HeaderBytesMax)
             throw new FrameException(
-                $"the header has {head.HeaderBytes} bytes, but the limit is {FrameHead.HeaderBytesMax}"
+                $"the header has {prefix.HeaderBytes} bytes, but the limit is {FramePrefix.HeaderBytesMax}"
             );
-        head.Write(frame.Span);
+        prefix.Write(frame.Span);
         return frame;
     }
 }

@@ -12,14 +12,14 @@ interface IWorkerSource : IAsyncDisposable
     int? ProcessId { get; }
 
     /// <summary>Completes with the reason when this source can no longer create workers.</summary>
-    Task<string> Ended { get; }
+    Task<string> Completion { get; }
 
     /// <summary>Cancelled when the zygote exits. Never cancelled for embedded workers.</summary>
-    CancellationToken Gone { get; }
+    CancellationToken ExitToken { get; }
 
     /// <summary>Starts a worker that is ready for a call.</summary>
     /// <exception cref="InvalidOperationException">The worker could not be started.</exception>
-    Task<PythonWorker> StartWorkerAsync(CancellationToken stop);
+    Task<PythonWorker> StartWorkerAsync(CancellationToken cancellationToken);
 }
 
 /// <summary>A worker's exit status. The code and signal are both null if the zygote exited first.</summary>
@@ -29,7 +29,7 @@ sealed record WorkerExit(int? Code, int? Signal, string Output);
 interface IWorkerProcess : IDisposable
 {
     /// <summary>The process id in the host's PID namespace, or null if the process exited before it was read.</summary>
-    int? Number { get; }
+    int? ProcessId { get; }
 
     Task<WorkerExit> Exit { get; }
 }

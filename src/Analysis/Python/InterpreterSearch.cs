@@ -16,30 +16,37 @@ sealed record Interpreter(string? Path, string Reason)
 /// </summary>
 static class InterpreterSearch
 {
-    static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(20);
-    static readonly string[] Names = OperatingSystem.IsWindows() ? ["python3.exe", "python.exe"] : ["python3"];
+    static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(20);
+    static readonly string[] ExecutableNames = OperatingSystem.IsWindows()
+        ? ["python3.exe", "python.exe"]
+        : ["python3"];
 
     public static async Task<Interpreter> FindAsync(
         PythonOptions options,
         string folder,
         TimeProvider clock,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         string[] candidates = options.PythonInterpreter is { Length: > 0 } configured
             ? [configured]
-            : [.. Candidates().Distinct()];
-        string[] check = options.Python == PythonUse.Embedded ? ["--check", "--embedded"] : ["--check"];
+            : [.. FindCandidates().Distinct()];
+        string[] checkArguments = options.Python == PythonUse.Embedded ? ["--check", "--embedded"] : ["--check"];
         var reasons = new List<string>();
         foreach (var candidate in candidates)
         {
-            var answer = await AskAsync(candidate, [Path.Combine(folder, "worker.py"), .. check], clock, stop);
-            if (answer.StartsWith("ok ", StringComparison.Ordinal))
-                return new Interpreter(candidate, answer)
+            var output = await ProbeAsync(
+                candidate,
+                [Path.Combine(folder, "worker.py"), .. checkArguments],
+                clock,
+                cancellationToken
+            );
+            if (output.StartsWith("ok ", StringComparison.Ordinal))
+                return new Interpreter(candidate, output)
                 {
-                    Library = answer.Split('\n') is [_, var library] ? library.Trim() : null,
+                    Library = output.Split('\n') is [_, var library] ? library.Trim() : null,
                 };
-            reasons.Add($"{candidate}: {answer}");
+            reasons.Add($"{candidate}: {output}");
         }
         return new Interpreter(
             null,
@@ -49,40 +56,40 @@ static class InterpreterSearch
         );
     }
 
-    static IEnumerable<string> Candidates() =>
+    static IEnumerable<string> FindCandidates() =>
         (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
             .Append("/usr/bin")
-            .SelectMany(_ => Names, Path.Combine)
+            .SelectMany(_ => ExecutableNames, Path.Combine)
             .Where(File.Exists);
 
-    static async Task<string> AskAsync(
+    static async Task<string> ProbeAsync(
         string interpreter,
         string[] arguments,
         TimeProvider clock,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
-        var start = new ProcessStartInfo(interpreter, arguments)
+        var startInfo = new ProcessStartInfo(interpreter, arguments)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        using var deadline = new CancellationTokenSource(AnswersWithin, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stop);
+        using var deadline = new CancellationTokenSource(ProbeTimeout, clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            using var process = Process.Start(start)!;
+            using var process = Process.Start(startInfo)!;
             try
             {
                 var (output, error) = (
-                    process.StandardOutput.ReadToEndAsync(either.Token),
-                    process.StandardError.ReadToEndAsync(either.Token)
+                    process.StandardOutput.ReadToEndAsync(linked.Token),
+                    process.StandardError.ReadToEndAsync(linked.Token)
                 );
-                await process.WaitForExitAsync(either.Token);
-                var (said, complained) = ((await output).Trim(), (await error).Trim());
-                return said.Length > 0 ? said
-                    : complained.Length > 0 ? complained.Split('\n')[^1]
+                await process.WaitForExitAsync(linked.Token);
+                var (outputText, errorText) = ((await output).Trim(), (await error).Trim());
+                return outputText.Length > 0 ? outputText
+                    : errorText.Length > 0 ? errorText.Split('\n')[^1]
                     : $"exited with code {process.ExitCode}";
             }
             finally
@@ -91,9 +98,9 @@ static class InterpreterSearch
                     process.Kill(entireProcessTree: true);
             }
         }
-        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return $"did not respond within {AnswersWithin.TotalSeconds} s";
+            return $"did not respond within {ProbeTimeout.TotalSeconds} s";
         }
         catch (Win32Exception e)
         {

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Pipeline.Numerics;
 
 namespace Pipeline.Analysis.Python;
 
@@ -20,14 +19,14 @@ sealed class PythonCall
     public IReadOnlyList<string>? Texts { get; init; }
 
     /// <summary>The time limit of the whole call, including the wait for a worker.</summary>
-    public required TimeSpan Deadline { get; init; }
+    public required TimeSpan Timeout { get; init; }
 
     public long ArrayBytes => Columns.Sum(c => 8L * c.Values.Length);
 
-    public static PythonCall Of(
+    public static PythonCall Create(
         string algorithm,
         ReadOnlyMemory<double> values,
-        TimeSpan deadline,
+        TimeSpan timeout,
         string parameters = "{}"
     ) =>
         new()
@@ -35,7 +34,7 @@ sealed class PythonCall
             Algorithm = algorithm,
             Columns = [new PythonColumn(null, values)],
             Parameters = JsonDocument.Parse(parameters).RootElement,
-            Deadline = deadline,
+            Timeout = timeout,
         };
 }
 

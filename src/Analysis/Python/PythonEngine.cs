@@ -12,7 +12,7 @@ enum PythonStatus
     Ready,
 
     /// <summary>Python exited or failed to start, and is being restarted.</summary>
-    Restarting,
+    RecordRestart,
 
     /// <summary>No usable interpreter was found.</summary>
     Unavailable,
@@ -45,18 +45,18 @@ sealed record PythonState(PythonStatus Status, string Reason)
 /// </summary>
 sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<PythonEngine> log) : BackgroundService
 {
-    static readonly TimeSpan AgainAfterMin = TimeSpan.FromMilliseconds(100),
-        AgainAfterMax = TimeSpan.FromSeconds(30),
-        LookAgainAfter = TimeSpan.FromMinutes(1);
+    static readonly TimeSpan MinRestartDelay = TimeSpan.FromMilliseconds(100),
+        MaxRestartDelay = TimeSpan.FromSeconds(30),
+        InterpreterSearchInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>Timeouts are capped because .NET timers support only about 49 days.</summary>
-    static readonly TimeSpan DeadlineMax = TimeSpan.FromDays(1);
+    static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(1);
 
-    const int TriesMax = 3;
+    const int MaxAttempts = 3;
 
     readonly WorkerPool _pool = new(options, clock, log);
     readonly AlgorithmCatalogue _catalogue = new(
-        options.FindFolder() is { } found ? options.AlgorithmsIn(found) : "/nowhere"
+        options.FindFolder() is { } pythonFolder ? options.AlgorithmsIn(pythonFolder) : "/nowhere"
     );
     readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     volatile PythonState _state =
@@ -66,11 +66,11 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
     int _restarts;
 
     public PythonState State =>
-        _state.Status == PythonStatus.Ready && _pool.Failure is { } why
+        _state.Status == PythonStatus.Ready && _pool.StartError is { } reason
             ? _state with
             {
-                Status = PythonStatus.Restarting,
-                Reason = why,
+                Status = PythonStatus.RecordRestart,
+                Reason = reason,
             }
             : _state;
 
@@ -83,7 +83,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
     /// </summary>
     public Task Ready => _ready.Task;
 
-    public async Task<PythonOutcome> CallAsync(PythonCall call, CancellationToken stop)
+    public async Task<PythonOutcome> CallAsync(PythonCall call, CancellationToken cancellationToken)
     {
         if (_state.Status is PythonStatus.Off or PythonStatus.Unavailable)
             return PythonOutcome.Failed(PythonErrorCode.Unavailable, _state.Reason);
@@ -92,34 +92,34 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
                 PythonErrorCode.InputTooLarge,
                 $"the input has {call.ArrayBytes} bytes of numbers, but the limit is {options.PythonArrayBytesMax}"
             );
-        var (began, deadline) = (clock.GetTimestamp(), call.Deadline < DeadlineMax ? call.Deadline : DeadlineMax);
-        for (var tries = 1; ; tries++)
+        var (startTimestamp, timeout) = (clock.GetTimestamp(), call.Timeout < MaxTimeout ? call.Timeout : MaxTimeout);
+        for (var attempt = 1; ; attempt++)
         {
             // 1. Look up the algorithm. A new file is found only by the periodic scan.
             if (!_catalogue.Entries.TryGetValue(call.Algorithm, out var entry))
-                return Unknown(call.Algorithm);
+                return UnknownAlgorithmOutcome(call.Algorithm);
             // 2. Rent a worker. The wait counts toward the timeout.
-            var left = deadline - clock.GetElapsedTime(began);
-            if (left <= TimeSpan.Zero)
+            var remaining = timeout - clock.GetElapsedTime(startTimestamp);
+            if (remaining <= TimeSpan.Zero)
                 return PythonOutcome.Failed(PythonErrorCode.Timeout, "the timeout expired before the call started");
-            var (worker, error) = await _pool.RentAsync(left, stop);
+            var (worker, error) = await _pool.RentAsync(remaining, cancellationToken);
             if (worker is null)
                 return new PythonOutcome(null, error);
             // 3. Run the call, and return the worker to the pool before reporting the outcome.
             PythonOutcome outcome;
-            bool begun;
+            bool hasStarted;
             try
             {
                 using var busy = _pool.Busy.Start();
-                left = deadline - clock.GetElapsedTime(began);
+                remaining = timeout - clock.GetElapsedTime(startTimestamp);
                 outcome =
-                    left > TimeSpan.Zero
-                        ? await worker.CallAsync(entry, call, left, stop)
+                    remaining > TimeSpan.Zero
+                        ? await worker.CallAsync(entry, call, remaining, cancellationToken)
                         : PythonOutcome.Failed(
                             PythonErrorCode.Timeout,
                             "the timeout expired while the call waited for a worker"
                         );
-                begun = worker.BeganItsCall;
+                hasStarted = worker.HasStartedLastCall;
             }
             finally
             {
@@ -127,8 +127,8 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
             }
             // 4. Retry if the worker failed before it started the call, or if the file changed and must be reloaded.
             if (
-                tries >= TriesMax
-                || (outcome.Error?.Code, begun)
+                attempt >= MaxAttempts
+                || (outcome.Error?.Code, hasStarted)
                     is not (
 
                         (PythonErrorCode.Changed, _)
@@ -138,17 +138,17 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
             )
                 return outcome with { Version = entry.Algorithm.Version };
             if (outcome.Error!.Code == PythonErrorCode.Changed)
-                await DiscoverAsync(entry.File, stop);
+                await DiscoverAsync(entry.File, cancellationToken);
         }
     }
 
-    PythonOutcome Unknown(string name)
+    PythonOutcome UnknownAlgorithmOutcome(string name)
     {
-        var near = string.Join(", ", NearNames.Like(name, _catalogue.Entries.Keys));
+        var similarNames = string.Join(", ", NearNames.Like(name, _catalogue.Entries.Keys));
         return PythonOutcome.Failed(
             PythonErrorCode.UnknownAlgorithm,
-            _catalogue.LoadErrorOf(name)
-                ?? $"there is no Python algorithm {NearNames.Shown(name)}{(near.Length > 0 ? $". Did you mean {near}?" : "")}"
+            _catalogue.GetLoadError(name)
+                ?? $"there is no Python algorithm {NearNames.Shown(name)}{(similarNames.Length > 0 ? $". Did you mean {similarNames}?" : "")}"
         );
     }
 
@@ -161,27 +161,27 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         }
         // Don't block the host's startup.
         await Task.Yield();
-        var keeping = _pool.KeepAsync(stoppingToken);
+        var poolMaintenance = _pool.MaintainAsync(stoppingToken);
         for (
-            var pause = AgainAfterMin;
+            var restartDelay = MinRestartDelay;
             !stoppingToken.IsCancellationRequested;
-            pause = pause * 2 < AgainAfterMax ? pause * 2 : AgainAfterMax
+            restartDelay = restartDelay * 2 < MaxRestartDelay ? restartDelay * 2 : MaxRestartDelay
         )
         {
             try
             {
-                if (await FindAsync(stoppingToken) is not var (folder, interpreter))
+                if (await FindInterpreterAsync(stoppingToken) is not var (folder, interpreter))
                 {
                     // Keep searching, because the packages may be installed later.
-                    await Task.Delay(LookAgainAfter, clock, stoppingToken);
+                    await Task.Delay(InterpreterSearchInterval, clock, stoppingToken);
                     continue;
                 }
                 var started = clock.GetTimestamp();
-                await using var source = await StartAsync(interpreter, folder, stoppingToken);
+                await using var source = await StartWorkerSourceAsync(interpreter, folder, stoppingToken);
                 await RunAsync(source, interpreter.Path!, stoppingToken);
-                if (clock.GetElapsedTime(started) > AgainAfterMax)
-                    pause = AgainAfterMin;
-                Restarting(await source.Ended, pause);
+                if (clock.GetElapsedTime(started) > MaxRestartDelay)
+                    restartDelay = MinRestartDelay;
+                RecordRestart(await source.Completion, restartDelay);
             }
             catch (Exception e)
                 when (e
@@ -190,27 +190,31 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
                             or System.Net.Sockets.SocketException
                 )
             {
-                Restarting(e.Message, pause);
+                RecordRestart(e.Message, restartDelay);
             }
             catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
             {
                 break;
             }
-            await Task.Delay(pause, clock, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(restartDelay, clock, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        _pool.End();
-        await keeping.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _pool.DetachSource();
+        await poolMaintenance.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    async Task<IWorkerSource> StartAsync(Interpreter interpreter, string folder, CancellationToken stop) =>
+    async Task<IWorkerSource> StartWorkerSourceAsync(
+        Interpreter interpreter,
+        string folder,
+        CancellationToken cancellationToken
+    ) =>
         options.Python == PythonUse.Embedded
-            ? await EmbeddedWorkers.StartAsync(interpreter, folder, options, clock, stop)
-            : await Zygote.StartAsync(interpreter.Path!, folder, options, clock, stop);
+            ? await EmbeddedWorkers.StartAsync(interpreter, folder, options, clock, cancellationToken)
+            : await Zygote.StartAsync(interpreter.Path!, folder, options, clock, cancellationToken);
 
-    async Task<(string Folder, Interpreter Interpreter)?> FindAsync(CancellationToken stop)
+    async Task<(string Folder, Interpreter Interpreter)?> FindInterpreterAsync(CancellationToken cancellationToken)
     {
         var folder = options.FindFolder();
-        var found =
+        var interpreter =
             options.Python == PythonUse.On && !OperatingSystem.IsLinux()
                 ? new Interpreter(
                     null,
@@ -218,28 +222,28 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
                 )
             : folder is null
                 ? new Interpreter(null, "worker.py was not found; set Pipeline:Analysis:PythonFolder to its folder")
-            : await InterpreterSearch.FindAsync(options, folder, clock, stop);
-        if (found.Path is not null)
-            return (folder!, found);
+            : await InterpreterSearch.FindAsync(options, folder, clock, cancellationToken);
+        if (interpreter.Path is not null)
+            return (folder!, interpreter);
         if (_state.Status != PythonStatus.Unavailable)
-            log.PythonUnavailable(found.Reason);
-        _state = new(PythonStatus.Unavailable, found.Reason);
+            log.PythonUnavailable(interpreter.Reason);
+        _state = new(PythonStatus.Unavailable, interpreter.Reason);
         _ready.TrySetResult();
         return null;
     }
 
     /// <summary>Polls the algorithms folder until the worker source exits.</summary>
-    async Task RunAsync(IWorkerSource source, string interpreter, CancellationToken stop)
+    async Task RunAsync(IWorkerSource source, string interpreter, CancellationToken cancellationToken)
     {
         var hello = source.Hello;
-        _pool.Begin(source);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(source.Gone, stop);
+        _pool.AttachSource(source);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(source.ExitToken, cancellationToken);
         try
         {
             using var timer = new PeriodicTimer(options.PythonWatchInterval, clock);
             // Report Ready only after the first scan. Until then, an unknown name may be a Python algorithm.
-            while (!await LookAsync(either.Token))
-                await timer.WaitForNextTickAsync(either.Token);
+            while (!await TryScanFolderAsync(linked.Token))
+                await timer.WaitForNextTickAsync(linked.Token);
             _state = new(PythonStatus.Ready, "")
             {
                 Interpreter = interpreter,
@@ -249,39 +253,39 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
                 Isolation = hello.Isolation,
                 Restarts = _restarts,
             };
-            log.PythonReady(hello.Python, interpreter, Words(hello.Libraries), Words(hello.Isolation));
+            log.PythonReady(hello.Python, interpreter, FormatPairs(hello.Libraries), FormatPairs(hello.Isolation));
             _ready.TrySetResult();
-            while (await timer.WaitForNextTickAsync(either.Token))
-                await LookAsync(either.Token);
+            while (await timer.WaitForNextTickAsync(linked.Token))
+                await TryScanFolderAsync(linked.Token);
         }
-        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             // The zygote exited.
         }
         finally
         {
-            _pool.End();
+            _pool.DetachSource();
         }
     }
 
     /// <returns>False if the folder could not be read.</returns>
-    async Task<bool> LookAsync(CancellationToken stop)
+    async Task<bool> TryScanFolderAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<string> files;
-        bool others;
+        bool sharedFilesChanged;
         try
         {
-            (files, others) = _catalogue.Changes();
+            (files, sharedFilesChanged) = _catalogue.ScanForChanges();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // The folder changed during the scan or is unreadable. The next scan tries again.
             return false;
         }
-        if (others)
-            _pool.Renew();
+        if (sharedFilesChanged)
+            _pool.RecycleAll();
         foreach (var file in files)
-            await DiscoverAsync(file, stop);
+            await DiscoverAsync(file, cancellationToken);
         return true;
     }
 
@@ -289,20 +293,22 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
     /// Imports a file in a worker, and records its algorithms. An import that fails or crashes doesn't affect other
     /// files.
     /// </summary>
-    async Task DiscoverAsync(string file, CancellationToken stop)
+    async Task DiscoverAsync(string file, CancellationToken cancellationToken)
     {
-        if (!_catalogue.Holds(file))
+        if (!_catalogue.FileExists(file))
         {
-            _catalogue.Gone(file);
+            _catalogue.Remove(file);
             return;
         }
-        var (worker, error) = await _pool.RentAsync(options.PythonImportTimeout, stop);
+        var (worker, error) = await _pool.RentAsync(options.PythonImportTimeout, cancellationToken);
         Reply? reply = null;
         if (worker is not null)
         {
             try
             {
-                error = (await worker.DiscoverAsync(file, options.PythonImportTimeout, r => reply = r, stop)).Error;
+                error = (
+                    await worker.DiscoverAsync(file, options.PythonImportTimeout, r => reply = r, cancellationToken)
+                ).Error;
             }
             finally
             {
@@ -311,31 +317,31 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         }
         if (error is null && reply is { Digest: { } digest, Algorithms: { } algorithms })
         {
-            _catalogue.Found(file, digest, algorithms);
-            log.AlgorithmsFound(file, string.Join(", ", algorithms.Select(a => a.Name)));
+            _catalogue.RecordLoaded(file, digest, algorithms);
+            log.AlgorithmsLoaded(file, string.Join(", ", algorithms.Select(a => a.Name)));
         }
         else if (error?.Code is not (PythonErrorCode.Cancelled or PythonErrorCode.Busy or PythonErrorCode.Unavailable))
         {
             var reason = error is null
                 ? "the worker did not list the file's algorithms"
-                : $"{error.Message}{(error.Output is { Length: > 0 } said ? $" ({said.Trim().Split('\n')[^1]})" : "")}";
-            log.AlgorithmsRefused(file, reason);
+                : $"{error.Message}{(error.Output is { Length: > 0 } output ? $" ({output.Trim().Split('\n')[^1]})" : "")}";
+            log.AlgorithmLoadFailed(file, reason);
             // An import can time out on a busy machine, so a timeout is retried a few times.
-            _catalogue.Failed(file, reason, isLate: error?.Code == PythonErrorCode.Timeout);
+            _catalogue.RecordFailure(file, reason, timedOut: error?.Code == PythonErrorCode.Timeout);
         }
         else
         {
-            _catalogue.Forget(file);
+            _catalogue.MarkForReload(file);
         }
     }
 
-    void Restarting(string reason, TimeSpan pause)
+    void RecordRestart(string reason, TimeSpan restartDelay)
     {
         _restarts++;
-        log.PythonEnded(pause.TotalSeconds, reason);
+        log.PythonExited(restartDelay.TotalSeconds, reason);
         _state = _state with
         {
-            Status = PythonStatus.Restarting,
+            Status = PythonStatus.RecordRestart,
             Reason = reason,
             Process = null,
             Restarts = _restarts,
@@ -343,6 +349,6 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         _ready.TrySetResult();
     }
 
-    static string Words(IReadOnlyDictionary<string, string> pairs) =>
+    static string FormatPairs(IReadOnlyDictionary<string, string> pairs) =>
         string.Join(", ", pairs.Select(p => $"{p.Key} {p.Value}"));
 }

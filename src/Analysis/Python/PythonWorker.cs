@@ -12,49 +12,52 @@ namespace Pipeline.Analysis.Python;
 sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerProcess process, TimeProvider clock)
     : IDisposable
 {
-    static readonly TimeSpan ExitToldWithin = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan ExitStatusTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// The soft deadline (SIGALRM in the worker) precedes the hard deadline by a fifth of the timeout, up to this
     /// limit.
     /// </summary>
-    static readonly TimeSpan HardAfterSoftMax = TimeSpan.FromMilliseconds(250);
+    static readonly TimeSpan MaxGracePeriod = TimeSpan.FromMilliseconds(250);
 
     readonly FrameWriter _writer = new();
-    readonly long _born = clock.GetTimestamp();
+    readonly long _startTimestamp = clock.GetTimestamp();
     byte[] _buffer = new byte[80 * 1024];
-    int _held;
+    int _bufferedBytes;
     long _calls;
 
     public int Id => id;
 
-    public int? Process => process.Number;
+    public int? ProcessId => process.ProcessId;
 
     public long Calls => _calls;
 
-    public TimeSpan Age => clock.GetElapsedTime(_born);
+    public TimeSpan Age => clock.GetElapsedTime(_startTimestamp);
 
-    public long Resident { get; private set; }
+    public long ResidentBytes { get; private set; }
 
     /// <summary>The <see cref="WorkerPool.Generation"/> in which the worker was started.</summary>
     public int Generation { get; set; }
 
     /// <summary>The reason why the worker must be replaced, or null if it can be reused.</summary>
-    public string? Retire { get; set; }
+    public string? RetireReason { get; set; }
 
     /// <summary>Whether the worker is reusable, is still running and has sent no unexpected data.</summary>
-    public bool IsWell =>
-        Retire is null && !process.Exit.IsCompleted && _held == 0 && !socket.Poll(0, SelectMode.SelectRead);
+    public bool IsHealthy =>
+        RetireReason is null
+        && !process.Exit.IsCompleted
+        && _bufferedBytes == 0
+        && !socket.Poll(0, SelectMode.SelectRead);
 
     /// <summary>Reads an embedded worker's handshake. For forked workers, the zygote sends the handshake.</summary>
-    public async Task<PythonHello> GreetAsync(CancellationToken stop)
+    public async Task<PythonHello> ReadHelloAsync(CancellationToken cancellationToken)
     {
-        var head = await ReceiveAsync(stop);
-        if (head.Type != FrameType.Hello || _held > head.Total)
-            throw new FrameException($"the worker's first frame had the unexpected type {head.Type}");
-        _held = 0;
+        var prefix = await ReceiveAsync(cancellationToken);
+        if (prefix.Type != FrameType.Hello || _bufferedBytes > prefix.TotalBytes)
+            throw new FrameException($"the worker's first frame had the unexpected type {prefix.Type}");
+        _bufferedBytes = 0;
         return JsonSerializer.Deserialize(
-            _buffer.AsSpan(FrameHead.Bytes, head.HeaderBytes),
+            _buffer.AsSpan(FramePrefix.Bytes, prefix.HeaderBytes),
             FrameJson.Default.PythonHello
         )!;
     }
@@ -62,12 +65,12 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
     public Task<PythonOutcome> CallAsync(
         AlgorithmEntry entry,
         PythonCall call,
-        TimeSpan left,
-        CancellationToken stop
-    ) => ExchangeAsync(left, stop, id =>
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    ) => ExchangeAsync(timeout, cancellationToken, id =>
         {
-            var (shared, bytes) = (call.ArrayBytes >= FrameHead.PayloadBytesMax, (int)call.ArrayBytes);
-            var json = Begin(FrameType.Call, id, entry.File, left);
+            var (useSharedMemory, bytes) = (call.ArrayBytes >= FramePrefix.PayloadBytesMax, (int)call.ArrayBytes);
+            var json = BeginFrame(FrameType.Call, id, entry.File, timeout);
             json.WriteString("digest", entry.Digest);
             json.WriteString("algorithm", call.Algorithm);
             json.WritePropertyName("parameters");
@@ -75,7 +78,7 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
                 json.WriteRawValue("{}"u8);
             else
                 call.Parameters.WriteTo(json);
-            json.WriteBoolean("shared", shared);
+            json.WriteBoolean("shared", useSharedMemory);
             WriteArrays(json, call.Columns);
             if (call.Texts is { } texts)
             {
@@ -87,158 +90,163 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
             if (Traces.Parent() is { } trace)
                 json.WriteString("traceparent", trace);
             _writer.EndHeader();
-            var to = shared ? memory.Request(bytes) : _writer.Payload(bytes);
+            var destination = useSharedMemory ? memory.GetRequestSpan(bytes) : _writer.ReservePayload(bytes);
             foreach (var column in call.Columns)
             {
-                MemoryMarshal.AsBytes(column.Values.Span).CopyTo(to);
-                to = to[(column.Values.Length * 8)..];
+                MemoryMarshal.AsBytes(column.Values.Span).CopyTo(destination);
+                destination = destination[(column.Values.Length * 8)..];
             }
             return bytes;
         });
 
     public Task<PythonOutcome> DiscoverAsync(
         string file,
-        TimeSpan within,
-        Action<Reply> found,
-        CancellationToken stop
+        TimeSpan timeout,
+        Action<Reply> onReply,
+        CancellationToken cancellationToken
     ) =>
         ExchangeAsync(
-            within,
-            stop,
+            timeout,
+            cancellationToken,
             id =>
             {
-                Begin(FrameType.Discover, id, file, within);
+                BeginFrame(FrameType.Discover, id, file, timeout);
                 _writer.EndHeader();
                 return 0;
             },
-            found
+            onReply
         );
 
-    Utf8JsonWriter Begin(FrameType type, long id, string file, TimeSpan left)
+    Utf8JsonWriter BeginFrame(FrameType type, long id, string file, TimeSpan timeout)
     {
-        var soft = left - (left / 5 < HardAfterSoftMax ? left / 5 : HardAfterSoftMax);
+        var softTimeout = timeout - (timeout / 5 < MaxGracePeriod ? timeout / 5 : MaxGracePeriod);
         var json = _writer.Begin(type);
         json.WriteNumber("call", id);
         json.WriteString("file", file);
-        json.WriteNumber("soft_ms", soft.TotalMilliseconds);
+        json.WriteNumber("soft_ms", softTimeout.TotalMilliseconds);
         return json;
     }
 
     static void WriteArrays(Utf8JsonWriter json, IReadOnlyList<PythonColumn> columns)
     {
-        var at = 0L;
+        var offset = 0L;
         json.WriteStartArray("arrays");
         foreach (var column in columns)
         {
             json.WriteStartObject();
             json.WriteString("name", column.Name);
             json.WriteNumber("length", column.Values.Length);
-            json.WriteNumber("at", at);
+            json.WriteNumber("at", offset);
             json.WriteEndObject();
-            at += 8L * column.Values.Length;
+            offset += 8L * column.Values.Length;
         }
         json.WriteEndArray();
     }
 
     /// <summary>
-    /// Sends a request frame and waits for the response. If no valid response arrives, <see cref="Retire"/> is set, so
+    /// Sends a request frame and waits for the response. If no valid response arrives, <see cref="RetireReason"/> is set, so
     /// that the pool replaces the worker.
     /// </summary>
     async Task<PythonOutcome> ExchangeAsync(
-        TimeSpan left,
-        CancellationToken stop,
-        Func<long, int> write,
-        Action<Reply>? found = null
+        TimeSpan timeout,
+        CancellationToken cancellationToken,
+        Func<long, int> writeRequest,
+        Action<Reply>? onReply = null
     )
     {
         var id = ++_calls;
-        Retire = "call";
-        using var deadline = new CancellationTokenSource(left, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stop);
+        RetireReason = "call";
+        using var deadline = new CancellationTokenSource(timeout, clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         int requestBytes;
         ReadOnlyMemory<byte> frame;
         try
         {
-            (requestBytes, frame) = (write(id), _writer.End());
+            (requestBytes, frame) = (writeRequest(id), _writer.End());
         }
         catch (FrameException e)
         {
             // Nothing was sent.
-            Retire = null;
+            RetireReason = null;
             return Failed(PythonErrorCode.InputTooLarge, e.Message);
         }
         try
         {
             while (frame.Length > 0)
-                frame = frame[await socket.SendAsync(frame, either.Token)..];
-            return Read(await ReceiveAsync(either.Token), id, requestBytes, found) with { Worker = Process };
+                frame = frame[await socket.SendAsync(frame, linked.Token)..];
+            return ParseResponse(await ReceiveAsync(linked.Token), id, requestBytes, onReply) with
+            {
+                Worker = ProcessId,
+            };
         }
         catch (OperationCanceledException)
         {
-            Retire = stop.IsCancellationRequested ? "cancelled" : "deadline";
-            return stop.IsCancellationRequested
+            RetireReason = cancellationToken.IsCancellationRequested ? "cancelled" : "deadline";
+            return cancellationToken.IsCancellationRequested
                 ? Failed(PythonErrorCode.Cancelled, "the call was cancelled")
                 : Failed(
                     PythonErrorCode.Timeout,
-                    $"the algorithm did not finish within {left.TotalMilliseconds:N0} ms and could not be interrupted, so its worker was killed"
+                    $"the algorithm did not finish within {timeout.TotalMilliseconds:N0} ms and could not be interrupted, so its worker was killed"
                 );
         }
         catch (Exception e) when (e is FrameException or JsonException)
         {
-            Retire = "protocol";
+            RetireReason = "protocol";
             return Failed(PythonErrorCode.ProtocolError, $"the worker sent an invalid response: {e.Message}");
         }
         catch (Exception e) when (e is SocketException or EndOfStreamException)
         {
-            Retire = "crash";
-            return await CrashedAsync();
+            RetireReason = "crash";
+            return await DescribeCrashAsync();
         }
     }
 
-    async Task<FrameHead> ReceiveAsync(CancellationToken stop)
+    async Task<FramePrefix> ReceiveAsync(CancellationToken cancellationToken)
     {
-        FrameHead? head = null;
-        while (head is null || _held < head.Value.Total)
+        FramePrefix? prefix = null;
+        while (prefix is null || _bufferedBytes < prefix.Value.TotalBytes)
         {
-            var wanted = head?.Total ?? FrameHead.Bytes;
-            if (_buffer.Length < wanted)
-                Array.Resize(ref _buffer, wanted);
-            var read = await socket.ReceiveAsync(_buffer.AsMemory(_held), stop);
+            var requiredBytes = prefix?.TotalBytes ?? FramePrefix.Bytes;
+            if (_buffer.Length < requiredBytes)
+                Array.Resize(ref _buffer, requiredBytes);
+            var read = await socket.ReceiveAsync(_buffer.AsMemory(_bufferedBytes), cancellationToken);
             if (read == 0)
                 throw new EndOfStreamException();
-            _held += read;
-            if (head is null && _held >= FrameHead.Bytes)
-                head = FrameHead.Read(_buffer);
+            _bufferedBytes += read;
+            if (prefix is null && _bufferedBytes >= FramePrefix.Bytes)
+                prefix = FramePrefix.Read(_buffer);
         }
-        return head.Value;
+        return prefix.Value;
     }
 
-    PythonOutcome Read(FrameHead head, long id, long requestBytes, Action<Reply>? found)
+    PythonOutcome ParseResponse(FramePrefix prefix, long id, long requestBytes, Action<Reply>? onReply)
     {
-        if (head.Type is not (FrameType.Result or FrameType.Failure) || _held > head.Total)
-            throw new FrameException($"a frame of type {head.Type} is followed by {_held - head.Total} extra bytes");
+        if (prefix.Type is not (FrameType.Result or FrameType.Failure) || _bufferedBytes > prefix.TotalBytes)
+            throw new FrameException(
+                $"a frame of type {prefix.Type} is followed by {_bufferedBytes - prefix.TotalBytes} extra bytes"
+            );
         var reply = JsonSerializer.Deserialize(
-            _buffer.AsSpan(FrameHead.Bytes, head.HeaderBytes),
+            _buffer.AsSpan(FramePrefix.Bytes, prefix.HeaderBytes),
             FrameJson.Default.Reply
         )!;
         if (reply.Call != id)
             throw new FrameException($"a response to call {reply.Call} instead of {id}");
         var outcome =
-            head.Type == FrameType.Failure
-                ? new PythonOutcome(null, Error(reply))
-                : new PythonOutcome(new PythonResult(reply.Result, Arrays(reply, head)), null);
-        found?.Invoke(reply);
+            prefix.Type == FrameType.Failure
+                ? new PythonOutcome(null, ToError(reply))
+                : new PythonOutcome(new PythonResult(reply.Result, ReadArrays(reply, prefix)), null);
+        onReply?.Invoke(reply);
         memory.Trim(requestBytes, reply.Shared ? outcome.Result?.Arrays.Sum(a => 8L * a.Values.Length) ?? 0 : 0);
-        (_held, Retire, Resident) = (0, reply.Retire, reply.Resident);
+        (_bufferedBytes, RetireReason, ResidentBytes) = (0, reply.Retire, reply.Resident);
         if (_buffer.Length > 1024 * 1024)
             _buffer = new byte[80 * 1024];
         return outcome with { Elapsed = TimeSpan.FromMicroseconds(reply.ElapsedUs) };
     }
 
-    List<PythonArray> Arrays(Reply reply, FrameHead head)
+    List<PythonArray> ReadArrays(Reply reply, FramePrefix prefix)
     {
         var arrays = new List<PythonArray>();
-        foreach (var (shape, at) in reply.Arrays ?? [])
+        foreach (var (shape, offset) in reply.Arrays ?? [])
         {
             var count =
                 shape is { Length: 1 or 2 } && shape.All(n => n >= 0)
@@ -247,25 +255,25 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
             if (count > int.MaxValue / 8)
                 throw new FrameException($"an array of {count} numbers");
             if (reply.Shared)
-                arrays.Add(new PythonArray(shape, memory.Read(at, (int)count)));
-            else if (at >= 0 && at <= head.PayloadBytes - (8 * count))
+                arrays.Add(new PythonArray(shape, memory.ReadResultArray(offset, (int)count)));
+            else if (offset >= 0 && offset <= prefix.PayloadBytes - (8 * count))
                 arrays.Add(
                     new PythonArray(
                         shape,
                         MemoryMarshal
                             .Cast<byte, double>(
-                                _buffer.AsSpan(FrameHead.Bytes + head.HeaderBytes + (int)at, (int)count * 8)
+                                _buffer.AsSpan(FramePrefix.Bytes + prefix.HeaderBytes + (int)offset, (int)count * 8)
                             )
                             .ToArray()
                     )
                 );
             else
-                throw new FrameException($"an array of {count} numbers at offset {at} lies outside the frame");
+                throw new FrameException($"an array of {count} numbers at offset {offset} lies outside the frame");
         }
         return arrays;
     }
 
-    static PythonError Error(Reply reply) =>
+    static PythonError ToError(Reply reply) =>
         new(
             reply.Code switch
             {
@@ -290,26 +298,26 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
     /// <summary>
     /// Builds the error after the socket has closed. The exit status arrives separately, so it is awaited.
     /// </summary>
-    async Task<PythonOutcome> CrashedAsync()
+    async Task<PythonOutcome> DescribeCrashAsync()
     {
         try
         {
-            var how = await process.Exit.WaitAsync(ExitToldWithin, clock);
-            var words =
-                how.Signal is { } signal ? $"signal {signal}"
-                : how.Code is { } code ? $"exit code {code}"
+            var exit = await process.Exit.WaitAsync(ExitStatusTimeout, clock);
+            var cause =
+                exit.Signal is { } signal ? $"signal {signal}"
+                : exit.Code is { } code ? $"exit code {code}"
                 : "its parent process (the zygote) exited too";
             return new PythonOutcome(
                 null,
-                new PythonError(PythonErrorCode.Crashed, $"the worker exited during the call: {words}")
+                new PythonError(PythonErrorCode.Crashed, $"the worker exited during the call: {cause}")
                 {
-                    Signal = how.Signal,
-                    ExitCode = how.Code,
-                    Output = how.Output,
+                    Signal = exit.Signal,
+                    ExitCode = exit.Code,
+                    Output = exit.Output,
                 }
             )
             {
-                Worker = Process,
+                Worker = ProcessId,
             };
         }
         catch (TimeoutException)
@@ -319,12 +327,12 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
     }
 
     /// <summary>Whether the worker started its latest call. If it didn't, another worker can run the call.</summary>
-    public bool BeganItsCall => memory.CallBegun == _calls;
+    public bool HasStartedLastCall => memory.LastStartedCall == _calls;
 
     PythonOutcome Failed(PythonErrorCode code, string message) =>
         PythonOutcome.Failed(code, message) with
         {
-            Worker = Process,
+            Worker = ProcessId,
         };
 
     public void Dispose()

@@ -8,7 +8,7 @@ interface IMapping : IDisposable
     nint Start { get; }
 
     /// <summary>Allows the pages of a range to be freed.</summary>
-    void Release(long from, long bytes);
+    void Release(long offset, long bytes);
 }
 
 /// <summary>
@@ -21,37 +21,37 @@ sealed unsafe class SharedMemory(IMapping mapping, int arrayBytes) : IDisposable
     /// The part of each array region that stays allocated after a call. Larger calls are rare, and allocating pages
     /// again costs 0.3 ms per MiB.
     /// </summary>
-    const int KeptBytes = 16 * 1024 * 1024;
+    const int RetainedBytes = 16 * 1024 * 1024;
 
-    readonly int _page = Environment.SystemPageSize;
+    readonly int _pageSize = Environment.SystemPageSize;
 
-    public static long Bytes(int arrayBytes) => Environment.SystemPageSize + (2L * arrayBytes);
+    public static long GetTotalBytes(int arrayBytes) => Environment.SystemPageSize + (2L * arrayBytes);
 
     /// <summary>The id that the worker writes when it starts a call.</summary>
-    public long CallBegun => Volatile.Read(ref *(long*)mapping.Start);
+    public long LastStartedCall => Volatile.Read(ref *(long*)mapping.Start);
 
-    public Span<byte> Request(int bytes) =>
+    public Span<byte> GetRequestSpan(int bytes) =>
         bytes <= arrayBytes
-            ? new((byte*)mapping.Start + _page, bytes)
+            ? new((byte*)mapping.Start + _pageSize, bytes)
             : throw new ArgumentOutOfRangeException(nameof(bytes));
 
     /// <summary>
     /// Copies an array from the result region. The bounds come from the worker, so they are validated.
     /// </summary>
-    public double[] Read(long at, int count)
+    public double[] ReadResultArray(long offset, int count)
     {
-        if (at < 0 || at % 8 != 0 || at > arrayBytes - (8L * count))
-            throw new FrameException($"an array of {count} numbers at offset {at} lies outside the shared memory");
-        return new ReadOnlySpan<double>((byte*)mapping.Start + _page + arrayBytes + at, count).ToArray();
+        if (offset < 0 || offset % 8 != 0 || offset > arrayBytes - (8L * count))
+            throw new FrameException($"an array of {count} numbers at offset {offset} lies outside the shared memory");
+        return new ReadOnlySpan<double>((byte*)mapping.Start + _pageSize + arrayBytes + offset, count).ToArray();
     }
 
-    /// <summary>Frees the pages that a call used beyond <see cref="KeptBytes"/>.</summary>
+    /// <summary>Frees the pages that a call used beyond <see cref="RetainedBytes"/>.</summary>
     public void Trim(long requestBytes, long resultBytes)
     {
-        if (requestBytes > KeptBytes)
-            mapping.Release(_page + KeptBytes, requestBytes - KeptBytes);
-        if (resultBytes > KeptBytes)
-            mapping.Release(_page + arrayBytes + KeptBytes, Math.Min(resultBytes, arrayBytes) - KeptBytes);
+        if (requestBytes > RetainedBytes)
+            mapping.Release(_pageSize + RetainedBytes, requestBytes - RetainedBytes);
+        if (resultBytes > RetainedBytes)
+            mapping.Release(_pageSize + arrayBytes + RetainedBytes, Math.Min(resultBytes, arrayBytes) - RetainedBytes);
     }
 
     public void Dispose() => mapping.Dispose();
@@ -62,16 +62,16 @@ sealed unsafe class SharedMemory(IMapping mapping, int arrayBytes) : IDisposable
 /// </summary>
 sealed class SealedMemory(SafeFileHandle memory, long bytes) : IMapping
 {
-    nint _start = Kernel.Map(memory, bytes);
+    nint _start = LinuxSyscalls.Map(memory, bytes);
 
     public nint Start => _start;
 
-    public void Release(long from, long length) => Kernel.PunchHole(memory, from, length);
+    public void Release(long offset, long length) => LinuxSyscalls.PunchHole(memory, offset, length);
 
     public void Dispose()
     {
         if (Interlocked.Exchange(ref _start, 0) is var start and not 0)
-            Kernel.Unmap(start, bytes);
+            LinuxSyscalls.Unmap(start, bytes);
         memory.Dispose();
     }
 }

@@ -13,7 +13,7 @@ sealed class TemporaryMemory : IMapping
 
     public TemporaryMemory(long bytes)
     {
-        File = Path.Combine(Path.GetTempPath(), $"pipeline-python-{Guid.NewGuid():N}");
+        FilePath = Path.Combine(Path.GetTempPath(), $"pipeline-python-{Guid.NewGuid():N}");
         var options = new FileStreamOptions
         {
             Mode = FileMode.CreateNew,
@@ -24,7 +24,7 @@ sealed class TemporaryMemory : IMapping
         };
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        var stream = new FileStream(File, options);
+        var stream = new FileStream(FilePath, options);
         try
         {
             _mapped = MemoryMappedFile.CreateFromFile(
@@ -45,7 +45,7 @@ sealed class TemporaryMemory : IMapping
         }
     }
 
-    public string File { get; }
+    public string FilePath { get; }
 
     public nint Start => _view.SafeMemoryMappedViewHandle.DangerousGetHandle();
 
@@ -53,13 +53,13 @@ sealed class TemporaryMemory : IMapping
     /// Unlinks the file, so that a killed host doesn't leave it behind. Call this after both processes have opened it.
     /// Does nothing on Windows, which can't delete a mapped file.
     /// </summary>
-    public void RemoveName()
+    public void Unlink()
     {
         if (!OperatingSystem.IsWindows())
-            System.IO.File.Delete(File);
+            System.IO.File.Delete(FilePath);
     }
 
-    public void Release(long from, long bytes)
+    public void Release(long offset, long bytes)
     {
         // The file keeps its size until its worker exits.
     }

@@ -5,7 +5,7 @@ using Pipeline.Hosting;
 namespace Pipeline.Analysis.Python;
 
 /// <summary>A worker that is rented for one call, or the reason why none is available.</summary>
-readonly record struct Rented(PythonWorker? Worker, PythonError? Error);
+readonly record struct RentResult(PythonWorker? Worker, PythonError? Error);
 
 /// <summary>
 /// A fixed-size pool of Python workers with a bounded wait queue. A background loop replaces retired workers, so that
@@ -13,22 +13,22 @@ readonly record struct Rented(PythonWorker? Worker, PythonError? Error);
 /// </summary>
 sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
 {
-    static readonly TimeSpan StartAgainAfter = TimeSpan.FromMilliseconds(100),
-        StartAgainAfterMax = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan MinRetryDelay = TimeSpan.FromMilliseconds(100),
+        MaxRetryDelay = TimeSpan.FromSeconds(30);
 
     readonly Channel<PythonWorker> _idle = Channel.CreateBounded<PythonWorker>(options.PythonWorkersMax);
-    readonly Channel<bool> _wanted = Channel.CreateBounded<bool>(
+    readonly Channel<bool> _refillSignal = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite }
     );
     readonly ConcurrentDictionary<string, long> _retired = new();
     volatile TaskCompletionSource<IWorkerSource> _source = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    volatile string? _failure;
+    volatile string? _startError;
     int _waiting,
-        _living,
+        _workerCount,
         _generation;
 
     /// <summary>The number of workers, both idle and busy.</summary>
-    public int Living => Volatile.Read(ref _living);
+    public int WorkerCount => Volatile.Read(ref _workerCount);
 
     /// <summary>Incremented whenever a shared file changes and all workers must be replaced.</summary>
     public int Generation => Volatile.Read(ref _generation);
@@ -36,7 +36,7 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
     public int Idle => _idle.Reader.Count;
 
     /// <summary>The last error in starting a worker. Null while any worker is running.</summary>
-    public string? Failure => Living == 0 ? _failure : null;
+    public string? StartError => WorkerCount == 0 ? _startError : null;
 
     /// <summary>The number of calls that are waiting for a worker.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
@@ -45,40 +45,40 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
     public BusyTime Busy { get; } = new(clock);
 
     /// <summary>The time that calls waited for a worker.</summary>
-    public BusyTime Waited { get; } = new(clock);
+    public BusyTime WaitTime { get; } = new(clock);
 
     /// <summary>The number of replaced workers, by reason.</summary>
     public IReadOnlyDictionary<string, long> Retired => _retired;
 
     /// <summary>Starts filling the pool from this source.</summary>
-    public void Begin(IWorkerSource source)
+    public void AttachSource(IWorkerSource source)
     {
         _source.TrySetResult(source);
-        _wanted.Writer.TryWrite(true);
+        _refillSignal.Writer.TryWrite(true);
     }
 
     /// <summary>Discards the idle workers after their source has exited. Calls then wait for the next source.</summary>
-    public void End()
+    public void DetachSource()
     {
         if (_source.Task.IsCompleted)
             _source = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        Clear();
+        DiscardIdle();
     }
 
     /// <summary>Replaces idle workers now and busy ones after their call, because their imports are outdated.</summary>
-    public void Renew()
+    public void RecycleAll()
     {
         Interlocked.Increment(ref _generation);
-        Clear();
+        DiscardIdle();
     }
 
-    void Clear()
+    void DiscardIdle()
     {
         while (_idle.Reader.TryRead(out var worker))
-            Drop(worker, "renewed");
+            Discard(worker, "renewed");
     }
 
-    public async ValueTask<Rented> RentAsync(TimeSpan within, CancellationToken stop)
+    public async ValueTask<RentResult> RentAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (TryTake() is { } idle)
             return new(idle, null);
@@ -93,26 +93,26 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
                 )
             );
         }
-        using var waiting = Waited.Start();
-        using var deadline = new CancellationTokenSource(within, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stop);
+        using var waiting = WaitTime.Start();
+        using var deadline = new CancellationTokenSource(timeout, clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
             while (true)
-                if (await _idle.Reader.ReadAsync(either.Token) is var worker && IsWell(worker))
+                if (await _idle.Reader.ReadAsync(linked.Token) is var worker && ValidateOrDiscard(worker))
                     return new(worker, null);
         }
         catch (OperationCanceledException)
         {
             return new(
                 null,
-                stop.IsCancellationRequested ? new(PythonErrorCode.Cancelled, "the call was cancelled")
+                cancellationToken.IsCancellationRequested ? new(PythonErrorCode.Cancelled, "the call was cancelled")
                     : _source.Task.IsCompleted
                         ? new(
                             PythonErrorCode.Busy,
-                            $"no Python worker became available within {within.TotalMilliseconds:N0} ms"
+                            $"no Python worker became available within {timeout.TotalMilliseconds:N0} ms"
                         )
-                    : new(PythonErrorCode.Unavailable, $"Python was not ready within {within.TotalMilliseconds:N0} ms")
+                    : new(PythonErrorCode.Unavailable, $"Python was not ready within {timeout.TotalMilliseconds:N0} ms")
             );
         }
         finally
@@ -124,80 +124,80 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
     PythonWorker? TryTake()
     {
         while (_idle.Reader.TryRead(out var worker))
-            if (IsWell(worker))
+            if (ValidateOrDiscard(worker))
                 return worker;
         return null;
     }
 
     /// <summary>
     /// Returns true if an idle worker is usable, and otherwise discards it. It may have crashed while idle, from lack
-    /// of memory or in a leftover thread. It is outdated if it was returned during <see cref="Renew"/>.
+    /// of memory or in a leftover thread. It is outdated if it was returned during <see cref="RecycleAll"/>.
     /// </summary>
-    bool IsWell(PythonWorker worker)
+    bool ValidateOrDiscard(PythonWorker worker)
     {
-        if (worker.IsWell && worker.Generation == Volatile.Read(ref _generation))
+        if (worker.IsHealthy && worker.Generation == Volatile.Read(ref _generation))
             return true;
-        Drop(worker, worker.IsWell ? "renewed" : "unwell");
+        Discard(worker, worker.IsHealthy ? "renewed" : "unwell");
         return false;
     }
 
     /// <summary>Returns a worker to the pool after its call, or retires it.</summary>
     public void Return(PythonWorker worker)
     {
-        var why = worker.Retire
+        var reason = worker.RetireReason
             ?? (
                 worker.Generation != Volatile.Read(ref _generation) ? "renewed"
                 : worker.Calls >= options.PythonWorkerCallsMax ? "calls"
                 : worker.Age >= options.PythonWorkerAgeMax ? "age"
-                : worker.Resident >= options.PythonWorkerResidentBytesMax ? "memory"
+                : worker.ResidentBytes >= options.PythonWorkerResidentBytesMax ? "memory"
                 : null
             );
-        if (why is not null || !_idle.Writer.TryWrite(worker))
-            Drop(worker, why ?? "surplus");
+        if (reason is not null || !_idle.Writer.TryWrite(worker))
+            Discard(worker, reason ?? "surplus");
     }
 
-    void Drop(PythonWorker worker, string why)
+    void Discard(PythonWorker worker, string reason)
     {
         worker.Dispose();
-        Interlocked.Decrement(ref _living);
-        _retired.AddOrUpdate(why, 1, (_, n) => n + 1);
-        _wanted.Writer.TryWrite(true);
+        Interlocked.Decrement(ref _workerCount);
+        _retired.AddOrUpdate(reason, 1, (_, n) => n + 1);
+        _refillSignal.Writer.TryWrite(true);
     }
 
     /// <summary>Keeps the pool at its full size until cancellation.</summary>
-    public async Task KeepAsync(CancellationToken stop)
+    public async Task MaintainAsync(CancellationToken cancellationToken)
     {
-        var pause = StartAgainAfter;
-        while (await _wanted.Reader.WaitToReadAsync(stop))
+        var retryDelay = MinRetryDelay;
+        while (await _refillSignal.Reader.WaitToReadAsync(cancellationToken))
         {
-            _wanted.Reader.TryRead(out _);
+            _refillSignal.Reader.TryRead(out _);
             try
             {
-                while (Living < options.PythonWorkersMax)
+                while (WorkerCount < options.PythonWorkersMax)
                 {
-                    await StartAsync(stop);
-                    (_failure, pause) = (null, StartAgainAfter);
+                    await AddWorkerAsync(cancellationToken);
+                    (_startError, retryDelay) = (null, MinRetryDelay);
                 }
             }
             catch (InvalidOperationException e)
             {
-                _failure = e.Message;
-                log.NoWorkerStarted(e.Message);
-                await Task.Delay(pause, clock, stop);
-                pause = TimeSpan.FromTicks(Math.Min(2 * pause.Ticks, StartAgainAfterMax.Ticks));
-                _wanted.Writer.TryWrite(true);
+                _startError = e.Message;
+                log.WorkerStartFailed(e.Message);
+                await Task.Delay(retryDelay, clock, cancellationToken);
+                retryDelay = TimeSpan.FromTicks(Math.Min(2 * retryDelay.Ticks, MaxRetryDelay.Ticks));
+                _refillSignal.Writer.TryWrite(true);
             }
         }
     }
 
-    async Task StartAsync(CancellationToken stop)
+    async Task AddWorkerAsync(CancellationToken cancellationToken)
     {
-        var source = await _source.Task.WaitAsync(stop);
+        var source = await _source.Task.WaitAsync(cancellationToken);
         var generation = Volatile.Read(ref _generation);
-        var worker = await source.StartWorkerAsync(stop);
+        var worker = await source.StartWorkerAsync(cancellationToken);
         worker.Generation = generation;
-        Interlocked.Increment(ref _living);
+        Interlocked.Increment(ref _workerCount);
         if (generation != Volatile.Read(ref _generation) || !_idle.Writer.TryWrite(worker))
-            Drop(worker, "renewed");
+            Discard(worker, "renewed");
     }
 }

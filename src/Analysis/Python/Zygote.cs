@@ -12,21 +12,21 @@ namespace Pipeline.Analysis.Python;
 /// </summary>
 sealed class Zygote : IWorkerSource
 {
-    static readonly TimeSpan ForksWithin = TimeSpan.FromSeconds(10),
-        EndsWithin = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan ForkTimeout = TimeSpan.FromSeconds(10),
+        ExitTimeout = TimeSpan.FromSeconds(2);
 
     readonly ChildProcess _process;
     readonly Socket _socket;
     readonly int _arrayBytes;
     readonly TimeProvider _clock;
-    readonly ConcurrentDictionary<int, TaskCompletionSource<PythonWorker>> _forking = new();
-    readonly ConcurrentDictionary<int, TaskCompletionSource<WorkerExit>> _living = new();
-    readonly SemaphoreSlim _writing = new(1, 1);
+    readonly ConcurrentDictionary<int, TaskCompletionSource<PythonWorker>> _pendingForks = new();
+    readonly ConcurrentDictionary<int, TaskCompletionSource<WorkerExit>> _workerExits = new();
+    readonly SemaphoreSlim _writeLock = new(1, 1);
     readonly Queue<int> _descriptors = new();
     readonly FrameWriter _writer = new();
-    readonly CancellationTokenSource _stop = new();
-    Task _reading = Task.CompletedTask;
-    int _workers;
+    readonly CancellationTokenSource _shutdown = new();
+    Task _readLoop = Task.CompletedTask;
+    int _lastWorkerId;
 
     Zygote(ChildProcess process, Socket socket, int arrayBytes, TimeProvider clock) =>
         (_process, _socket, _arrayBytes, _clock) = (process, socket, arrayBytes, clock);
@@ -36,12 +36,12 @@ sealed class Zygote : IWorkerSource
     public int? ProcessId => _process.Process.Id;
 
     /// <summary>Completes when the zygote has exited, with any error and the end of its output.</summary>
-    public Task<string> Ended => _ended.Task;
+    public Task<string> Completion => _completion.Task;
 
-    public CancellationToken Gone => _gone.Token;
+    public CancellationToken ExitToken => _exited.Token;
 
-    readonly TaskCompletionSource<string> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    readonly CancellationTokenSource _gone = new();
+    readonly TaskCompletionSource<string> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    readonly CancellationTokenSource _exited = new();
 
     /// <summary>Starts the zygote, and waits until it has imported the libraries.</summary>
     public static async Task<Zygote> StartAsync(
@@ -49,33 +49,33 @@ sealed class Zygote : IWorkerSource
         string folder,
         PythonOptions options,
         TimeProvider clock,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
-        var name = $"pipeline-python-{Guid.NewGuid():N}";
+        var socketName = $"pipeline-python-{Guid.NewGuid():N}";
         using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        listener.Bind(new UnixDomainSocketEndPoint("\0" + name));
+        listener.Bind(new UnixDomainSocketEndPoint("\0" + socketName));
         listener.Listen(1);
-        var process = StartProcess(interpreter, folder, name, options);
+        var process = StartProcess(interpreter, folder, socketName, options);
         using var deadline = new CancellationTokenSource(options.PythonStartTimeout, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stop);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         Zygote? zygote = null;
         try
         {
-            var accepting = listener.AcceptAsync(either.Token).AsTask();
+            var acceptTask = listener.AcceptAsync(linked.Token).AsTask();
             if (
-                await Task.WhenAny(accepting, process.Process.WaitForExitAsync(either.Token)) != accepting
+                await Task.WhenAny(acceptTask, process.Process.WaitForExitAsync(linked.Token)) != acceptTask
                 && process.Process.HasExited
             )
                 throw new InvalidOperationException($"it exited with code {process.Process.ExitCode}");
-            var socket = await accepting;
+            var socket = await acceptTask;
             zygote = new Zygote(process, socket, options.PythonArrayBytesMax, clock);
             // Any local process can find the socket's name, so verify the peer.
-            if (Kernel.PeerProcess(socket) != process.Process.Id)
+            if (LinuxSyscalls.GetPeerProcessId(socket) != process.Process.Id)
                 throw new FrameException("another process connected");
             var hello = new TaskCompletionSource<PythonHello>(TaskCreationOptions.RunContinuationsAsynchronously);
-            zygote._reading = zygote.ReadAsync(hello);
-            zygote.Hello = await hello.Task.WaitAsync(either.Token);
+            zygote._readLoop = zygote.ReadLoopAsync(hello);
+            zygote.Hello = await hello.Task.WaitAsync(linked.Token);
             return zygote;
         }
         catch (Exception e)
@@ -85,22 +85,22 @@ sealed class Zygote : IWorkerSource
                 await zygote.DisposeAsync();
             else
                 process.Kill();
-            stop.ThrowIfCancellationRequested();
-            var why =
+            cancellationToken.ThrowIfCancellationRequested();
+            var reason =
                 e is OperationCanceledException
                     ? $"it was not ready within {options.PythonStartTimeout.TotalSeconds} s"
                     : e.Message;
-            throw new InvalidOperationException($"Python did not start: {why}. {process.Output}".TrimEnd(), e);
+            throw new InvalidOperationException($"Python did not start: {reason}. {process.Output}".TrimEnd(), e);
         }
     }
 
-    static ChildProcess StartProcess(string interpreter, string folder, string name, PythonOptions options) =>
+    static ChildProcess StartProcess(string interpreter, string folder, string socketName, PythonOptions options) =>
         ChildProcess.Start(
             interpreter,
             [
                 Path.Combine(folder, "worker.py"),
                 "--socket",
-                name,
+                socketName,
                 "--algorithms",
                 options.AlgorithmsIn(folder),
                 "--array-bytes",
@@ -111,28 +111,28 @@ sealed class Zygote : IWorkerSource
         );
 
     /// <summary>Forks a worker. If the worker arrives after a timeout or cancellation, it is killed.</summary>
-    public async Task<PythonWorker> StartWorkerAsync(CancellationToken stop)
+    public async Task<PythonWorker> StartWorkerAsync(CancellationToken cancellationToken)
     {
-        var id = Interlocked.Increment(ref _workers);
-        var forked = _forking[id] = new TaskCompletionSource<PythonWorker>(
+        var id = Interlocked.Increment(ref _lastWorkerId);
+        var forked = _pendingForks[id] = new TaskCompletionSource<PythonWorker>(
             TaskCreationOptions.RunContinuationsAsynchronously
         );
-        var taken = false;
+        var isDelivered = false;
         try
         {
-            await _writing.WaitAsync(stop);
+            await _writeLock.WaitAsync(cancellationToken);
             try
             {
                 _writer.Begin(FrameType.Fork).WriteNumber("worker", id);
                 _writer.EndHeader();
-                await _socket.SendAsync(_writer.End(), stop);
+                await _socket.SendAsync(_writer.End(), cancellationToken);
             }
             finally
             {
-                _writing.Release();
+                _writeLock.Release();
             }
-            var worker = await forked.Task.WaitAsync(ForksWithin, _clock, stop);
-            taken = true;
+            var worker = await forked.Task.WaitAsync(ForkTimeout, _clock, cancellationToken);
+            isDelivered = true;
             return worker;
         }
         catch (Exception e) when (e is not OperationCanceledException)
@@ -143,67 +143,67 @@ sealed class Zygote : IWorkerSource
         {
             // If the read loop has already removed the entry, dispose of the worker that it delivers. Otherwise, the
             // read loop will find no entry and dispose of the worker itself.
-            if (!taken && !_forking.TryRemove(id, out _))
-                _ = DisposeAsync(forked.Task);
+            if (!isDelivered && !_pendingForks.TryRemove(id, out _))
+                _ = DisposeLateWorkerAsync(forked.Task);
         }
 
-        static async Task DisposeAsync(Task<PythonWorker> late) => (await late).Dispose();
+        static async Task DisposeLateWorkerAsync(Task<PythonWorker> lateWorker) => (await lateWorker).Dispose();
     }
 
-    async Task ReadAsync(TaskCompletionSource<PythonHello> hello)
+    async Task ReadLoopAsync(TaskCompletionSource<PythonHello> hello)
     {
-        var why = "";
-        var (buffer, held) = (new byte[64 * 1024], 0);
+        var reason = "";
+        var (buffer, buffered) = (new byte[64 * 1024], 0);
         try
         {
             while (true)
             {
                 // The zero-byte read only waits for data. Then recvmsg reads the data with its file descriptors.
-                await _socket.ReceiveAsync(Memory<byte>.Empty, _stop.Token);
-                var read = Kernel.Receive(_socket, buffer.AsSpan(held), _descriptors);
+                await _socket.ReceiveAsync(Memory<byte>.Empty, _shutdown.Token);
+                var read = LinuxSyscalls.Receive(_socket, buffer.AsSpan(buffered), _descriptors);
                 if (read == 0)
                     break;
-                held += Math.Max(0, read);
-                var at = 0;
+                buffered += Math.Max(0, read);
+                var offset = 0;
                 while (
-                    held - at >= FrameHead.Bytes
-                    && FrameHead.Read(buffer.AsSpan(at)) is var head
-                    && head.Total <= held - at
+                    buffered - offset >= FramePrefix.Bytes
+                    && FramePrefix.Read(buffer.AsSpan(offset)) is var prefix
+                    && prefix.TotalBytes <= buffered - offset
                 )
                 {
-                    Take(head.Type, buffer.AsSpan(at + FrameHead.Bytes, head.HeaderBytes), hello);
-                    at += head.Total;
+                    HandleFrame(prefix.Type, buffer.AsSpan(offset + FramePrefix.Bytes, prefix.HeaderBytes), hello);
+                    offset += prefix.TotalBytes;
                 }
-                buffer.AsSpan(at, held -= at).CopyTo(buffer);
-                if (held == buffer.Length)
+                buffer.AsSpan(offset, buffered -= offset).CopyTo(buffer);
+                if (buffered == buffer.Length)
                     throw new FrameException("a frame from the zygote is too large");
             }
         }
         catch (Exception e)
         {
             // After any error the zygote is unusable, and waiting callers must be notified.
-            why = e is OperationCanceledException or ObjectDisposedException ? "" : e.Message;
+            reason = e is OperationCanceledException or ObjectDisposedException ? "" : e.Message;
         }
-        await EndAsync(hello, why);
+        await ShutDownAsync(hello, reason);
     }
 
-    void Take(FrameType type, ReadOnlySpan<byte> json, TaskCompletionSource<PythonHello> hello)
+    void HandleFrame(FrameType type, ReadOnlySpan<byte> json, TaskCompletionSource<PythonHello> hello)
     {
         if (type == FrameType.Hello)
         {
             hello.TrySetResult(JsonSerializer.Deserialize(json, FrameJson.Default.PythonHello)!);
             return;
         }
-        var news = JsonSerializer.Deserialize(json, FrameJson.Default.ZygoteNews)!;
+        var notification = JsonSerializer.Deserialize(json, FrameJson.Default.ZygoteNews)!;
         if (type == FrameType.Forked)
-            Forked(news.Worker);
-        else if (type == FrameType.Exited && _living.TryRemove(news.Worker, out var exit))
-            exit.TrySetResult(new WorkerExit(news.Code, news.Signal, news.Output ?? ""));
+            OnWorkerForked(notification.Worker);
+        else if (type == FrameType.Exited && _workerExits.TryRemove(notification.Worker, out var exit))
+            exit.TrySetResult(new WorkerExit(notification.Code, notification.Signal, notification.Output ?? ""));
         else if (type != FrameType.Exited)
             throw new FrameException($"the zygote sent {type}");
     }
 
-    void Forked(int id)
+    void OnWorkerForked(int id)
     {
         if (_descriptors.Count < 3)
             throw new FrameException("the zygote sent a worker without its file descriptors");
@@ -212,50 +212,50 @@ sealed class Zygote : IWorkerSource
             new SafeFileHandle(_descriptors.Dequeue(), true),
             new SafeFileHandle(_descriptors.Dequeue(), true)
         );
-        var exit = _living[id] = new TaskCompletionSource<WorkerExit>(
+        var exit = _workerExits[id] = new TaskCompletionSource<WorkerExit>(
             TaskCreationOptions.RunContinuationsAsynchronously
         );
         var worker = new PythonWorker(
             id,
             new Socket(new SafeSocketHandle(socket, true)),
-            new SharedMemory(new SealedMemory(memory, SharedMemory.Bytes(_arrayBytes)), _arrayBytes),
+            new SharedMemory(new SealedMemory(memory, SharedMemory.GetTotalBytes(_arrayBytes)), _arrayBytes),
             new ForkedProcess(process, exit.Task),
             _clock
         );
-        if (!_forking.TryRemove(id, out var forking) || !forking.TrySetResult(worker))
+        if (!_pendingForks.TryRemove(id, out var pendingFork) || !pendingFork.TrySetResult(worker))
             worker.Dispose();
     }
 
-    async Task EndAsync(TaskCompletionSource<PythonHello> hello, string why)
+    async Task ShutDownAsync(TaskCompletionSource<PythonHello> hello, string reason)
     {
         // Stop the process first, so that its final output is available. Then complete all pending tasks.
         _socket.Dispose();
         try
         {
-            await _process.Process.WaitForExitAsync(_stop.Token).WaitAsync(EndsWithin, _clock);
+            await _process.Process.WaitForExitAsync(_shutdown.Token).WaitAsync(ExitTimeout, _clock);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
             _process.Kill();
         }
         while (_descriptors.TryDequeue(out var descriptor))
-            Kernel.Close(descriptor);
-        why = $"{why} {_process.Output}".Trim();
-        hello.TrySetException(new InvalidOperationException(why.Length > 0 ? why : "the zygote exited"));
-        foreach (var forking in _forking.Values)
-            forking.TrySetException(new InvalidOperationException("the zygote exited"));
-        foreach (var (_, exit) in _living)
+            LinuxSyscalls.Close(descriptor);
+        reason = $"{reason} {_process.Output}".Trim();
+        hello.TrySetException(new InvalidOperationException(reason.Length > 0 ? reason : "the zygote exited"));
+        foreach (var pendingFork in _pendingForks.Values)
+            pendingFork.TrySetException(new InvalidOperationException("the zygote exited"));
+        foreach (var (_, exit) in _workerExits)
             exit.TrySetResult(new WorkerExit(null, null, ""));
-        _ended.TrySetResult(why);
-        await _gone.CancelAsync();
+        _completion.TrySetResult(reason);
+        await _exited.CancelAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
         // Closing the socket makes the zygote exit, and Linux then kills all processes in its PID namespace.
-        await _stop.CancelAsync();
-        await _reading;
-        if (!_ended.Task.IsCompleted)
+        await _shutdown.CancelAsync();
+        await _readLoop;
+        if (!_completion.Task.IsCompleted)
             _process.Kill();
         _socket.Dispose();
         _process.Dispose();

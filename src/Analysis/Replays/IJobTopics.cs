@@ -11,7 +11,7 @@ interface IJobTopics
     Task<IJobRangeReader> OpenAsync(IReadOnlyList<JobReplayRange> ranges, CancellationToken cancellationToken);
 
     /// <summary>Called before a record runs. Tests use it to crash the process.</summary>
-    void PassFailpoint(byte[] value);
+    void HitFailpoint(byte[] value);
 }
 
 interface IJobRangeReader : IDisposable
@@ -20,12 +20,12 @@ interface IJobRangeReader : IDisposable
     IReadOnlyCollection<JobReplayRange> Positions { get; }
 
     /// <returns>Null after the last record.</returns>
-    Task<LoggedJob?> ReadAsync(CancellationToken cancellationToken);
+    Task<JobReplayRecord?> ReadAsync(CancellationToken cancellationToken);
 }
 
 /// <param name="Position">The record's range, with <c>Next</c> set to the record's offset.</param>
 /// <param name="Job">Null if the record is not a valid request. <paramref name="Request"/> is then null too.</param>
-sealed record LoggedJob(
+sealed record JobReplayRecord(
     JobReplayRange Position,
     DateTime Timestamp,
     byte[] Value,

@@ -22,10 +22,10 @@ sealed record JobDiff(
 static class JobDiffEndpoint
 {
     /// <summary>Allows for the rounding errors from summing the same numbers in a different order.</summary>
-    const double ToleranceDefault = 1e-9;
+    const double DefaultTolerance = 1e-9;
 
     /// <summary>With <c>request_id</c>, a page has one job per tenant, and its results can be of any size.</summary>
-    const int LimitWithId = 5;
+    const int MaxPageSizeWithId = 5;
 
     public static void MapJobDiff(this IEndpointRouteBuilder replays) =>
         replays
@@ -51,16 +51,26 @@ static class JobDiffEndpoint
     {
         if (requestId?.Contains('\0') == true)
             return Problem.InvalidParameter("request_id", "must not contain a NUL character.");
-        if (requestId is not null && limit > LimitWithId)
-            return Problem.InvalidParameter("limit", $"must be from 1 to {LimitWithId} when request_id is given.");
+        if (requestId is not null && limit > MaxPageSizeWithId)
+            return Problem.InvalidParameter(
+                "limit",
+                $"must be from 1 to {MaxPageSizeWithId} when request_id is given."
+            );
         if (await replays.FindAsync(name, http.RequestAborted) is not { } replay)
             return JobReplayEndpoints.NotFound;
-        var within = tolerance ?? ToleranceDefault;
-        var pageSize = limit ?? (requestId is null ? 20 : LimitWithId);
-        var (jobs, next) = await diffs.ListAsync(name, within, requestId, pageSize, cursor?.After, http.RequestAborted);
-        var counts = await diffs.CountAsync(name, within, http.RequestAborted);
+        var effectiveTolerance = tolerance ?? DefaultTolerance;
+        var pageSize = limit ?? (requestId is null ? 20 : MaxPageSizeWithId);
+        var (jobs, next) = await diffs.ListAsync(
+            name,
+            effectiveTolerance,
+            requestId,
+            pageSize,
+            cursor?.After,
+            http.RequestAborted
+        );
+        var counts = await diffs.CountAsync(name, effectiveTolerance, http.RequestAborted);
         return TypedResults.Json(
-            new JobDiff(JobReplayEndpoints.ToResponse(replay), within, counts, jobs, next),
+            new JobDiff(JobReplayEndpoints.ToResponse(replay), effectiveTolerance, counts, jobs, next),
             ApiJson.Options
         );
     }

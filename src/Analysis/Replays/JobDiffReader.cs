@@ -45,7 +45,7 @@ sealed record DifferingJob(
 
 sealed record JobDiffPageKey(double Difference, string Tenant, string RequestId) : IPageKey<JobDiffPageKey>
 {
-    public static int PartsMax => 4;
+    public static int MaxParts => 4;
 
     public object[] ToParts() => ["difference", Difference, Tenant, RequestId];
 
@@ -59,7 +59,7 @@ sealed record JobDiffPageKey(double Difference, string Tenant, string RequestId)
 sealed class JobDiffReader(NpgsqlDataSource database)
 {
     /// <summary>Larger results are returned only when a single job is requested.</summary>
-    public const int ListedBytesMax = 16 * 1024;
+    public const int MaxListedBytes = 16 * 1024;
 
     const string CountsSql = """
         SELECT count(*) AS requests,
@@ -95,13 +95,13 @@ sealed class JobDiffReader(NpgsqlDataSource database)
         CancellationToken cancellationToken
     )
     {
-        var bytesMax = requestId is null ? ListedBytesMax : int.MaxValue;
+        var maxBytes = requestId is null ? MaxListedBytes : int.MaxValue;
         var filter = requestId is null ? "difference > 0 AND difference > $2" : "request_id = $2";
         var sql = $"""
             SELECT tenant, request_id, algorithm, outcome, difference, difference_at,
                 version_before, ms_before, value_before, version_now, ms_now, value_now,
-                CASE WHEN octet_length(result_before::text) <= {bytesMax} THEN result_before::text END AS result_before,
-                CASE WHEN octet_length(result_now::text) <= {bytesMax} THEN result_now::text END AS result_now
+                CASE WHEN octet_length(result_before::text) <= {maxBytes} THEN result_before::text END AS result_before,
+                CASE WHEN octet_length(result_now::text) <= {maxBytes} THEN result_now::text END AS result_now
             FROM control.replayed_requests WHERE replay = $1 AND {filter}
                 AND ($3::float8 IS NULL OR difference < $3 OR difference = $3 AND (tenant, request_id) > ($4, $5))
             ORDER BY difference DESC, tenant, request_id LIMIT {limit + 1}

@@ -17,12 +17,12 @@ enum JobReplayState
 }
 
 /// <summary>Which jobs to replay, and with which algorithm. Null means no restriction.</summary>
-/// <param name="As">The algorithm to run instead of the job's own.</param>
+/// <param name="AsAlgorithm">The algorithm to run instead of the job's own.</param>
 /// <param name="From">The earliest record timestamp, inclusive.</param>
 /// <param name="To">The latest record timestamp, exclusive.</param>
 sealed record JobReplayScope(
     string? Algorithm = null,
-    string? As = null,
+    string? AsAlgorithm = null,
     string? Tenant = null,
     DateTime? From = null,
     DateTime? To = null
@@ -54,23 +54,23 @@ sealed record JobReplay(
 )
 {
     /// <summary>Enough for one job every six seconds for a week.</summary>
-    public const int RequestsDefault = 100_000;
+    public const int DefaultJobLimit = 100_000;
 
     /// <summary>
     /// The upper limit for <see cref="RequestsMax"/>. Each job takes a few hundred bytes, plus any stored results.
     /// </summary>
-    public const int RequestsLimit = 1_000_000;
+    public const int MaxJobLimit = 1_000_000;
 
     /// <summary>The number of replays that can be stored at a time.</summary>
-    public const int ReplaysMax = 100;
+    public const int MaxReplays = 100;
 
     /// <summary>A replay ends when its stored results reach this size, and its note says so.</summary>
-    public const long KeptBytesMax = 1L << 30;
+    public const long MaxStoredBytes = 1L << 30;
 
-    const int NameLengthMax = 64;
+    const int MaxNameLength = 64;
 
     public static bool IsValidName(string name) =>
-        name is { Length: > 0 and <= NameLengthMax } and [not '.', ..]
+        name is { Length: > 0 and <= MaxNameLength } and [not '.', ..]
         && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 }
 

@@ -12,7 +12,7 @@ sealed class JobReplayLostException(string name) : Exception($"This process no l
 /// has no outcome.
 /// </summary>
 /// <param name="owner">The name of this process, which changes with each start.</param>
-sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan lease)
+sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan leaseDuration)
 {
     const string RecordAttemptSql = """
         UPDATE control.request_replays SET trying = $3, tries = CASE WHEN trying = $3 THEN tries + 1 ELSE 1 END
@@ -57,7 +57,7 @@ sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan l
     /// replay that was released with a delay lets the others go first.
     /// </summary>
     static readonly string ClaimSql = $"""
-        UPDATE control.request_replays SET {Lease.Take("$1", "$2")},
+        UPDATE control.request_replays SET {Lease.Acquire("$1", "$2")},
             tries = CASE WHEN owner = $1 THEN tries - $3 ELSE tries END
         WHERE name = (
             SELECT name FROM control.request_replays
@@ -75,7 +75,7 @@ sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan l
     public async Task<string?> ClaimAsync(CancellationToken cancellationToken)
     {
         var name = await database
-            .Command(ClaimSql, owner, lease, _ownAttempts)
+            .Command(ClaimSql, owner, leaseDuration, _ownAttempts)
             .FirstOrDefaultAsync<string>(cancellationToken);
         if (name is not null)
             _ownAttempts = 0;
@@ -84,7 +84,7 @@ sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan l
 
     /// <returns>False if this process no longer owns the replay.</returns>
     public async Task<bool> RenewAsync(string name, CancellationToken cancellationToken) =>
-        await UpdateOwnedAsync(name, Lease.Renew("$3"), [lease], cancellationToken) == 1;
+        await UpdateOwnedAsync(name, Lease.Renew("$3"), [leaseDuration], cancellationToken) == 1;
 
     /// <summary>
     /// Releases a replay. This process's attempt is subtracted from the count, so that only crashes are counted.
@@ -200,11 +200,11 @@ sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan l
     }
 
     /// <param name="values">The SQL parameters, starting at $3.</param>
-    Task<int> UpdateOwnedAsync(string name, string set, object?[] values, CancellationToken cancellationToken) =>
+    Task<int> UpdateOwnedAsync(string name, string setClause, object?[] values, CancellationToken cancellationToken) =>
         database
             .Command(
                 $"""
-                UPDATE control.request_replays SET {set}
+                UPDATE control.request_replays SET {setClause}
                 WHERE name = $1 AND owner = $2 AND state IN ('requested', 'running')
                 """,
                 (object?[])[name, owner, .. values]

@@ -94,7 +94,7 @@ static class JobReplayEndpoints
         [MaxLength(256), Description("Only jobs of this tenant.")] string? tenant,
         [Description("Only jobs written to Kafka at or after this RFC 3339 time.")] Instant? from,
         [Description("Only jobs written to Kafka before this RFC 3339 time.")] Instant? to,
-        [Range(1, JobReplay.RequestsLimit), Description("The maximum number of jobs. Default 100,000.")] int? max,
+        [Range(1, JobReplay.MaxJobLimit), Description("The maximum number of jobs. Default 100,000.")] int? max,
         [Range(1, 10_000), Description("The maximum number of jobs per second. Default: no limit.")] int? rate
     )
     {
@@ -106,19 +106,19 @@ static class JobReplayEndpoints
         if (substitute is not null && algorithm is null)
             return Problem.InvalidParameter("as", "needs algorithm, which selects the jobs to run with it.");
         if (from?.Utc >= to?.Utc)
-            return QueryTime.Reversed("invalid_range", from!.Value.Utc, to!.Value.Utc);
-        if ((await replays.ListAsync(http.RequestAborted)).Count >= JobReplay.ReplaysMax)
+            return QueryTime.ReversedRange("invalid_range", from!.Value.Utc, to!.Value.Utc);
+        if ((await replays.ListAsync(http.RequestAborted)).Count >= JobReplay.MaxReplays)
             return new Problem(
                 409,
                 "too_many_replays",
-                $"The limit of {JobReplay.ReplaysMax} job replays has been reached. Discard one first."
+                $"The limit of {JobReplay.MaxReplays} job replays has been reached. Discard one first."
             );
         // Only the engine knows whether an algorithm exists, so the worker checks that.
         var scope = new JobReplayScope(algorithm, substitute, tenant, from?.Utc, to?.Utc);
         var replay = await replays.CreateAsync(
             name,
             scope,
-            max ?? JobReplay.RequestsDefault,
+            max ?? JobReplay.DefaultJobLimit,
             rate,
             http.RequestAborted
         );

@@ -12,7 +12,7 @@ namespace Pipeline.Analysis.Replays;
 /// </summary>
 sealed class JobReplayEngine(
     AlgorithmRegistry registry,
-    AlgorithmRuns runs,
+    AlgorithmRunner runs,
     PythonEngine python,
     StoredInputs stored,
     TimeProvider clock,
@@ -28,24 +28,24 @@ sealed class JobReplayEngine(
     /// <summary>
     /// The number of times that live jobs may preempt and restart a replayed job. After that, it runs to completion.
     /// </summary>
-    const int YieldsMax = 5;
+    const int MaxPreemptions = 5;
 
     /// <summary>The number of attempts, one second apart, while a dependency such as PostgreSQL is down.</summary>
-    const int AttemptsMax = 30;
+    const int MaxAttempts = 30;
 
     readonly AnalysisEngine _engine = new(
         registry,
         runs,
-        new RememberedResults(new ResultCache(new AnalysisSettings { CacheBytesMax = 0 }, clock)),
+        new TieredResultCache(new ResultCache(new AnalysisSettings { CacheBytesMax = 0 }, clock)),
         stored,
         labels: labels
     );
 
     /// <summary>Completes when the Python algorithms have been loaded.</summary>
-    public Task ReadyAsync(CancellationToken cancellationToken) => python.Ready.WaitAsync(cancellationToken);
+    public Task WaitUntilReadyAsync(CancellationToken cancellationToken) => python.Ready.WaitAsync(cancellationToken);
 
     /// <returns>Why the algorithm can't be used, or null if it can.</returns>
-    public AnalysisFault? FaultOf(string algorithm)
+    public AnalysisFault? ValidateAlgorithm(string algorithm)
     {
         try
         {
@@ -62,19 +62,23 @@ sealed class JobReplayEngine(
 
     public async Task<AnalysisOutcome> ExecuteAsync(AnalysisRequest request, CancellationToken cancellationToken)
     {
-        for (var (attempts, yields) = (1, 0); ; )
+        for (var (attempts, preemptions) = (1, 0); ; )
         {
             await WaitForIdleAsync(cancellationToken);
-            var (outcome, hasYielded) = await TryAsync(request, yields < YieldsMax, cancellationToken);
+            var (outcome, wasPreempted) = await ExecuteOnceAsync(
+                request,
+                preemptions < MaxPreemptions,
+                cancellationToken
+            );
             cancellationToken.ThrowIfCancellationRequested();
-            if (IsBusy(outcome, hasYielded))
+            if (IsBusy(outcome, wasPreempted))
                 await Task.Delay(RetryDelay, clock, cancellationToken);
-            else if (hasYielded)
-                yields++;
-            else if (outcome.Fault?.Reason == AnalysisFaultCode.Unavailable && attempts++ < AttemptsMax)
+            else if (wasPreempted)
+                preemptions++;
+            else if (outcome.Fault?.Reason == AnalysisFaultCode.Unavailable && attempts++ < MaxAttempts)
                 await Task.Delay(RetryDelay, clock, cancellationToken);
             else
-                return JobLimits.Bounded(outcome);
+                return JobLimits.EnforceSizeLimit(outcome);
         }
     }
 
@@ -82,9 +86,9 @@ sealed class JobReplayEngine(
     /// Checks whether the job couldn't start because live analyses used all capacity. This isn't a failure of the job.
     /// Being cancelled while waiting for a Python worker doesn't count as a preemption either.
     /// </summary>
-    static bool IsBusy(AnalysisOutcome outcome, bool hasYielded) =>
+    static bool IsBusy(AnalysisOutcome outcome, bool wasPreempted) =>
         outcome.Fault?.Reason == AnalysisFaultCode.Overloaded
-        || hasYielded && outcome.Metadata is { Engine: "python", Worker: null };
+        || wasPreempted && outcome.Metadata is { Engine: "python", Worker: null };
 
     async Task WaitForIdleAsync(CancellationToken cancellationToken)
     {
@@ -93,25 +97,28 @@ sealed class JobReplayEngine(
             await Task.Delay(PollInterval, clock, cancellationToken);
     }
 
-    async Task<(AnalysisOutcome Outcome, bool HasYielded)> TryAsync(
+    async Task<(AnalysisOutcome Outcome, bool WasPreempted)> ExecuteOnceAsync(
         AnalysisRequest request,
-        bool yields,
+        bool canPreempt,
         CancellationToken cancellationToken
     )
     {
-        using var yielding = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var run = _engine.ExecuteAsync(request, yielding.Token);
+        using var preemption = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var run = _engine.ExecuteAsync(request, preemption.Token);
         while (
-            yields
-            && !yielding.IsCancellationRequested
+            canPreempt
+            && !preemption.IsCancellationRequested
             && await Task.WhenAny(run, Task.Delay(PollInterval, clock, cancellationToken)) != run
         )
             if (python.Pool.Waiting > 0 || runs.Running > Environment.ProcessorCount)
-                await yielding.CancelAsync();
+                await preemption.CancelAsync();
         try
         {
             var outcome = await run;
-            return (outcome, yielding.IsCancellationRequested && outcome.Fault?.Reason == AnalysisFaultCode.Cancelled);
+            return (
+                outcome,
+                preemption.IsCancellationRequested && outcome.Fault?.Reason == AnalysisFaultCode.Cancelled
+            );
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested && e is not OutOfMemoryException)
         {

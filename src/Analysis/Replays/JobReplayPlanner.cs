@@ -30,11 +30,11 @@ sealed class JobReplayPlanner(IJobTopics topics, ITopicCatalog catalog, JobRepla
             foreach (var partition in Enumerable.Range(0, await catalog.CountPartitionsAsync(topic)))
             {
                 var extent = await catalog.ReadExtentAsync(topic, partition);
-                var first = (await catalog.FindOffsetAsync(topic, partition, DateTime.UnixEpoch))?.Timestamp;
-                if (first is not null && !(earliest < first))
-                    earliest = first;
+                var firstTimestamp = (await catalog.FindOffsetAsync(topic, partition, DateTime.UnixEpoch))?.Timestamp;
+                if (firstTimestamp is not null && !(earliest < firstTimestamp))
+                    earliest = firstTimestamp;
                 // A partition that starts at offset 0 has never lost a record.
-                mayBeIncomplete |= extent.Start > 0 && !(replay.LoggedFrom >= first);
+                mayBeIncomplete |= extent.Start > 0 && !(replay.LoggedFrom >= firstTimestamp);
                 var start = replay.LoggedFrom is { } from ? await OffsetAtAsync(from) : extent.Start;
                 var end = replay.LoggedTo is { } to ? await OffsetAtAsync(to) : extent.End;
                 if (start < end)
@@ -44,23 +44,23 @@ sealed class JobReplayPlanner(IJobTopics topics, ITopicCatalog catalog, JobRepla
                     (await catalog.FindOffsetAsync(topic, partition, time))?.Offset ?? extent.End;
             }
         }
-        var oldest = earliest is null
+        var oldestJobMessage = earliest is null
             ? "Kafka has no jobs."
             : $"The oldest job in Kafka was written at {earliest:yyyy-MM-ddTHH:mm:ss.fffZ}.";
         if (ranges.Count == 0)
             throw new JobReplayRejectedException(
                 mayBeIncomplete
-                    ? $"Retention may have removed the jobs of that time range. {oldest}"
-                    : $"No job was submitted in that time range. {oldest}"
+                    ? $"Retention may have removed the jobs of that time range. {oldestJobMessage}"
+                    : $"No job was submitted in that time range. {oldestJobMessage}"
             );
         var isStartMissing = mayBeIncomplete && replay.LoggedFrom is not null;
-        return (ranges, isStartMissing ? $"The start of the time range may be missing. {oldest}" : null);
+        return (ranges, isStartMissing ? $"The start of the time range may be missing. {oldestJobMessage}" : null);
     }
 
     async Task CheckAlgorithmAsync(string? algorithm, CancellationToken cancellationToken)
     {
-        await engine.ReadyAsync(cancellationToken);
-        if (algorithm is null || engine.FaultOf(algorithm) is not { } fault)
+        await engine.WaitUntilReadyAsync(cancellationToken);
+        if (algorithm is null || engine.ValidateAlgorithm(algorithm) is not { } fault)
             return;
         // While Python is unavailable, an unknown name may still be a Python algorithm.
         throw fault.Reason == AnalysisFaultCode.Unavailable

@@ -24,13 +24,13 @@ sealed class JobReplayRunner(
     /// The number of crashes after which a job is skipped. A single crash isn't enough, because an operator may have
     /// killed the process.
     /// </summary>
-    const int AttemptsMax = 2;
+    const int MaxAttempts = 2;
 
-    const string KilledCode = "killed_processor";
+    const string CrashErrorCode = "killed_processor";
 
-    static readonly ReplayedResult Killed = new(
+    static readonly ReplayedResult CrashResult = new(
         null,
-        $"{KilledCode}: Processors crashed while running this job.",
+        $"{CrashErrorCode}: Processors crashed while running this job.",
         null,
         null
     );
@@ -41,19 +41,19 @@ sealed class JobReplayRunner(
     /// <returns>The reason why the replay is incomplete, or null if it is complete.</returns>
     public async Task<string?> RunAsync(JobReplay replay, CancellationToken cancellationToken)
     {
-        if (await SkipDeletedAsync(replay.Name, cancellationToken) is { } missing)
-            return missing;
+        if (await SkipDeletedAsync(replay.Name, cancellationToken) is { } stopReason)
+            return stopReason;
         var ranges = await claims.GetRangesAsync(replay.Name, cancellationToken);
         using var reader = await topics.OpenAsync(ranges, cancellationToken);
-        var (executed, keptBytes) = (replay.Executed, replay.KeptBytes);
+        var (executed, storedBytes) = (replay.Executed, replay.KeptBytes);
         _nextStart = default;
         for (var skipped = 0; executed < replay.RequestsMax; )
         {
-            if (keptBytes >= JobReplay.KeptBytesMax)
-                return $"The replay stopped at its limit of {JobReplay.KeptBytesMax >> 30} GiB of differing results.";
+            if (storedBytes >= JobReplay.MaxStoredBytes)
+                return $"The replay stopped at its limit of {JobReplay.MaxStoredBytes >> 30} GiB of differing results.";
             var record = await reader.ReadAsync(cancellationToken);
             if (record is not null && await ReplayAsync(replay, record, cancellationToken) is { } job)
-                (executed, keptBytes, skipped) = (executed + 1, keptBytes + job.KeptBytes, 0);
+                (executed, storedBytes, skipped) = (executed + 1, storedBytes + job.StoredBytes, 0);
             else if (record is null || ++skipped % CheckpointRecords == 0)
                 await claims.AdvanceAsync(replay.Name, reader.Positions, cancellationToken);
             if (record is null)
@@ -87,7 +87,7 @@ sealed class JobReplayRunner(
     }
 
     /// <returns>Null if the record was skipped.</returns>
-    async Task<ReplayedJob?> ReplayAsync(JobReplay replay, LoggedJob record, CancellationToken cancellationToken)
+    async Task<ReplayedJob?> ReplayAsync(JobReplay replay, JobReplayRecord record, CancellationToken cancellationToken)
     {
         if (record is not { Job: { } job, Request: not null, Position: var position } || !IsInScope(replay, job))
             return null;
@@ -104,15 +104,16 @@ sealed class JobReplayRunner(
             cancellationToken
         );
         // 2. Run the job, unless it is known to crash processes. Running it twice after a crash is harmless.
-        var crashes =
-            attempts > AttemptsMax || original.Result?.Error?.StartsWith(KilledCode, StringComparison.Ordinal) == true;
-        var result = crashes ? Killed : await ExecuteAsync(record, replay.AsAlgorithm, cancellationToken);
+        var isPoison =
+            attempts > MaxAttempts
+            || original.Result?.Error?.StartsWith(CrashErrorCode, StringComparison.Ordinal) == true;
+        var result = isPoison ? CrashResult : await ExecuteAsync(record, replay.AsAlgorithm, cancellationToken);
         // 3. Store the outcome, which also moves the replay past the record.
         try
         {
             return await StoreAsync(result);
         }
-        catch (Exception e) when (PostgresFaults.Classify(e) == StoreFault.Refused)
+        catch (Exception e) when (PostgresFaults.Classify(e) == StoreFault.Rejected)
         {
             return await StoreAsync(
                 result with
@@ -123,9 +124,9 @@ sealed class JobReplayRunner(
             );
         }
 
-        async Task<ReplayedJob> StoreAsync(ReplayedResult now)
+        async Task<ReplayedJob> StoreAsync(ReplayedResult replayed)
         {
-            var outcome = Compare(job, loggedAt, original.Result, now);
+            var outcome = Compare(job, loggedAt, original.Result, replayed);
             await store.WriteAsync(replay.Name, claims.Owner, position, outcome, cancellationToken);
             return outcome;
         }
@@ -144,9 +145,13 @@ sealed class JobReplayRunner(
         return Task.Delay(start - now, clock, cancellationToken);
     }
 
-    async Task<ReplayedResult> ExecuteAsync(LoggedJob record, string? substitute, CancellationToken cancellationToken)
+    async Task<ReplayedResult> ExecuteAsync(
+        JobReplayRecord record,
+        string? substitute,
+        CancellationToken cancellationToken
+    )
     {
-        topics.PassFailpoint(record.Value);
+        topics.HitFailpoint(record.Value);
         var request = record.Request!;
         var options = request.Options with
         {
@@ -176,28 +181,28 @@ sealed class JobReplayRunner(
         };
     }
 
-    static ReplayedJob Compare(NewJob job, DateTime loggedAt, ReplayedResult? before, ReplayedResult now)
+    static ReplayedJob Compare(NewJob job, DateTime loggedAt, ReplayedResult? original, ReplayedResult replayed)
     {
-        var (outcome, difference) = (before, now) switch
+        var (outcome, difference) = (original, replayed) switch
         {
             (null, _) => (JobReplayOutcome.NoOriginal, (ResultDifference?)null),
-            ({ Result: { } old }, { Result: { } recent }) => (
+            ({ Result: { } originalJson }, { Result: { } replayedJson }) => (
                 JobReplayOutcome.Compared,
-                ResultComparison.Compare(old, recent)
+                ResultComparison.Compare(originalJson, replayedJson)
             ),
-            ({ Result: not null }, _) => (JobReplayOutcome.FailedNow, CompareErrors(null, now.Error)),
-            (_, { Result: not null }) => (JobReplayOutcome.FailedBefore, CompareErrors(before.Error, null)),
-            _ => (JobReplayOutcome.FailedBoth, CompareErrors(before.Error, now.Error)),
+            ({ Result: not null }, _) => (JobReplayOutcome.FailedNow, CompareErrors(null, replayed.Error)),
+            (_, { Result: not null }) => (JobReplayOutcome.FailedBefore, CompareErrors(original.Error, null)),
+            _ => (JobReplayOutcome.FailedBoth, CompareErrors(original.Error, replayed.Error)),
         };
-        return new ReplayedJob(job.Key, job.Algorithm, loggedAt, outcome, difference, before, now);
+        return new ReplayedJob(job.Key, job.Algorithm, loggedAt, outcome, difference, original, replayed);
     }
 
     /// <summary>Compares only the codes, because messages may contain times or process ids.</summary>
-    static ResultDifference CompareErrors(string? before, string? now) =>
+    static ResultDifference CompareErrors(string? original, string? replayed) =>
         new(
-            before?.Split(':')[0] == now?.Split(':')[0] ? 0 : double.PositiveInfinity,
+            original?.Split(':')[0] == replayed?.Split(':')[0] ? 0 : double.PositiveInfinity,
             "",
-            before is null ? null : ResultComparison.Truncate(before),
-            now is null ? null : ResultComparison.Truncate(now)
+            original is null ? null : ResultComparison.Truncate(original),
+            replayed is null ? null : ResultComparison.Truncate(replayed)
         );
 }

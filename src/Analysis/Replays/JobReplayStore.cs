@@ -40,8 +40,8 @@ sealed class JobReplayStore(NpgsqlDataSource database)
     public async Task<JobReplay?> CreateAsync(
         string? name,
         JobReplayScope scope,
-        int requestsMax,
-        int? rateMax,
+        int maxJobs,
+        int? maxRate,
         CancellationToken cancellationToken
     )
     {
@@ -52,12 +52,12 @@ sealed class JobReplayStore(NpgsqlDataSource database)
                     CreateSql,
                     name,
                     scope.Algorithm,
-                    scope.As,
+                    scope.AsAlgorithm,
                     scope.Tenant,
                     scope.From,
                     scope.To,
-                    requestsMax,
-                    rateMax
+                    maxJobs,
+                    maxRate
                 )
                 .FirstOrDefaultAsync<JobReplay>(cancellationToken);
             // A user may have chosen the next generated name. The next attempt gets another number.

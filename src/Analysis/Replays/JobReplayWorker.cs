@@ -103,7 +103,7 @@ sealed class JobReplayWorker(
     async Task<JobReplay?> BeginAsync(string name, CancellationToken cancellationToken)
     {
         // Python algorithms aren't available right after a start.
-        await engine.ReadyAsync(cancellationToken);
+        await engine.WaitUntilReadyAsync(cancellationToken);
         if (await replays.FindAsync(name, cancellationToken) is { State: JobReplayState.Requested } requested)
         {
             var (ranges, warning) = await planner.PlanAsync(requested, cancellationToken);

@@ -7,8 +7,8 @@ namespace Pipeline.Analysis.Replays;
 /// <summary>The result or the error of one execution.</summary>
 /// <param name="Result">A JSON object, or null if there is an error.</param>
 /// <param name="Error">The code and the message, or null if there is a result.</param>
-/// <param name="Ms">The execution time, or null if the result came from the cache.</param>
-sealed record ReplayedResult(string? Result, string? Error, string? Version, double? Ms)
+/// <param name="DurationMs">The execution time, or null if the result came from the cache.</param>
+sealed record ReplayedResult(string? Result, string? Error, string? Version, double? DurationMs)
 {
     /// <summary>The users whose events the result was computed from.</summary>
     public IReadOnlyList<string> Users { get; init; } = [];
@@ -23,12 +23,12 @@ sealed record ReplayedResult(string? Result, string? Error, string? Version, dou
 sealed record OriginalJob(bool ShouldSkip, ReplayedResult? Result, DateTime ReadAt)
 {
     /// <param name="metadata">The JSON metadata that the engine wrote.</param>
-    public static ReplayedResult Read(string? result, string? error, string? metadata, string? scheduledFor)
+    public static ReplayedResult Read(string? result, string? error, string? metadata, string? scheduledUserId)
     {
         var fields = JsonElement.Parse(metadata ?? "{}");
-        var users = JobErasureFilter.UsersIn(fields);
-        if (scheduledFor is not null)
-            users.Insert(0, scheduledFor);
+        var users = JobErasureFilter.GetUsers(fields);
+        if (scheduledUserId is not null)
+            users.Insert(0, scheduledUserId);
         return new ReplayedResult(
             result,
             error,
@@ -61,9 +61,9 @@ enum JobReplayOutcome
 /// <param name="Size">
 /// The largest relative difference between two numbers, infinity if anything else differs, or 0 if nothing does.
 /// </param>
-/// <param name="At">A JSON Pointer (RFC 6901) to the difference.</param>
-/// <param name="Before">The value at that position, truncated if it is long.</param>
-sealed record ResultDifference(double Size, string At, string? Before, string? Now);
+/// <param name="Path">A JSON Pointer (RFC 6901) to the difference.</param>
+/// <param name="Original">The value at that position, truncated if it is long.</param>
+sealed record ResultDifference(double Size, string Path, string? Original, string? Replayed);
 
 /// <param name="Difference">Null if there is no original result.</param>
 sealed record ReplayedJob(
@@ -72,12 +72,13 @@ sealed record ReplayedJob(
     DateTime LoggedAt,
     JobReplayOutcome Outcome,
     ResultDifference? Difference,
-    ReplayedResult? Before,
-    ReplayedResult Now
+    ReplayedResult? Original,
+    ReplayedResult Replayed
 )
 {
     /// <summary>Identical results aren't stored again, because the job's own row has them.</summary>
-    public bool KeepsResults => Difference is not { Size: 0 };
+    public bool StoresResults => Difference is not { Size: 0 };
 
-    public long KeptBytes => KeepsResults ? (long)(Before?.Result?.Length ?? 0) + (Now.Result?.Length ?? 0) : 0;
+    public long StoredBytes =>
+        StoresResults ? (long)(Original?.Result?.Length ?? 0) + (Replayed.Result?.Length ?? 0) : 0;
 }

@@ -81,10 +81,10 @@ sealed class ReplayedJobStore(NpgsqlDataSource database)
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         // 1. Count the outcome. This fences off a process that has lost the replay.
-        if (await session.Command(CountSql, replay, owner, job.KeptBytes).RunAsync(cancellationToken) == 0)
+        if (await session.Command(CountSql, replay, owner, job.StoredBytes).RunAsync(cancellationToken) == 0)
             throw new JobReplayLostException(replay);
         // 2. Insert it. An erasure that commits its tombstone later finds the row and deletes it.
-        string[] users = [.. job.Now.Users.Concat(job.Before?.Users ?? []).Distinct()];
+        string[] users = [.. job.Replayed.Users.Concat(job.Original?.Users ?? []).Distinct()];
         if (!await IsErasedAsync(session, job, users, cancellationToken))
             await Insert(session, replay, job, users).RunAsync(cancellationToken);
         // 3. Advance past the record.
@@ -105,7 +105,7 @@ sealed class ReplayedJobStore(NpgsqlDataSource database)
             return false;
         var version = await session.Command(Tombstones.ReadVersion + " FOR SHARE").SingleAsync<long>(cancellationToken);
         await _tombstones.RefreshAsync(session, version, cancellationToken);
-        var hashes = users.Select(u => _tombstones.HashOf(job.Key.Tenant, u)).OfType<byte[]>().ToArray();
+        var hashes = users.Select(u => _tombstones.GetHashIfErased(job.Key.Tenant, u)).OfType<byte[]>().ToArray();
         return hashes.Length > 0
             && await session
                 .Command(ErasedSql, job.Key.Tenant, hashes, job.LoggedAt)
@@ -120,23 +120,23 @@ sealed class ReplayedJobStore(NpgsqlDataSource database)
             job.Key.Tenant,
             job.Key.RequestId,
             job.Algorithm,
-            NameOf(job.Outcome),
+            FormatOutcome(job.Outcome),
             job.Difference?.Size,
-            job.Difference?.At,
-            job.Difference?.Before,
-            job.Difference?.Now,
-            job.Before?.Version,
-            job.Now.Version,
-            job.Before?.Ms,
-            job.Now.Ms,
-            job.KeepsResults ? job.Before?.Result : null,
-            job.KeepsResults ? job.Now.Result : null,
+            job.Difference?.Path,
+            job.Difference?.Original,
+            job.Difference?.Replayed,
+            job.Original?.Version,
+            job.Replayed.Version,
+            job.Original?.DurationMs,
+            job.Replayed.DurationMs,
+            job.StoresResults ? job.Original?.Result : null,
+            job.StoresResults ? job.Replayed.Result : null,
             users,
         ];
         return session.Command(InsertSql, values.Column(v => v ?? DBNull.Value));
     }
 
-    static string NameOf(JobReplayOutcome outcome) =>
+    static string FormatOutcome(JobReplayOutcome outcome) =>
         outcome switch
         {
             JobReplayOutcome.Compared => "answered",

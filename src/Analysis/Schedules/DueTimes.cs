@@ -12,7 +12,7 @@ sealed class DueTimes
         DayOfWeek = 4;
 
     /// <summary>The range of each field.</summary>
-    static readonly (int Min, int Max)[] Fields = [(0, 59), (0, 23), (1, 31), (1, 12), (0, 7)];
+    static readonly (int Min, int Max)[] FieldRanges = [(0, 59), (0, 23), (1, 31), (1, 12), (0, 7)];
 
     static readonly DateTime SearchStart = new(2000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
@@ -36,12 +36,16 @@ sealed class DueTimes
             );
         var matchesEitherDay = fields.Length > 1 && IsRestricted(fields[DayOfMonth]) && IsRestricted(fields[DayOfWeek]);
         if (fields.Length > 1)
-            fields = [.. fields.Zip(Fields, Normalize)];
+            fields = [.. fields.Zip(FieldRanges, Normalize)];
         List<CronExpression> alternatives;
         try
         {
             alternatives = matchesEitherDay
-                ? [CronExpression.Parse(Without(fields, DayOfWeek)), CronExpression.Parse(Without(fields, DayOfMonth))]
+                ?
+                [
+                    CronExpression.Parse(WithWildcard(fields, DayOfWeek)),
+                    CronExpression.Parse(WithWildcard(fields, DayOfMonth)),
+                ]
                 : [CronExpression.Parse(string.Join(' ', fields))];
         }
         catch (Exception e) when (e is CronFormatException or MissingSeedException)
@@ -66,9 +70,9 @@ sealed class DueTimes
                 items[i] = $"{range.Min}-{range.Max}{items[i][1..]}";
             if (
                 items[i].Split('/') is [var values, var step]
-                && int.TryParse(step, out var by)
-                && by > range.Max
-                && by <= Fields[0].Max
+                && int.TryParse(step, out var stepSize)
+                && stepSize > range.Max
+                && stepSize <= FieldRanges[0].Max
             )
                 items[i] = values == "*" ? $"{range.Min}" : values.Split('-')[0];
         }
@@ -77,9 +81,10 @@ sealed class DueTimes
 
     static bool IsRestricted(string field) => field[0] is not ('*' or '?');
 
-    static string Without(string[] fields, int one) => string.Join(' ', fields.Select((f, i) => i == one ? "*" : f));
+    static string WithWildcard(string[] fields, int index) =>
+        string.Join(' ', fields.Select((f, i) => i == index ? "*" : f));
 
     /// <summary>Returns the latest due time at or before this time, or null if there is none.</summary>
-    public DateTime? Before(DateTime time) =>
+    public DateTime? GetPreviousOccurrence(DateTime time) =>
         _alternatives.Max(e => e.GetPreviousOccurrence(time, _zone, inclusive: true));
 }

@@ -66,12 +66,12 @@ sealed class FinishedRuns(WorkSessions sessions, TimeSpan writeTimeout)
         CancellationToken cancellationToken
     )
     {
-        var idle = ((long)(writeTimeout + TimeSpan.FromSeconds(10)).TotalMilliseconds).ToString(
+        var idleTimeoutMs = ((long)(writeTimeout + TimeSpan.FromSeconds(10)).TotalMilliseconds).ToString(
             CultureInfo.InvariantCulture
         );
-        await using var connection = await sessions.TakeTurnAsync(
+        await using var connection = await sessions.TryLockExclusiveAsync(
             "scheduled_points",
-            $"SET idle_in_transaction_session_timeout = {idle}; ",
+            $"SET idle_in_transaction_session_timeout = {idleTimeoutMs}; ",
             cancellationToken
         );
         if (connection is null)

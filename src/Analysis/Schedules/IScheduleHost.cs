@@ -6,7 +6,7 @@ namespace Pipeline.Analysis.Schedules;
 interface IScheduledJobProducer
 {
     /// <exception cref="InvalidOperationException">No topic accepts this tenant's requests.</exception>
-    string TopicOf(string tenant);
+    string GetTopic(string tenant);
 
     /// <summary>Returns when the broker has acknowledged every request.</summary>
     Task ProduceAsync(
@@ -20,6 +20,6 @@ interface IScheduledJobProducer
 interface IScheduledPointWriter
 {
     /// <returns>Null on success, or the reason why the tenant's points can't be stored.</returns>
-    /// <exception cref="Sinks.Influx.InfluxRefusedException">InfluxDB rejected these points.</exception>
+    /// <exception cref="Sinks.Influx.InfluxRejectedException">InfluxDB rejected these points.</exception>
     Task<string?> WriteAsync(string tenant, ReadOnlyMemory<byte> lines, CancellationToken cancellationToken);
 }

@@ -79,7 +79,7 @@ sealed record Schedule(
     /// Returns the time range to analyze. It ends with the last complete bucket in the schedule's time zone, because a
     /// partial day would look unproductive.
     /// </summary>
-    public (DateTime From, DateTime To) Window(DateTime due)
+    public (DateTime From, DateTime To) GetWindow(DateTime due)
     {
         var to = TimeBuckets.Begin(due, Unit, Due.Zone);
         if (Unit == BucketUnit.Hour || Input.Window.Ticks % TimeSpan.TicksPerDay != 0)
@@ -90,7 +90,7 @@ sealed record Schedule(
     }
 
     /// <summary>Enumerates the start times of the buckets, beginning at <paramref name="from"/>.</summary>
-    public IEnumerable<DateTime> Buckets(DateTime from)
+    public IEnumerable<DateTime> EnumerateBuckets(DateTime from)
     {
         for (var time = from; ; time = TimeBuckets.Next(time, Unit, Due.Zone))
             yield return time;
@@ -107,13 +107,13 @@ sealed record Schedule(
             CultureInfo.InvariantCulture,
             $"{Topics.ScheduledRequests}{Name}/{due:yyyyMMdd'T'HHmm'Z'}/{subject}"
         );
-        var request = Request(id, due, projectId, userId);
+        var request = SerializeRequest(id, due, projectId, userId);
         return (new NewJob(new JobKey(Tenant, id), SHA256.HashData(request), Algorithm, Priority), request);
     }
 
-    byte[] Request(string id, DateTime due, string? projectId, string? userId)
+    byte[] SerializeRequest(string id, DateTime due, string? projectId, string? userId)
     {
-        var (from, to) = Window(due);
+        var (from, to) = GetWindow(due);
         var buffer = new ArrayBufferWriter<byte>();
         // Use relaxed escaping like other producers, so that the user id appears literally in the bytes.
         using var json = new Utf8JsonWriter(

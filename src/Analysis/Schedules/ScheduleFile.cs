@@ -23,7 +23,7 @@ sealed record ScheduleList(IReadOnlyList<Schedule> Schedules, string File)
 /// </summary>
 static class ScheduleFile
 {
-    static readonly string[] Known =
+    static readonly string[] ScheduleFields =
 
         [
             "name",
@@ -37,8 +37,8 @@ static class ScheduleFile
             "priority",
             "timeout_seconds",
         ],
-        KnownInputs = ["metric", "bucket", "window", "each", "project_id", "user_id", "least_days", "least_users"],
-        KnownPoints = ["rows", "ahead"];
+        InputFields = ["metric", "bucket", "window", "each", "project_id", "user_id", "least_days", "least_users"],
+        PointFields = ["rows", "ahead"];
 
     /// <returns>The error message, or null if the file is valid.</returns>
     public static string? Validate(string path)
@@ -81,33 +81,33 @@ static class ScheduleFile
             return [];
         if (yaml.Documents[0].RootNode is not YamlSequenceNode list)
             throw new ScheduleException(file, 1, "the file must contain a list of schedules.");
-        var schedules = list.Children.Select(n => Schedule(new Mapping(file, n, Known))).ToList();
+        var schedules = list.Children.Select(n => ReadSchedule(new Mapping(file, n, ScheduleFields))).ToList();
         return schedules.CountBy(s => s.Name).FirstOrDefault(n => n.Value > 1) is { Key: { } duplicate }
             ? throw new ScheduleException(file, 1, $"two schedules are named {duplicate}. Names must be unique.")
             : schedules;
     }
 
-    static Schedule Schedule(Mapping fields)
+    static Schedule ReadSchedule(Mapping fields)
     {
-        var name = fields.Required("name");
+        var name = fields.GetRequiredString("name");
         if (name.Length > 64 || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_'))
             throw fields.Error("name", "name must have at most 64 letters, digits, hyphens and underscores.");
-        if (!AnalysisPriorities.TryParse(fields.Text("priority") ?? "low", out var priority))
+        if (!AnalysisPriorities.TryParse(fields.GetString("priority") ?? "low", out var priority))
             throw fields.Error("priority", "priority must be high, normal or low.");
-        var points = fields.Child("points", KnownPoints);
+        var points = fields.GetMapping("points", PointFields);
         var schedule = new Schedule(
             name,
-            fields.Text("tenant") ?? Topics.DefaultTenant,
-            fields.Required("algorithm"),
-            Due(fields),
-            Input(fields),
-            new SchedulePoints(points?.Texts("rows") ?? [], points?.Texts("ahead") ?? [])
+            fields.GetString("tenant") ?? Topics.DefaultTenant,
+            fields.GetRequiredString("algorithm"),
+            ReadDueTimes(fields),
+            ReadInput(fields),
+            new SchedulePoints(points?.GetStrings("rows") ?? [], points?.GetStrings("ahead") ?? [])
         )
         {
-            Parameters = fields.Json("parameters") as JsonObject,
+            Parameters = fields.GetJson("parameters") as JsonObject,
             Priority = priority,
-            TimeoutMs = fields.Number("timeout_seconds", 300, AnalysisLimits.TimeoutMsMax / 1000) * 1000,
-            Lines = (fields.Line("algorithm"), fields.Child("input", KnownInputs)!.Line("metric")),
+            TimeoutMs = fields.GetInt32("timeout_seconds", 300, AnalysisLimits.TimeoutMsMax / 1000) * 1000,
+            Lines = (fields.GetLine("algorithm"), fields.GetMapping("input", InputFields)!.GetLine("metric")),
         };
         // A request that the engine can't parse would fail every time it is due.
         var (_, request) = schedule.Request(DateTime.UnixEpoch, schedule.Input.ProjectId, schedule.Input.UserId);
@@ -116,14 +116,14 @@ static class ScheduleFile
             : schedule;
     }
 
-    static ScheduleInput Input(Mapping fields)
+    static ScheduleInput ReadInput(Mapping fields)
     {
-        var input = fields.Child("input", KnownInputs) ?? throw fields.Error("input", "input is required.");
+        var input = fields.GetMapping("input", InputFields) ?? throw fields.Error("input", "input is required.");
         var (project, user, each, bucket) = (
-            input.Text("project_id"),
-            input.Text("user_id"),
-            Each(input),
-            input.Text("bucket")
+            input.GetString("project_id"),
+            input.GetString("user_id"),
+            ReadEach(input),
+            input.GetString("bucket")
         );
         if (each == ScheduleEach.None && project is null && user is null)
             throw input.Error("each", "one of each, project_id and user_id is required.");
@@ -135,12 +135,12 @@ static class ScheduleFile
             var (field, isAllowed) in ((string, bool)[])
                 [("least_days", each != ScheduleEach.None), ("least_users", each == ScheduleEach.Project)]
         )
-            if (!isAllowed && input.Text(field) is not null)
+            if (!isAllowed && input.GetString(field) is not null)
                 throw input.Error(
                     field,
                     $"{field} requires the field each{(field == "least_users" ? ": project" : "")}."
                 );
-        var (metric, window) = (input.Required("metric"), Window(input));
+        var (metric, window) = (input.GetRequiredString("metric"), ReadWindow(input));
         if (
             metric == StoredInputs.UserFeatures
             && (project is null && each != ScheduleEach.Project || user is not null || each == ScheduleEach.User)
@@ -172,16 +172,16 @@ static class ScheduleFile
             each,
             project,
             user,
-            input.Number("least_days", 1, 10_000),
-            input.Number("least_users", 1, 10_000)
+            input.GetInt32("least_days", 1, 10_000),
+            input.GetInt32("least_users", 1, 10_000)
         );
     }
 
-    static DueTimes Due(Mapping fields)
+    static DueTimes ReadDueTimes(Mapping fields)
     {
         try
         {
-            return DueTimes.Parse(fields.Required("cron"), Zone(fields));
+            return DueTimes.Parse(fields.GetRequiredString("cron"), ReadTimeZone(fields));
         }
         catch (FormatException e)
         {
@@ -189,9 +189,9 @@ static class ScheduleFile
         }
     }
 
-    static TimeZoneInfo Zone(Mapping fields)
+    static TimeZoneInfo ReadTimeZone(Mapping fields)
     {
-        if (fields.Text("time_zone") is not { } name)
+        if (fields.GetString("time_zone") is not { } name)
             return TimeZoneInfo.Utc;
         return TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone)
             ? zone
@@ -201,8 +201,8 @@ static class ScheduleFile
             );
     }
 
-    static ScheduleEach Each(Mapping input) =>
-        input.Text("each") switch
+    static ScheduleEach ReadEach(Mapping input) =>
+        input.GetString("each") switch
         {
             null => ScheduleEach.None,
             "project" => ScheduleEach.Project,
@@ -210,10 +210,10 @@ static class ScheduleFile
             _ => throw input.Error("each", "each must be project or user."),
         };
 
-    static TimeSpan Window(Mapping input)
+    static TimeSpan ReadWindow(Mapping input)
     {
         if (
-            input.Required("window") is not [.. var digits, 'd' or 'h'] text
+            input.GetRequiredString("window") is not [.. var digits, 'd' or 'h'] text
             || !int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
             || count is < 1 or > 10_000
         )
@@ -227,7 +227,7 @@ static class ScheduleFile
         readonly string _file;
         readonly YamlMappingNode _node;
 
-        public Mapping(string file, YamlNode node, string[] known)
+        public Mapping(string file, YamlNode node, string[] knownFields)
         {
             _file = file;
             _node =
@@ -235,24 +235,24 @@ static class ScheduleFile
                 ?? throw new ScheduleException(
                     file,
                     node.Start.Line,
-                    $"expected a mapping with the fields {string.Join(", ", known)}."
+                    $"expected a mapping with the fields {string.Join(", ", knownFields)}."
                 );
             foreach (var key in _node.Children.Keys)
-                if (!known.Contains(key.ToString()))
+                if (!knownFields.Contains(key.ToString()))
                     throw new ScheduleException(
                         file,
                         key.Start.Line,
-                        $"{key} is not a known field. Valid fields: {string.Join(", ", known)}."
+                        $"{key} is not a known field. Valid fields: {string.Join(", ", knownFields)}."
                     );
         }
 
         YamlNode? Find(string name) => _node.Children.FirstOrDefault(c => c.Key.ToString() == name).Value;
 
-        public long Line(string name) => (Find(name) ?? _node).Start.Line;
+        public long GetLine(string name) => (Find(name) ?? _node).Start.Line;
 
-        public ScheduleException Error(string name, string problem) => new(_file, Line(name), problem);
+        public ScheduleException Error(string name, string problem) => new(_file, GetLine(name), problem);
 
-        public string? Text(string name) =>
+        public string? GetString(string name) =>
             Find(name) switch
             {
                 null => null,
@@ -260,17 +260,17 @@ static class ScheduleFile
                 _ => throw Error(name, $"{name} must be a non-empty string."),
             };
 
-        public string Required(string name) => Text(name) ?? throw Error(name, $"{name} is required.");
+        public string GetRequiredString(string name) => GetString(name) ?? throw Error(name, $"{name} is required.");
 
-        public int Number(string name, int fallback, int max) =>
-            Text(name) is not { } text ? fallback
-            : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var given)
-            && given > 0
-            && given <= max
-                ? given
+        public int GetInt32(string name, int fallback, int max) =>
+            GetString(name) is not { } text ? fallback
+            : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var value)
+            && value > 0
+            && value <= max
+                ? value
             : throw Error(name, $"{name} must be a whole number from 1 to {max}.");
 
-        public IReadOnlyList<string>? Texts(string name) =>
+        public IReadOnlyList<string>? GetStrings(string name) =>
             Find(name) switch
             {
                 null => null,
@@ -285,17 +285,17 @@ static class ScheduleFile
                 _ => throw Error(name, $"{name} must be a list of names."),
             };
 
-        public Mapping? Child(string name, string[] known) =>
-            Find(name) is { } node ? new Mapping(_file, node, known) : null;
+        public Mapping? GetMapping(string name, string[] knownFields) =>
+            Find(name) is { } node ? new Mapping(_file, node, knownFields) : null;
 
-        public JsonNode? Json(string name) =>
+        public JsonNode? GetJson(string name) =>
             Find(name) is not { } node ? null
-            : node is YamlMappingNode ? Json(node, 1)
+            : node is YamlMappingNode ? ToJson(node, 1)
             : throw Error(name, $"{name} must be a mapping.");
 
         /// <summary>Follows YAML's core schema: a quoted scalar is a string.</summary>
         /// <param name="level">Limits the depth, because an alias can refer to the node that contains it.</param>
-        JsonNode? Json(YamlNode node, int level) =>
+        JsonNode? ToJson(YamlNode node, int level) =>
             node switch
             {
                 YamlMappingNode or YamlSequenceNode when level >= AnalysisLimits.DepthMax =>
@@ -304,8 +304,8 @@ static class ScheduleFile
                         node.Start.Line,
                         $"the value is nested deeper than {AnalysisLimits.DepthMax - 1} levels, or contains itself."
                     ),
-                YamlMappingNode map => Json(map, level),
-                YamlSequenceNode list => new JsonArray([.. list.Children.Select(c => Json(c, level + 1))]),
+                YamlMappingNode map => ToJson(map, level),
+                YamlSequenceNode list => new JsonArray([.. list.Children.Select(c => ToJson(c, level + 1))]),
                 YamlScalarNode { Style: ScalarStyle.Plain, Value: var text } => text switch
                 {
                     null or "" or "null" or "~" => null,
@@ -315,8 +315,8 @@ static class ScheduleFile
                             text,
                             NumberStyles.AllowLeadingSign,
                             CultureInfo.InvariantCulture,
-                            out var whole
-                        ) => JsonValue.Create(whole),
+                            out var integer
+                        ) => JsonValue.Create(integer),
                     _ when double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
                             && double.IsFinite(number) => JsonValue.Create(number),
                     _ => JsonValue.Create(text),
@@ -325,11 +325,11 @@ static class ScheduleFile
                 _ => throw new ScheduleException(_file, node.Start.Line, "this kind of YAML node is not supported."),
             };
 
-        JsonObject Json(YamlMappingNode map, int level)
+        JsonObject ToJson(YamlMappingNode map, int level)
         {
             var json = new JsonObject();
             foreach (var (name, value) in map.Children)
-                if (!json.TryAdd(name.ToString(), Json(value, level + 1)))
+                if (!json.TryAdd(name.ToString(), ToJson(value, level + 1)))
                     throw new ScheduleException(_file, name.Start.Line, $"{name} is given twice.");
             return json;
         }

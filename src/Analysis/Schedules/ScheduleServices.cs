@@ -39,7 +39,7 @@ static class ScheduleServices
         var schedules = ScheduleFile.Read(settings.SchedulesPath);
         return new ScheduleList(schedules, settings.SchedulesPath)
         {
-            Warnings = ScheduleNames.FindUnknown(
+            Warnings = ScheduleNameValidator.FindUnknown(
                 schedules,
                 Path.GetFileName(settings.SchedulesPath),
                 settings,

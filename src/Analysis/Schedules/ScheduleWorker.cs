@@ -18,7 +18,7 @@ sealed class ScheduleWorker(
 ) : PeriodicWorker(clock, log), IUpkeep
 {
     /// <summary>After downtime, the latest missed run is still submitted if it isn't older than this.</summary>
-    public static readonly TimeSpan CatchUp = TimeSpan.FromHours(6);
+    public static readonly TimeSpan CatchUpPeriod = TimeSpan.FromHours(6);
 
     readonly Dictionary<string, DateTime> _lastSubmitted = [];
     readonly Dictionary<string, Schedule> _schedules = list.Schedules.ToDictionary(s => s.Name, StringComparer.Ordinal);
@@ -56,10 +56,10 @@ sealed class ScheduleWorker(
     async Task SubmitIfDueAsync(Schedule schedule, CancellationToken cancellationToken)
     {
         // Use PostgreSQL's clock. A process whose clock is ahead would submit a run before its data exists.
-        var now = await submitter.NowAsync(cancellationToken);
+        var now = await submitter.GetDatabaseTimeAsync(cancellationToken);
         if (
-            schedule.Due.Before(now) is not { } due
-            || due < now - CatchUp
+            schedule.Due.GetPreviousOccurrence(now) is not { } due
+            || due < now - CatchUpPeriod
             || _lastSubmitted.GetValueOrDefault(schedule.Name) == due
         )
             return;

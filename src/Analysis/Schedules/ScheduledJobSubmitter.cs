@@ -13,8 +13,8 @@ sealed class ScheduledJobSubmitter(
 {
     const int BatchSize = 500;
 
-    public Task<DateTime> NowAsync(CancellationToken cancellationToken) =>
-        postgres.RunAsync(runs.NowAsync, cancellationToken);
+    public Task<DateTime> GetDatabaseTimeAsync(CancellationToken cancellationToken) =>
+        postgres.RunAsync(runs.GetDatabaseTimeAsync, cancellationToken);
 
     /// <returns>
     /// The number of jobs that this process created, and the number of subjects with enough data. Other processes may
@@ -27,7 +27,7 @@ sealed class ScheduledJobSubmitter(
     )
     {
         // Fail before inserting rows that could never be produced.
-        var topic = producer.TopicOf(schedule.Tenant);
+        var topic = producer.GetTopic(schedule.Tenant);
         var subjects = await postgres.RunAsync(token => FindSubjectsAsync(schedule, due, token), cancellationToken);
         var created = 0;
         foreach (var batch in subjects.Chunk(BatchSize))
@@ -58,7 +58,7 @@ sealed class ScheduledJobSubmitter(
                 let rebuilt = schedules[p.Run.Schedule].Request(p.Run.DueAt, p.Run.ProjectId, p.Run.UserId)
                 where rebuilt.Job.Digest.AsSpan().SequenceEqual(p.Digest)
                 select rebuilt;
-            await ProduceAsync(producer.TopicOf(tenant.Key), [.. requests], cancellationToken);
+            await ProduceAsync(producer.GetTopic(tenant.Key), [.. requests], cancellationToken);
         }
     }
 
@@ -71,10 +71,16 @@ sealed class ScheduledJobSubmitter(
         var input = schedule.Input;
         if (input.Each == ScheduleEach.None)
             return [await runs.ResolveIdsAsync(schedule.Tenant, input.ProjectId, input.UserId, cancellationToken)];
-        var (from, to) = schedule.Window(due);
+        var (from, to) = schedule.GetWindow(due);
         var eachUser = input.Each == ScheduleEach.User;
-        var filter = new ScheduledSubjects(schedule.Tenant, input.ProjectId, input.MinDays, input.MinUsers, eachUser);
-        return await runs.SubjectsAsync(filter, from, to, cancellationToken);
+        var filter = new ScheduleSubjectFilter(
+            schedule.Tenant,
+            input.ProjectId,
+            input.MinDays,
+            input.MinUsers,
+            eachUser
+        );
+        return await runs.FindSubjectsAsync(filter, from, to, cancellationToken);
     }
 
     async Task ProduceAsync(

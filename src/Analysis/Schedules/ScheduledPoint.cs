@@ -20,10 +20,10 @@ static class ScheduledPoint
             return;
         using var parsed = JsonDocument.Parse(run.Result);
         var result = parsed.RootElement;
-        var (due, tags) = (run.Run.DueAt, Tags(schedule, run.Run));
-        Point(
+        var (due, getTags) = (run.Run.DueAt, CreateTagFactory(schedule, run.Run));
+        WritePoint(
             lines,
-            tags("run", run.Run.UserId),
+            getTags("run", run.Run.UserId),
             due,
             result
                 .EnumerateObject()
@@ -32,25 +32,25 @@ static class ScheduledPoint
         );
         if (!run.IsLatest)
             return;
-        var (times, users) = (Texts(run.Metadata, "rows"), Texts(run.Metadata, "users"));
+        var (times, users) = (GetStrings(run.Metadata, "rows"), GetStrings(run.Metadata, "users"));
         for (var i = 0; i < times.Count; i++)
-            Point(
+            WritePoint(
                 lines,
-                tags("row", run.Run.UserId),
+                getTags("row", run.Run.UserId),
                 DateTime.Parse(times[i], CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal),
-                At(result, schedule.Points.Rows, i)
+                GetValuesAt(result, schedule.Points.Rows, i)
             );
         for (var i = 0; i < users.Count; i++)
-            Point(lines, tags("row", users[i]), due, At(result, schedule.Points.Rows, i));
+            WritePoint(lines, getTags("row", users[i]), due, GetValuesAt(result, schedule.Points.Rows, i));
         var steps = schedule
-            .Points.Ahead.Select(name => Array(result, name) is { } array ? array.GetArrayLength() : 0)
+            .Points.Ahead.Select(name => GetArray(result, name) is { } array ? array.GetArrayLength() : 0)
             .DefaultIfEmpty(0)
             .Max();
-        foreach (var (i, time) in schedule.Buckets(schedule.Window(due).To).Take(steps).Index())
-            Point(lines, tags("ahead", run.Run.UserId), time, At(result, schedule.Points.Ahead, i));
+        foreach (var (i, time) in schedule.EnumerateBuckets(schedule.GetWindow(due).To).Take(steps).Index())
+            WritePoint(lines, getTags("ahead", run.Run.UserId), time, GetValuesAt(result, schedule.Points.Ahead, i));
     }
 
-    static Func<string, string?, (string, string?)[]> Tags(Schedule schedule, ScheduledRun run) =>
+    static Func<string, string?, (string, string?)[]> CreateTagFactory(Schedule schedule, ScheduledRun run) =>
         (part, user) =>
             [
                 ("algorithm", schedule.Algorithm),
@@ -60,7 +60,7 @@ static class ScheduledPoint
                 ("user_id", user),
             ];
 
-    static List<string> Texts(string? metadata, string name)
+    static List<string> GetStrings(string? metadata, string name)
     {
         if (metadata is null)
             return [];
@@ -70,27 +70,27 @@ static class ScheduledPoint
             : [];
     }
 
-    static JsonElement? Array(JsonElement result, string name) =>
+    static JsonElement? GetArray(JsonElement result, string name) =>
         result.TryGetProperty(name, out var array) && array.ValueKind == JsonValueKind.Array ? array : null;
 
-    static IEnumerable<(string, JsonElement)> At(JsonElement result, IReadOnlyList<string> names, int index) =>
+    static IEnumerable<(string, JsonElement)> GetValuesAt(JsonElement result, IReadOnlyList<string> names, int index) =>
         from name in names
-        let array = Array(result, name)
-        where array is { } some && index < some.GetArrayLength()
+        let array = GetArray(result, name)
+        where array is { } values && index < values.GetArrayLength()
         select (name, array.Value[index]);
 
     /// <summary>
     /// Every number is written as a float, because an InfluxDB field has one type. Missing values, such as the score of
     /// a day without work, are left out.
     /// </summary>
-    static void Point(
+    static void WritePoint(
         LineProtocol lines,
         (string Name, string? Value)[] tags,
         DateTime time,
         IEnumerable<(string Name, JsonElement Value)> fields
     )
     {
-        var any = false;
+        var hasFields = false;
         foreach (var (name, value) in fields)
         {
             var isNumber = value.ValueKind == JsonValueKind.Number;
@@ -104,37 +104,37 @@ static class ScheduledPoint
                 )
             )
                 continue;
-            if (!any)
-                Begin(lines, tags);
-            any = true;
-            lines.Raw(","u8);
+            if (!hasFields)
+                BeginLine(lines, tags);
+            hasFields = true;
+            lines.WriteRaw(","u8);
             // These names are taken: count is our own field for counting points, and InfluxDB reserves time.
-            lines.FieldKey(Encoding.UTF8.GetBytes(name is "count" or "time" ? $"result_{name}" : name));
-            lines.Raw("="u8);
+            lines.WriteFieldKey(Encoding.UTF8.GetBytes(name is "count" or "time" ? $"result_{name}" : name));
+            lines.WriteRaw("="u8);
             if (isNumber)
-                lines.Float(value.GetDouble());
+                lines.WriteFloat(value.GetDouble());
             else
-                lines.Raw(value.ValueKind == JsonValueKind.True ? "true"u8 : "false"u8);
+                lines.WriteRaw(value.ValueKind == JsonValueKind.True ? "true"u8 : "false"u8);
         }
-        if (!any)
+        if (!hasFields)
             return;
-        lines.Raw(" "u8);
-        lines.Integer((Int128)(time - DateTime.UnixEpoch).Ticks * 100);
-        lines.Raw("\n"u8);
+        lines.WriteRaw(" "u8);
+        lines.WriteInteger((Int128)(time - DateTime.UnixEpoch).Ticks * 100);
+        lines.WriteRaw("\n"u8);
     }
 
-    static void Begin(LineProtocol lines, (string Name, string? Value)[] tags)
+    static void BeginLine(LineProtocol lines, (string Name, string? Value)[] tags)
     {
-        lines.Raw(Encoding.ASCII.GetBytes(InfluxErasure.Analyses));
+        lines.WriteRaw(Encoding.ASCII.GetBytes(InfluxErasure.AnalysesMeasurement));
         foreach (var (name, value) in tags)
         {
             if (string.IsNullOrEmpty(value))
                 continue;
-            lines.Raw(","u8);
-            lines.Tag(Encoding.UTF8.GetBytes(name));
-            lines.Raw("="u8);
-            lines.Tag(Encoding.UTF8.GetBytes(value));
+            lines.WriteRaw(","u8);
+            lines.WriteTag(Encoding.UTF8.GetBytes(name));
+            lines.WriteRaw("="u8);
+            lines.WriteTag(Encoding.UTF8.GetBytes(value));
         }
-        lines.Raw(" count=1i"u8);
+        lines.WriteRaw(" count=1i"u8);
     }
 }

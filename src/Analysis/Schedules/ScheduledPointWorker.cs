@@ -43,11 +43,11 @@ sealed class ScheduledPointWorker(
         try
         {
             return
-                lines.Length > 0 && await influx.WriteAsync(run.Key.Tenant, lines.Bytes, cancellationToken) is { } why
-                ? Reject(run, "InfluxDB doesn't store points for this tenant", why)
+                lines.Length > 0 && await influx.WriteAsync(run.Key.Tenant, lines.Bytes, cancellationToken) is { } error
+                ? Reject(run, "InfluxDB doesn't store points for this tenant", error)
                 : null;
         }
-        catch (InfluxRefusedException e)
+        catch (InfluxRejectedException e)
         {
             return Reject(run, "InfluxDB rejected the points", e.Message);
         }

@@ -14,7 +14,7 @@ sealed class ScheduledRunCleanupWorker(
 ) : PeriodicWorker(clock, log), IUpkeep
 {
     /// <summary>A run that is deleted within the catch-up period would be submitted again.</summary>
-    static readonly TimeSpan RetentionMin = ScheduleWorker.CatchUp + TimeSpan.FromHours(1);
+    static readonly TimeSpan MinRetention = ScheduleWorker.CatchUpPeriod + TimeSpan.FromHours(1);
 
     protected override TimeSpan Interval => TimeSpan.FromMinutes(10);
 
@@ -24,7 +24,7 @@ sealed class ScheduledRunCleanupWorker(
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        var age = settings.TasksFor > RetentionMin ? settings.TasksFor : RetentionMin;
+        var age = settings.TasksFor > MinRetention ? settings.TasksFor : MinRetention;
         while (await runs.DeleteOldAsync(age, cancellationToken) > 0) { }
     }
 }

@@ -14,7 +14,7 @@ sealed record ScheduledRun(string Schedule, DateTime DueAt, string? ProjectId, s
 /// <param name="MinDays">The minimum number of days with annotations.</param>
 /// <param name="MinUsers">The minimum number of users with annotations.</param>
 /// <param name="EachUser">True for each user of each project, false for each project.</param>
-sealed record ScheduledSubjects(string Tenant, string? ProjectId, int MinDays, int MinUsers, bool EachUser);
+sealed record ScheduleSubjectFilter(string Tenant, string? ProjectId, int MinDays, int MinUsers, bool EachUser);
 
 /// <summary>The jobs that schedules created. Each run has one row, however many processes submit it.</summary>
 sealed class ScheduledRuns(NpgsqlDataSource database)
@@ -99,7 +99,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
             LIMIT {BatchSize} FOR UPDATE SKIP LOCKED)
         """;
 
-    public Task<DateTime> NowAsync(CancellationToken cancellationToken) =>
+    public Task<DateTime> GetDatabaseTimeAsync(CancellationToken cancellationToken) =>
         database.Command("SELECT clock_timestamp()").SingleAsync<DateTime>(cancellationToken);
 
     /// <summary>Resolves the ids in a schedule to the form in which they are stored.</summary>
@@ -117,8 +117,8 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         return (stored.ProjectId, stored.UserId);
     }
 
-    public Task<List<(string? ProjectId, string? UserId)>> SubjectsAsync(
-        ScheduledSubjects filter,
+    public Task<List<(string? ProjectId, string? UserId)>> FindSubjectsAsync(
+        ScheduleSubjectFilter filter,
         DateTime from,
         DateTime to,
         CancellationToken cancellationToken

@@ -12,13 +12,13 @@ using Pipeline.Operations.Audit;
 namespace Pipeline.Cli.Api;
 
 /// <summary>The commands' HTTP client for the Ingest API.</summary>
-/// <param name="flag">The name of the option that sets the address, for error messages.</param>
-sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
+/// <param name="urlOption">The name of the option that sets the address, for error messages.</param>
+sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
 {
-    public const string Default = "http://127.0.0.1:8080",
+    public const string DefaultUrl = "http://127.0.0.1:8080",
         KeyHeader = "X-API-Key";
 
-    const string Variable = "INGEST_URL",
+    const string UrlVariable = "INGEST_URL",
         KeyVariable = "PIPELINE_API_KEY",
         KeyFileVariable = KeyVariable + "_FILE";
 
@@ -26,7 +26,7 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
 
     public static readonly Option<string> Url = new("--url")
     {
-        Description = $"The address of Ingest. Default: ${Variable}, or {Default} if that is not set",
+        Description = $"The address of Ingest. Default: ${UrlVariable}, or {DefaultUrl} if that is not set",
     };
 
     /// <summary>The option for <c>pipeline connect</c>, whose <c>--url</c> can be the address of a tool.</summary>
@@ -39,9 +39,9 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
 
     static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
-    readonly HttpClient _http = Client(address, key);
+    readonly HttpClient _http = CreateClient(address, key);
 
-    static HttpClient Client(Uri address, string? key)
+    static HttpClient CreateClient(Uri address, string? key)
     {
         var http = new HttpClient(new ConnectErrors(new SocketsHttpHandler { ConnectTimeout = ConnectTimeout }))
         {
@@ -56,7 +56,7 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
 
     /// <summary>Reads the API key from the environment, because other users can see a command line.</summary>
     /// <returns>False, after printing an error, if the key is malformed or its file can't be read.</returns>
-    public static bool TryKey(out string? key)
+    public static bool TryReadKey(out string? key)
     {
         key = ProcessContext.Current.GetEnvironmentVariable(KeyVariable);
         var file = ProcessContext.Current.GetEnvironmentVariable(KeyFileVariable);
@@ -72,7 +72,7 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            Console.Error.WriteLine($"pipeline: cannot read ${KeyFileVariable}: {Shown.Line(e.Message)}");
+            Console.Error.WriteLine($"pipeline: cannot read ${KeyFileVariable}: {TerminalText.Escape(e.Message)}");
             return false;
         }
     }
@@ -81,47 +81,47 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
     public static string Operator =>
         new([.. $"{Environment.UserName}@{Environment.MachineName}".Select(c => c is > ' ' and <= '~' ? c : '?')]);
 
-    public static string Address(ParseResult parsed) =>
+    public static string GetAddress(ParseResult parsed) =>
         parsed.GetValue(IngestUrl)
         ?? parsed.GetValue(Url)
-        ?? ProcessContext.Current.GetEnvironmentVariable(Variable)
-        ?? Default;
+        ?? ProcessContext.Current.GetEnvironmentVariable(UrlVariable)
+        ?? DefaultUrl;
 
     /// <summary>Runs a command with an API client. If a request fails, prints a one-line error.</summary>
-    public static async Task<int> AskAsync(ParseResult parsed, Func<IngestApi, Task<int>> ask)
+    public static async Task<int> RunAsync(ParseResult parsed, Func<IngestApi, Task<int>> run)
     {
-        var text = Address(parsed);
-        var flag = parsed.CommandResult.Command.Options.Contains(Url) ? Url.Name : IngestUrl.Name;
+        var text = GetAddress(parsed);
+        var urlOption = parsed.CommandResult.Command.Options.Contains(Url) ? Url.Name : IngestUrl.Name;
         if (!Addresses.TryRead(text.TrimEnd('/') + "/", out var address) || address.Scheme is not ("http" or "https"))
         {
             Console.Error.WriteLine(
-                $"pipeline: {Shown.Address(text)} is not an http or https URL. Check {flag} or {Variable}."
+                $"pipeline: {TerminalText.RedactUrl(text)} is not an http or https URL. Check {urlOption} or {UrlVariable}."
             );
-            return CommandLine.WrongUsage;
+            return CommandLine.UsageError;
         }
-        if (!TryKey(out var key))
-            return CommandLine.WrongUsage;
-        using var api = new IngestApi(address, key, flag);
+        if (!TryReadKey(out var key))
+            return CommandLine.UsageError;
+        using var api = new IngestApi(address, key, urlOption);
         try
         {
-            return await ask(api);
+            return await run(api);
         }
-        catch (RefusedException e)
+        catch (CommandFailedException e)
         {
-            Console.Error.WriteLine($"pipeline: {Shown.Line(e.Message)}");
-            return CommandLine.Refused;
+            Console.Error.WriteLine($"pipeline: {TerminalText.Escape(e.Message)}");
+            return CommandLine.Failure;
         }
-        catch (Exception e) when (Failure(e) is { } failure)
+        catch (Exception e) when (DescribeFailure(e) is { } failure)
         {
             Console.Error.WriteLine(
-                $"pipeline: no response from Ingest at {Shown.Address($"{address}")}: {Shown.Line(failure)}. Check that it is running, or set its address with {flag} or {Variable}."
+                $"pipeline: no response from Ingest at {TerminalText.RedactUrl($"{address}")}: {TerminalText.Escape(failure)}. Check that it is running, or set its address with {urlOption} or {UrlVariable}."
             );
-            return CommandLine.NoAnswer;
+            return CommandLine.NoResponse;
         }
     }
 
     /// <returns>Null if the exception is not about the connection or the response.</returns>
-    static string? Failure(Exception e) =>
+    static string? DescribeFailure(Exception e) =>
         e switch
         {
             HttpRequestException or HttpIOException => Reason.Of(e).TrimEnd('.'),
@@ -136,35 +136,39 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
     /// Sends a GET request and retries it while the error response has a <c>Retry-After</c> header, so that a brief
     /// outage doesn't abort a command that polls for hours.
     /// </summary>
-    public async Task<JsonNode> WaitForAsync(string path, CancellationToken stop)
+    public async Task<JsonNode> GetWithRetryAsync(string path, CancellationToken cancellationToken)
     {
         while (true)
             try
             {
-                return await GetAsync(path, [], stop);
+                return await GetAsync(path, [], cancellationToken);
             }
-            catch (RefusedException e) when (e.RetryAfter is { } soon)
+            catch (CommandFailedException e) when (e.RetryAfter is { } delay)
             {
-                await Task.Delay(soon, stop);
+                await Task.Delay(delay, cancellationToken);
             }
     }
 
     public Task<JsonNode> GetAsync(
         string path,
         IEnumerable<KeyValuePair<string, string?>> query,
-        CancellationToken stop
+        CancellationToken cancellationToken
     ) =>
         SendAsync(
             new HttpRequestMessage(HttpMethod.Get, path + QueryString.Create(query.Where(p => p.Value is not null))),
-            stop
+            cancellationToken
         );
 
     public Task<JsonNode> PostAsync(
         string path,
         IEnumerable<KeyValuePair<string, string?>> query,
         HttpContent body,
-        CancellationToken stop
-    ) => SendAsync(new HttpRequestMessage(HttpMethod.Post, path + QueryString.Create(query)) { Content = body }, stop);
+        CancellationToken cancellationToken
+    ) =>
+        SendAsync(
+            new HttpRequestMessage(HttpMethod.Post, path + QueryString.Create(query)) { Content = body },
+            cancellationToken
+        );
 
     public Task<JsonNode> PutAsync(string path, HttpContent body, CancellationToken cancellationToken) =>
         SendAsync(new HttpRequestMessage(HttpMethod.Put, path) { Content = body }, cancellationToken);
@@ -175,53 +179,69 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
         if (parsed.GetValue(Tenant) is not { } tenant)
             return;
         if (tenant.Length == 0 || tenant != tenant.Trim() || tenant.Any(c => c is < ' ' or > '~'))
-            throw new RefusedException("--tenant must be printable ASCII. For other tenants, use a key of that tenant");
+            throw new CommandFailedException(
+                "--tenant must be printable ASCII. For other tenants, use a key of that tenant"
+            );
         // Without keys Ingest ignores the header, and the request would change the default tenant instead.
-        if (tenant != Topics.DefaultTenant && !await ServesAsync(KeysPath, cancellationToken))
-            throw new RefusedException("--tenant needs an Ingest with Pipeline:Auth:Mode=Keys and operations enabled");
+        if (tenant != Topics.DefaultTenant && !await HasRouteAsync(KeysPath, cancellationToken))
+            throw new CommandFailedException(
+                "--tenant needs an Ingest with Pipeline:Auth:Mode=Keys and operations enabled"
+            );
         _http.DefaultRequestHeaders.Add(AccessServices.TenantHeader, tenant);
     }
 
-    public Task<JsonNode> DeleteAsync(string path, CancellationToken stop) =>
-        SendAsync(new HttpRequestMessage(HttpMethod.Delete, path), stop);
+    public Task<JsonNode> DeleteAsync(string path, CancellationToken cancellationToken) =>
+        SendAsync(new HttpRequestMessage(HttpMethod.Delete, path), cancellationToken);
 
     /// <summary>Streams the response body to <paramref name="output"/>, without a size limit.</summary>
-    public async Task<HttpResponseHeaders> CopyAsync(
+    public async Task<HttpResponseHeaders> DownloadAsync(
         string path,
         IEnumerable<KeyValuePair<string, string?>> query,
         Stream output,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, path + QueryString.Create(query));
-        using var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, stop);
-        await AcceptAsync(request, answer, stop);
-        await answer.Content.CopyToAsync(output, stop);
-        return answer.Headers;
+        using var response = await _http.SendAsync(
+            request,
+            HttpCompletionOption.ResponseHeadersRead,
+            cancellationToken
+        );
+        await EnsureSuccessAsync(request, response, cancellationToken);
+        await response.Content.CopyToAsync(output, cancellationToken);
+        return response.Headers;
     }
 
-    async Task<JsonNode> SendAsync(HttpRequestMessage request, CancellationToken stop)
+    async Task<JsonNode> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         using (request)
-        using (var answer = await _http.SendAsync(request, stop))
+        using (var response = await _http.SendAsync(request, cancellationToken))
         {
-            await AcceptAsync(request, answer, stop);
-            return JsonNode.Parse(await answer.Content.ReadAsStringAsync(stop))
+            await EnsureSuccessAsync(request, response, cancellationToken);
+            return JsonNode.Parse(await response.Content.ReadAsStringAsync(cancellationToken))
                 ?? throw new JsonException("the response is empty");
         }
     }
 
-    async Task AcceptAsync(HttpRequestMessage request, HttpResponseMessage answer, CancellationToken stop)
+    async Task EnsureSuccessAsync(
+        HttpRequestMessage request,
+        HttpResponseMessage response,
+        CancellationToken cancellationToken
+    )
     {
         // Otherwise an export would save a proxy's login page as the table.
-        if (answer.IsSuccessStatusCode && answer.Content.Headers.ContentType?.MediaType == "text/html")
+        if (response.IsSuccessStatusCode && response.Content.Headers.ContentType?.MediaType == "text/html")
             throw new HttpRequestException("the server returned an HTML page");
-        if (answer.IsSuccessStatusCode)
+        if (response.IsSuccessStatusCode)
             return;
-        var why = Why(answer.StatusCode, await answer.Content.ReadAsStringAsync(stop), out var code);
+        var message = DescribeError(
+            response.StatusCode,
+            await response.Content.ReadAsStringAsync(cancellationToken),
+            out var code
+        );
         if (code is "not_found" or "method_not_allowed")
-            why = await FindDisabledFeatureAsync(request.RequestUri!.AbsolutePath, stop) ?? why;
-        throw new RefusedException(why) { RetryAfter = answer.Headers.RetryAfter?.Delta };
+            message = await FindDisabledFeatureAsync(request.RequestUri!.AbsolutePath, cancellationToken) ?? message;
+        throw new CommandFailedException(message) { RetryAfter = response.Headers.RetryAfter?.Delta };
     }
 
     /// <summary>Probes other routes, because a disabled route returns the same error as an unknown path.</summary>
@@ -229,21 +249,21 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
     {
         const string KeysOff =
             "API keys are disabled in this Ingest. Set Pipeline:Auth:Mode=Keys (see docs/guides/access.md)";
-        var isAboutKeys = path.Contains(KeysPath, StringComparison.Ordinal);
-        if (await ServesAsync("api/v1/ops/logs", cancellationToken))
-            return isAboutKeys && !await ServesAsync(KeysPath, cancellationToken) ? KeysOff : null;
-        return isAboutKeys
+        var isKeysRoute = path.Contains(KeysPath, StringComparison.Ordinal);
+        if (await HasRouteAsync("api/v1/ops/logs", cancellationToken))
+            return isKeysRoute && !await HasRouteAsync(KeysPath, cancellationToken) ? KeysOff : null;
+        return isKeysRoute
             ? "this Ingest doesn't manage keys. Set Pipeline:Auth:Mode=Keys, and don't set Pipeline:Ingest:Operations=false"
             : "the operations API is disabled in this Ingest. Set Pipeline:Ingest:Operations=true on an instance that only operators can reach";
     }
 
-    public async Task<bool> ServesAsync(string path, CancellationToken cancellationToken)
+    public async Task<bool> HasRouteAsync(string path, CancellationToken cancellationToken)
     {
         using var response = await _http.GetAsync(new Uri(path, UriKind.Relative), cancellationToken);
         return response.StatusCode != HttpStatusCode.NotFound;
     }
 
-    string Why(HttpStatusCode status, string text, out string? code)
+    string DescribeError(HttpStatusCode status, string text, out string? code)
     {
         code = null;
         string? detail = null;
@@ -259,7 +279,7 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
         if (code == "no_key")
             return $"Ingest requires an API key. Set ${KeyVariable} to the key, or ${KeyFileVariable} to a file that contains it";
         return detail is null
-            ? $"Ingest or a proxy returned status {(int)status} without details. Check {flag} or {Variable}."
+            ? $"Ingest or a proxy returned status {(int)status} without details. Check {urlOption} or {UrlVariable}."
             : $"{detail} ({(int)status} {code})";
     }
 
@@ -267,7 +287,7 @@ sealed class IngestApi(Uri address, string? key, string flag) : IDisposable
 }
 
 /// <summary>Thrown if Ingest returns an error or a command can't proceed. The command exits with code 1.</summary>
-sealed class RefusedException(string message) : Exception(message)
+sealed class CommandFailedException(string message) : Exception(message)
 {
     /// <summary>The delay after which the request may be retried, or null if it shouldn't be retried.</summary>
     public TimeSpan? RetryAfter { get; init; }

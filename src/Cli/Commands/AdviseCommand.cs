@@ -23,7 +23,7 @@ static class AdviseCommand
             },
         DeleteBaseline = new("--delete-baseline") { Description = "Delete the baseline first" };
 
-    public static Command Make()
+    public static Command Create()
     {
         var advise = new Command(
             "advise",
@@ -41,7 +41,7 @@ static class AdviseCommand
                 result.AddError("Use only one of --at, --save-baseline and --delete-baseline.");
         });
         advise.SetAction(
-            (parsed, cancellationToken) => IngestApi.AskAsync(parsed, api => RunAsync(parsed, api, cancellationToken))
+            (parsed, cancellationToken) => IngestApi.RunAsync(parsed, api => RunAsync(parsed, api, cancellationToken))
         );
         return advise;
     }
@@ -57,22 +57,25 @@ static class AdviseCommand
             Listing.Write(advice);
         else
             Print(advice.Deserialize<Advice>(ApiJson.Options)!);
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 
     static void Print(Advice advice)
     {
-        Console.WriteLine(Shown.Line(advice.Summary));
+        Console.WriteLine(TerminalText.Escape(advice.Summary));
         if (advice.Bottleneck is { } bottleneck)
         {
-            Section(bottleneck.Process is { } process ? $"Evidence from {process}" : "Evidence", bottleneck.Evidence);
-            Section("What to change", [bottleneck.Change]);
+            PrintSection(
+                bottleneck.Process is { } process ? $"Evidence from {process}" : "Evidence",
+                bottleneck.Evidence
+            );
+            PrintSection("What to change", [bottleneck.Change]);
         }
-        Section(
+        PrintSection(
             advice.Score is { } score ? $"Score: {score} of 100, over the last hour" : "Score: no data",
             advice.Objectives.Select(Describe)
         );
-        Section(
+        PrintSection(
             "Trends",
             advice
                 .Trends.Select(t => $"{t.Summary} {t.Before:N1} {t.Unit} before, {t.Now:N1} now ({t.Roles})")
@@ -82,11 +85,11 @@ static class AdviseCommand
                         : "There is nothing to compare with yet. Save a baseline with --save-baseline."
                 )
         );
-        Section(
+        PrintSection(
             "Disk space and retention",
             advice.Forecasts.Select(f => f.Address is null ? f.Summary : $"{f.Summary} ({f.Address})")
         );
-        Section(
+        PrintSection(
             "Auto-tuning",
             advice.TuningSteps.Select(s =>
                 $"{s.At:u}  {s.Process}  {s.Setting} {s.From} to {s.To}: {s.Outcome.Replace('_', ' ')}"
@@ -101,9 +104,9 @@ static class AdviseCommand
             ? $"{(objective.Holds == true ? "holds" : "MISSED"), -7}  {objective.Description}: {Math.Floor(actual * 10_000 + 1e-6) / 100}% (target {objective.Target * 100:0.#}%)"
             : $"no data  {objective.Description}";
 
-    static void Section(string heading, IEnumerable<string> lines)
+    static void PrintSection(string heading, IEnumerable<string> lines)
     {
         foreach (var (i, line) in lines.Index())
-            Console.WriteLine($"{(i == 0 ? $"\n{Shown.Line(heading)}\n" : "")}  {Shown.Line(line)}");
+            Console.WriteLine($"{(i == 0 ? $"\n{TerminalText.Escape(heading)}\n" : "")}  {TerminalText.Escape(line)}");
     }
 }

@@ -22,21 +22,24 @@ static class AuditCommands
                     "The head that an earlier run printed, as NUMBER:CHAIN. The check fails if that entry is missing or changed",
             };
 
-    public static Command Make(HostSettings settings)
+    public static Command Create(HostSettings settings)
     {
         // Without a subcommand, "audit" behaves like "audit list".
-        var audit = MakeList("audit", "Lists the audit log, or checks it for tampering");
+        var audit = CreateList("audit", "Lists the audit log, or checks it for tampering");
         audit.Subcommands.Add(
-            MakeList("list", "Lists audit log entries, newest first. Example: pipeline audit list --user-id anna")
+            CreateList("list", "Lists audit log entries, newest first. Example: pipeline audit list --user-id anna")
         );
-        audit.Subcommands.Add(MakeVerify(settings));
+        audit.Subcommands.Add(CreateVerify(settings));
         return audit;
     }
 
-    static Command MakeList(string word, string effect)
+    static Command CreateList(string name, string description)
     {
-        var list = new Command(word, effect) { Options = { Limit, Before, User, Tenant, IngestApi.Url, Listing.Json } };
-        list.SetAction((parsed, stop) => IngestApi.AskAsync(parsed, async api =>
+        var list = new Command(name, description)
+        {
+            Options = { Limit, Before, User, Tenant, IngestApi.Url, Listing.Json },
+        };
+        list.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
                     var page = await api.GetAsync(
                         "api/v1/ops/audit",
@@ -46,7 +49,7 @@ static class AuditCommands
                             new("user_id", parsed.GetValue(User)),
                             new("tenant", parsed.GetValue(Tenant)),
                         ],
-                        stop
+                        cancellationToken
                     );
                     Listing.Write(
                         parsed,
@@ -59,12 +62,12 @@ static class AuditCommands
                         ("body", "body"),
                         ("status", "status")
                     );
-                    return CommandLine.Done;
+                    return CommandLine.Success;
                 }));
         return list;
     }
 
-    static Command MakeVerify(HostSettings settings)
+    static Command CreateVerify(HostSettings settings)
     {
         var verify = new Command(
             "verify",
@@ -74,23 +77,25 @@ static class AuditCommands
             Options = { Head, Listing.Json },
         };
         verify.SetAction(
-            (parsed, stop) =>
-                settings.AskPostgresAsync("pipeline-audit", database => VerifyAsync(parsed, database, stop))
+            (parsed, cancellationToken) =>
+                settings.WithDatabaseAsync("pipeline-audit", database =>
+                    VerifyAsync(parsed, database, cancellationToken)
+                )
         );
         return verify;
     }
 
-    static async Task<int> VerifyAsync(ParseResult parsed, HostDatabase database, CancellationToken stop)
+    static async Task<int> VerifyAsync(ParseResult parsed, HostDatabase database, CancellationToken cancellationToken)
     {
-        var given = parsed.GetValue(Head);
-        var head = given is null ? null : AuditHead.Parse(given);
-        if (given is not null && head is null)
-            return Wrong("--head must have the form NUMBER:CHAIN, as printed by pipeline audit verify");
+        var headText = parsed.GetValue(Head);
+        var head = headText is null ? null : AuditHead.Parse(headText);
+        if (headText is not null && head is null)
+            return ReportUsageError("--head must have the form NUMBER:CHAIN, as printed by pipeline audit verify");
         if (!database.Keys.IsConfigured)
-            return Wrong(
+            return ReportUsageError(
                 "the audit key is missing. Set Pipeline:Audit:Key or Pipeline:Audit:KeyFile to the key that the hosts use"
             );
-        var report = await new AuditVerifier(database.Source, database.Keys).RunAsync(head, stop);
+        var report = await new AuditVerifier(database.Source, database.Keys).RunAsync(head, cancellationToken);
         Listing.Write(
             parsed,
             [
@@ -111,14 +116,14 @@ static class AuditCommands
             ("head", "head")
         );
         if (report.Fault is null)
-            return CommandLine.Done;
-        Console.Error.WriteLine($"pipeline: {Shown.Line(report.Fault)}");
-        return CommandLine.Refused;
+            return CommandLine.Success;
+        Console.Error.WriteLine($"pipeline: {TerminalText.Escape(report.Fault)}");
+        return CommandLine.Failure;
     }
 
-    static int Wrong(string why)
+    static int ReportUsageError(string message)
     {
-        Console.Error.WriteLine($"pipeline: {why}");
-        return CommandLine.WrongUsage;
+        Console.Error.WriteLine($"pipeline: {message}");
+        return CommandLine.UsageError;
     }
 }

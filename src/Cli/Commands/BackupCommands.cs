@@ -13,25 +13,25 @@ static class BackupCommands
 {
     const string Extension = ".dump";
 
-    static readonly Argument<string> Place = new("FOLDER|FILE.dump")
+    static readonly Argument<string> Destination = new("FOLDER|FILE.dump")
     {
         Description = "The file to write, or a folder in which to create a file with a timestamp in its name",
     };
 
     static readonly Argument<string> Source = new("FILE.dump") { Description = "A file written by pipeline backup" };
 
-    static readonly Option<bool> Erasures = new("--erasures")
+    static readonly Option<bool> ErasuresOnly = new("--erasures")
     {
         Description =
             $"Only update the list of erasures, {ErasureList.FileName}. Schedule this to run every few minutes",
     };
 
-    static readonly Option<string> List = new("--erasures")
+    static readonly Option<string> ErasuresFile = new("--erasures")
     {
         Description = $"The list of erasures. Default: {ErasureList.FileName} in the backup's folder",
     };
 
-    static readonly Option<bool> Without = new("--without-erasures")
+    static readonly Option<bool> WithoutErasures = new("--without-erasures")
     {
         Description = "Restore without the list of erasures. This brings back users who were erased after the backup",
     };
@@ -42,24 +42,26 @@ static class BackupCommands
             "Restore into the database that the backup was taken from, and delete its current data. Stop both hosts and make a new backup first",
     };
 
-    public static Command MakeBackup(HostSettings settings)
+    public static Command CreateBackup(HostSettings settings)
     {
         var backup = new Command(
             "backup",
             "Backs up the PostgreSQL database to a file while Pipeline keeps running. Uses the hosts' settings. Example: pipeline backup /var/backups/pipeline"
         )
         {
-            Arguments = { Place },
-            Options = { Erasures, Listing.Json },
+            Arguments = { Destination },
+            Options = { ErasuresOnly, Listing.Json },
         };
         backup.SetAction(
-            (parsed, stop) =>
-                settings.AskPostgresAsync("pipeline-backup", database => BackupAsync(parsed, database, stop))
+            (parsed, cancellationToken) =>
+                settings.WithDatabaseAsync("pipeline-backup", database =>
+                    BackupAsync(parsed, database, cancellationToken)
+                )
         );
         return backup;
     }
 
-    public static Command MakeRestore(HostSettings settings)
+    public static Command CreateRestore(HostSettings settings)
     {
         var restore = new Command(
             "restore",
@@ -67,20 +69,22 @@ static class BackupCommands
         )
         {
             Arguments = { Source },
-            Options = { List, Without, Replace, Listing.Json },
+            Options = { ErasuresFile, WithoutErasures, Replace, Listing.Json },
         };
         restore.SetAction(
-            (parsed, stop) =>
-                settings.AskPostgresAsync("pipeline-restore", database => RestoreAsync(parsed, database, stop))
+            (parsed, cancellationToken) =>
+                settings.WithDatabaseAsync("pipeline-restore", database =>
+                    RestoreAsync(parsed, database, cancellationToken)
+                )
         );
         return restore;
     }
 
-    static async Task<int> BackupAsync(ParseResult parsed, HostDatabase hosts, CancellationToken stop)
+    static async Task<int> BackupAsync(ParseResult parsed, HostDatabase hostDb, CancellationToken cancellationToken)
     {
-        var place = Path.GetFullPath(parsed.GetValue(Place)!);
-        var isFile = !Directory.Exists(place) && place.EndsWith(Extension, StringComparison.Ordinal);
-        var folder = isFile ? Path.GetDirectoryName(place)! : place;
+        var destination = Path.GetFullPath(parsed.GetValue(Destination)!);
+        var isFile = !Directory.Exists(destination) && destination.EndsWith(Extension, StringComparison.Ordinal);
+        var folder = isFile ? Path.GetDirectoryName(destination)! : destination;
         if (OperatingSystem.IsWindows())
             Directory.CreateDirectory(folder);
         else
@@ -88,46 +92,49 @@ static class BackupCommands
                 folder,
                 UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
             );
-        var database = hosts.Source;
+        var database = hostDb.Source;
         // Writing the list before the dump makes the command fail early if the folder belongs to another database.
-        var erasures = await ErasureList.WriteAsync(database, folder, stop);
-        var answer = new JsonObject { ["file"] = Path.Combine(folder, ErasureList.FileName), ["erasures"] = erasures };
-        if (!parsed.GetValue(Erasures))
+        var erasures = await ErasureList.WriteAsync(database, folder, cancellationToken);
+        var result = new JsonObject { ["file"] = Path.Combine(folder, ErasureList.FileName), ["erasures"] = erasures };
+        if (!parsed.GetValue(ErasuresOnly))
         {
             var time = TimeProvider.System.GetUtcNow().ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
-            var file = isFile ? place : Path.Combine(folder, $"pipeline-{time}{Extension}");
-            var entry = await EnterAsync(hosts, file, stop);
-            var revision = await new Backup(database, hosts.Settings, Console.Error.WriteLine).WriteAsync(file, stop);
-            if (entry is { } entered)
-                await hosts.EndAsync(entered);
-            answer = new JsonObject
+            var file = isFile ? destination : Path.Combine(folder, $"pipeline-{time}{Extension}");
+            var entry = await TryAuditAsync(hostDb, file, cancellationToken);
+            var revision = await new Backup(database, hostDb.Settings, Console.Error.WriteLine).WriteAsync(
+                file,
+                cancellationToken
+            );
+            if (entry is { } entryId)
+                await hostDb.RecordSuccessAsync(entryId);
+            result = new JsonObject
             {
                 ["file"] = file,
-                ["erasures"] = await ErasureList.WriteAsync(database, folder, stop),
+                ["erasures"] = await ErasureList.WriteAsync(database, folder, cancellationToken),
                 ["bytes"] = new FileInfo(file).Length,
                 ["revision"] = revision,
             };
         }
         Listing.Write(
             parsed,
-            [answer],
+            [result],
             ("file", "file"),
             ("bytes", "bytes"),
             ("revision", "revision"),
             ("erasures", "erasures")
         );
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 
     /// <summary>
     /// Records the backup in the audit log. A failure doesn't prevent the backup, because the database may be read-only
     /// or have the schema of an earlier release.
     /// </summary>
-    static async Task<long?> EnterAsync(HostDatabase hosts, string file, CancellationToken stop)
+    static async Task<long?> TryAuditAsync(HostDatabase hostDb, string file, CancellationToken cancellationToken)
     {
         try
         {
-            return await hosts.Audit.RecordAsync(HostDatabase.Entry("backup", file), stop);
+            return await hostDb.Audit.RecordAsync(HostDatabase.CreateAuditEntry("backup", file), cancellationToken);
         }
         catch (Exception e) when (e is PostgresException or AuditKeyMissingException)
         {
@@ -136,28 +143,36 @@ static class BackupCommands
         }
     }
 
-    static async Task<int> RestoreAsync(ParseResult parsed, HostDatabase hosts, CancellationToken stop)
+    static async Task<int> RestoreAsync(ParseResult parsed, HostDatabase hostDb, CancellationToken cancellationToken)
     {
         var file = Path.GetFullPath(parsed.GetValue(Source)!);
-        var list = parsed.GetValue(List) ?? Path.Combine(Path.GetDirectoryName(file)!, ErasureList.FileName);
-        var isWithout = parsed.GetValue(Without);
-        if (File.Exists(file) && !isWithout && !File.Exists(list))
+        var erasuresFile = parsed.GetValue(ErasuresFile)
+            ?? Path.Combine(Path.GetDirectoryName(file)!, ErasureList.FileName);
+        var skipErasures = parsed.GetValue(WithoutErasures);
+        if (File.Exists(file) && !skipErasures && !File.Exists(erasuresFile))
             throw new BackupException(
-                $"The list of erasures {list} does not exist. Restoring without it would bring back users who were erased after the backup. Specify its path with --erasures, or use --without-erasures to restore anyway."
+                $"The list of erasures {erasuresFile} does not exist. Restoring without it would bring back users who were erased after the backup. Specify its path with --erasures, or use --without-erasures to restore anyway."
             );
-        var restored = await new BackupRestorer(hosts.Source, hosts.Settings, hosts.Seal)
+        var restored = await new BackupRestorer(hostDb.Source, hostDb.Settings, hostDb.Cipher)
         {
             Replaces = parsed.GetValue(Replace),
             ReportDiscarded = closing =>
                 Console.Error.WriteLine(
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $"pipeline: the restore discards the closing of {closing.Month} for the tenant {Shown.Line(closing.Tenant)}, made on {closing.ClosedAt:yyyy-MM-dd} at a total of {closing.Total} {closing.Currency}. Tell the team's lead."
+                        $"pipeline: the restore discards the closing of {closing.Month} for the tenant {TerminalText.Escape(closing.Tenant)}, made on {closing.ClosedAt:yyyy-MM-dd} at a total of {closing.Total} {closing.Currency}. Tell the team's lead."
                     )
                 ),
             RecordAudit = session =>
-                hosts.Audit.RecordAsync(session, HostDatabase.Entry("restore", file) with { Status = 200 }, stop),
-        }.RunAsync(file, isWithout ? null : list, stop);
+                hostDb.Audit.RecordAsync(
+                    session,
+                    HostDatabase.CreateAuditEntry("restore", file) with
+                    {
+                        Status = 200,
+                    },
+                    cancellationToken
+                ),
+        }.RunAsync(file, skipErasures ? null : erasuresFile, cancellationToken);
         if (!restored.IsChecked)
             Console.Error.WriteLine(
                 $"pipeline: the backup's checksum was not verified because {file}.sha256 does not exist"
@@ -167,7 +182,7 @@ static class BackupCommands
             [
                 new JsonObject
                 {
-                    ["database"] = hosts.Settings.Database,
+                    ["database"] = hostDb.Settings.Database,
                     ["revision"] = restored.Revision,
                     ["erasures"] = restored.Erasures,
                     ["migrations"] = restored.Applied.Count,
@@ -178,6 +193,6 @@ static class BackupCommands
             ("erasures", "erasures"),
             ("migrations", "migrations")
         );
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 }

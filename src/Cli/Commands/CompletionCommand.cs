@@ -27,7 +27,7 @@ static class CompletionCommand
         compdef _pipeline pipeline
         """;
 
-    public static Command Make()
+    public static Command Create()
     {
         Shell.AcceptOnlyFromAmong("bash", "zsh");
         var completion = new Command(

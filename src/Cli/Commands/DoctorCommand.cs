@@ -12,14 +12,14 @@ namespace Pipeline.Cli.Commands;
 /// <summary><c>pipeline doctor</c>: lists the problems of both hosts and their servers, with fixes.</summary>
 static class DoctorCommand
 {
-    const string Variable = "PROCESSORS_URL",
-        Default = "http://127.0.0.1:8081";
+    const string UrlVariable = "PROCESSORS_URL",
+        DefaultUrl = "http://127.0.0.1:8081";
 
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     static readonly Option<string> Processors = new("--processors-url")
     {
-        Description = $"The address of a processors host. Default: ${Variable}, or {Default} if that is not set",
+        Description = $"The address of a processors host. Default: ${UrlVariable}, or {DefaultUrl} if that is not set",
     };
 
     static readonly Option<bool> Servers = new("--servers")
@@ -32,7 +32,7 @@ static class DoctorCommand
         Description = "Check Python instead, as the current user and with the hosts' settings. Needs no running host",
     };
 
-    public static Command Make(HostSettings settings)
+    public static Command Create(HostSettings settings)
     {
         var doctor = new Command(
             "doctor",
@@ -47,40 +47,43 @@ static class DoctorCommand
                 result.AddError("Use either --python or --servers, not both.");
         });
         doctor.SetAction(
-            async (parsed, stop) =>
+            async (parsed, cancellationToken) =>
             {
                 if (parsed.GetValue(Python))
-                    return await PythonDoctor.RunAsync(settings, parsed.GetValue(Listing.Json), stop);
-                if (!IngestApi.TryKey(out var key))
-                    return CommandLine.WrongUsage;
-                var given = parsed.GetValue(Processors) ?? ProcessContext.Current.GetEnvironmentVariable(Variable);
-                var processors = given ?? Default;
+                    return await PythonDoctor.RunAsync(settings, parsed.GetValue(Listing.Json), cancellationToken);
+                if (!IngestApi.TryReadKey(out var key))
+                    return CommandLine.UsageError;
+                var givenUrl = parsed.GetValue(Processors)
+                    ?? ProcessContext.Current.GetEnvironmentVariable(UrlVariable);
+                var processors = givenUrl ?? DefaultUrl;
                 // Run the requests concurrently, because this one is slow if a server hangs.
-                var servers = AskAsync(processors, "health/servers", key, stop);
+                var servers = TryGetAsync(processors, "health/servers", key, cancellationToken);
                 if (parsed.GetValue(Servers))
-                    return List(parsed, processors, await servers);
+                    return ListServers(parsed, processors, await servers);
                 var findings = new List<Finding>();
-                var delivery = AskAsync(IngestApi.Address(parsed), "health/delivery", key, stop);
-                var instances = AskAsync(IngestApi.Address(parsed), "health/instances", key, stop);
-                var ingestHealth = AskAsync(IngestApi.Address(parsed), "health", key, stop);
-                var processorsHealth = AskAsync(processors, "health", key, stop);
-                var dead = Texts(await instances, "dead_addresses");
-                if (await processorsHealth is null && MustRespond(given, await instances))
+                var delivery = TryGetAsync(IngestApi.GetAddress(parsed), "health/delivery", key, cancellationToken);
+                var instances = TryGetAsync(IngestApi.GetAddress(parsed), "health/instances", key, cancellationToken);
+                var ingestHealth = TryGetAsync(IngestApi.GetAddress(parsed), "health", key, cancellationToken);
+                var processorsHealth = TryGetAsync(processors, "health", key, cancellationToken);
+                var dead = GetStrings(await instances, "dead_addresses");
+                if (await processorsHealth is null && MustRespond(givenUrl, await instances))
                     dead.Add(processors);
                 InstanceFindings.RemoveEngines(await ingestHealth, dead);
                 findings.AddRange(Findings.OfIngest(await ingestHealth, await delivery));
-                findings.AddRange(OfProcessors(await processorsHealth, await servers, await instances, given));
+                findings.AddRange(
+                    GetProcessorFindings(await processorsHealth, await servers, await instances, givenUrl)
+                );
                 Listing.Write(
                     parsed,
-                    findings.Select(f => Row(f, parsed.GetValue(Listing.Json))),
+                    findings.Select(f => ToRow(f, parsed.GetValue(Listing.Json))),
                     ("host", "host"),
                     ("finding", "finding"),
                     ("fix", "mend")
                 );
                 if (!parsed.GetValue(Listing.Json))
                     foreach (var note in ServerFindings.Notes((await servers)?["servers"] as JsonArray))
-                        Console.Error.WriteLine(Shown.Line($"note: {note.Host}: {note.What}; {note.Fix}"));
-                return findings.Count > 0 ? CommandLine.Refused : CommandLine.Done;
+                        Console.Error.WriteLine(TerminalText.Escape($"note: {note.Host}: {note.What}; {note.Fix}"));
+                return findings.Count > 0 ? CommandLine.Failure : CommandLine.Success;
             }
         );
         return doctor;
@@ -91,14 +94,14 @@ static class DoctorCommand
     /// response is newer than its heartbeat, and is available even if PostgreSQL is down.
     /// </summary>
     /// <param name="instances">The response of <c>/health/instances</c>.</param>
-    static IEnumerable<Finding> OfProcessors(
+    static IEnumerable<Finding> GetProcessorFindings(
         JsonObject? health,
         JsonObject? servers,
         JsonObject? instances,
         string? givenUrl
     )
     {
-        var names = Texts(instances, "processors");
+        var names = GetStrings(instances, "processors");
         var registered = (instances?["findings"] as JsonArray ?? []).Select(f => new Finding(
             JsonFields.Text(f, "host"),
             JsonFields.Text(f, "finding"),
@@ -107,7 +110,7 @@ static class DoctorCommand
         ));
         if (!MustRespond(givenUrl, instances) && health?["roads"] is null)
             return registered;
-        if (health is null && IsReportedAsDead(givenUrl ?? Default, instances))
+        if (health is null && IsReportedAsDead(givenUrl ?? DefaultUrl, instances))
             return registered;
         List<Finding> direct =
         [
@@ -144,21 +147,21 @@ static class DoctorCommand
     /// </summary>
     static bool MustRespond(string? givenUrl, JsonObject? instances) =>
         givenUrl is not null
-        || Texts(instances, "processors").Count == 0
-        || Texts(instances, "addresses").Exists(a => InstanceFindings.IsSameAddress(a, Default));
+        || GetStrings(instances, "processors").Count == 0
+        || GetStrings(instances, "addresses").Exists(a => InstanceFindings.IsSameAddress(a, DefaultUrl));
 
     /// <summary>
     /// Returns true if a processor is dead and no live one has this URL. An unregistered URL, such as a service name,
     /// may point to any processor.
     /// </summary>
     static bool IsReportedAsDead(string url, JsonObject? instances) =>
-        Texts(instances, "dead_addresses") is [_, ..] dead
-        && !Texts(instances, "addresses").Except(dead).Any(live => InstanceFindings.IsSameAddress(live, url));
+        GetStrings(instances, "dead_addresses") is [_, ..] dead
+        && !GetStrings(instances, "addresses").Except(dead).Any(live => InstanceFindings.IsSameAddress(live, url));
 
-    static List<string> Texts(JsonObject? response, string field) =>
+    static List<string> GetStrings(JsonObject? response, string field) =>
         [.. (response?[field] as JsonArray ?? []).Select(item => $"{item}")];
 
-    static JsonNode Row(Finding finding, bool asJson) =>
+    static JsonNode ToRow(Finding finding, bool asJson) =>
         new JsonObject
         {
             ["host"] = asJson ? finding.Host : $"{finding.Host} {finding.Processor}".TrimEnd(),
@@ -167,16 +170,16 @@ static class DoctorCommand
             ["processor"] = finding.Processor,
         };
 
-    static int List(ParseResult parsed, string processors, JsonObject? answer)
+    static int ListServers(ParseResult parsed, string processors, JsonObject? response)
     {
-        if (answer?["servers"] is not JsonArray servers)
+        if (response?["servers"] is not JsonArray servers)
         {
             Console.Error.WriteLine(
-                answer?["detail"] is { } why
-                    ? $"pipeline: {Shown.Line($"{why}")}"
-                    : $"pipeline: no response from the processors at {Shown.Address(processors)}. Check that they are running, or set their address with --processors-url or {Variable}."
+                response?["detail"] is { } detail
+                    ? $"pipeline: {TerminalText.Escape($"{detail}")}"
+                    : $"pipeline: no response from the processors at {TerminalText.RedactUrl(processors)}. Check that they are running, or set their address with --processors-url or {UrlVariable}."
             );
-            return CommandLine.NoAnswer;
+            return CommandLine.NoResponse;
         }
         Listing.Write(
             parsed,
@@ -189,25 +192,30 @@ static class DoctorCommand
             ("total bytes", "total_bytes"),
             ("problem", "problem")
         );
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 
     /// <returns>Null if the address is invalid, the request fails, or the response is not a JSON object.</returns>
-    static async Task<JsonObject?> AskAsync(string address, string path, string? key, CancellationToken stop)
+    static async Task<JsonObject?> TryGetAsync(
+        string address,
+        string path,
+        string? key,
+        CancellationToken cancellationToken
+    )
     {
-        if (!Addresses.TryRead($"{address.TrimEnd('/')}/{path}", out var health))
+        if (!Addresses.TryRead($"{address.TrimEnd('/')}/{path}", out var url))
             return null;
-        using var http = new HttpClient(new ConnectErrors(new SocketsHttpHandler())) { Timeout = Patience };
+        using var http = new HttpClient(new ConnectErrors(new SocketsHttpHandler())) { Timeout = RequestTimeout };
         try
         {
             if (key is { Length: > 0 })
                 http.DefaultRequestHeaders.Add(IngestApi.KeyHeader, key);
-            using var answer = await http.GetAsync(health, stop);
-            return JsonNode.Parse(await answer.Content.ReadAsStringAsync(stop)) as JsonObject;
+            using var response = await http.GetAsync(url, cancellationToken);
+            return JsonNode.Parse(await response.Content.ReadAsStringAsync(cancellationToken)) as JsonObject;
         }
         catch (Exception e)
             when (e is HttpRequestException or JsonException or NotSupportedException or TaskCanceledException
-                && !stop.IsCancellationRequested
+                && !cancellationToken.IsCancellationRequested
             )
         {
             return null;

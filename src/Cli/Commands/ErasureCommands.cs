@@ -23,7 +23,7 @@ static class ErasureCommands
     static readonly Option<bool> Wait = new("--wait") { Description = "Wait until the erasure is complete" },
         Yes = new("--yes") { Description = "Do not ask for confirmation" };
 
-    public static Command Make()
+    public static Command Create()
     {
         var start = new Command("start", "Erases a user's events. Example: pipeline erasure start eve --wait")
         {
@@ -36,7 +36,7 @@ static class ErasureCommands
             Arguments = { Id },
             Options = { Wait, IngestApi.Url, Listing.Json },
         };
-        show.SetAction((parsed, cancellationToken) => IngestApi.AskAsync(parsed, async api =>
+        show.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
                     var receipt = await api.GetAsync(PathOf($"{parsed.GetValue(Id)}"), [], cancellationToken);
                     return await ShowAsync(parsed, api, receipt, cancellationToken);
@@ -53,20 +53,20 @@ static class ErasureCommands
         if (user is "" or "." or "..")
         {
             Console.Error.WriteLine($"pipeline: \"{user}\" cannot be used as a user id");
-            return CommandLine.WrongUsage;
+            return CommandLine.UsageError;
         }
         if (!parsed.GetValue(Yes) && Console.IsInputRedirected)
         {
             Console.Error.WriteLine("pipeline: an erasure cannot be undone. Add --yes to confirm it");
-            return CommandLine.WrongUsage;
+            return CommandLine.UsageError;
         }
         KeyValuePair<string, string?>[] range = [new("from", parsed.GetValue(From)), new("to", parsed.GetValue(To))];
         var query = QueryString.Create(range.Where(p => p.Value is not null));
-        return await IngestApi.AskAsync(parsed, async api =>
+        return await IngestApi.RunAsync(parsed, async api =>
         {
             await api.SelectTenantAsync(parsed, cancellationToken);
             if (!parsed.GetValue(Yes) && !await ConfirmAsync(api, user, cancellationToken))
-                return CommandLine.Refused;
+                return CommandLine.Failure;
             var path = $"api/v1/events/events/{Uri.EscapeDataString(user)}{query}";
             return await ShowAsync(parsed, api, await api.DeleteAsync(path, cancellationToken), cancellationToken);
         });
@@ -76,15 +76,15 @@ static class ErasureCommands
     {
         var path = PathOf($"preview/{Uri.EscapeDataString(user)}");
         // Earlier releases have no preview, and erase only the given id.
-        var ids = await api.ServesAsync(path, cancellationToken)
-            ? UserIds(await api.GetAsync(path, [], cancellationToken))
-            : Shown.Line(user);
+        var ids = await api.HasRouteAsync(path, cancellationToken)
+            ? FormatUserIds(await api.GetAsync(path, [], cancellationToken))
+            : TerminalText.Escape(user);
         Console.Error.Write($"Erase the events of {ids}? This cannot be undone. [y/N] ");
         return Console.ReadLine()?.Trim().ToLowerInvariant() is "y" or "yes";
     }
 
-    static string UserIds(JsonNode response) =>
-        string.Join(", ", response["user_ids"]!.AsArray().Select(id => Shown.Line((string)id!)));
+    static string FormatUserIds(JsonNode response) =>
+        string.Join(", ", response["user_ids"]!.AsArray().Select(id => TerminalText.Escape((string)id!)));
 
     static async Task<int> ShowAsync(
         ParseResult parsed,
@@ -101,9 +101,9 @@ static class ErasureCommands
             // Includes the id, so that the receipt can be found if the wait is interrupted.
             var errors = receipt["stores"]!.AsArray().Select(s => (string?)s!["last_error"]).OfType<string>();
             foreach (var progress in errors.Prepend("waiting for the processors").Where(reported.Add))
-                Console.Error.WriteLine(Shown.Line($"Erasure {id}: {progress}"));
+                Console.Error.WriteLine(TerminalText.Escape($"Erasure {id}: {progress}"));
             await Task.Delay(PollInterval, cancellationToken);
-            receipt = await api.WaitForAsync(PathOf(id), cancellationToken);
+            receipt = await api.GetWithRetryAsync(PathOf(id), cancellationToken);
         }
         // The server no longer has the ids once they are erased.
         if (userIds is not null)
@@ -112,14 +112,14 @@ static class ErasureCommands
             Listing.Write(receipt);
         else
             Write(parsed, receipt);
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 
     static void Write(ParseResult parsed, JsonNode receipt)
     {
-        Console.WriteLine(Shown.Line($"{receipt["erasure_id"]} {receipt["status"]}"));
+        Console.WriteLine(TerminalText.Escape($"{receipt["erasure_id"]} {receipt["status"]}"));
         if (receipt["user_ids"] is JsonArray { Count: > 0 })
-            Console.WriteLine($"User ids: {UserIds(receipt)}");
+            Console.WriteLine($"User ids: {FormatUserIds(receipt)}");
         Listing.Write(
             parsed,
             receipt["stores"]!.AsArray(),

@@ -18,9 +18,9 @@ static class ExportCommand
 
     static readonly Argument<string> Table = new("TABLE") { Description = string.Join(", ", Tables.Keys) };
 
-    static readonly Option<string[]> Set = Parameters.Option("project_id=streets, days=30 or format=xlsx");
+    static readonly Option<string[]> Set = SetOption.Create("project_id=streets, days=30 or format=xlsx");
 
-    public static Command Make()
+    public static Command Create()
     {
         Table.AcceptOnlyFromAmong([.. Tables.Keys]);
         var export = new Command(
@@ -32,22 +32,27 @@ static class ExportCommand
             Options = { Set, IngestApi.Url },
         };
         export.SetAction(
-            async (parsed, stop) =>
+            async (parsed, cancellationToken) =>
             {
-                if (Parameters.Read(parsed, Set) is not { } query)
-                    return CommandLine.WrongUsage;
+                if (SetOption.Read(parsed, Set) is not { } query)
+                    return CommandLine.UsageError;
                 if (query.TrueForAll(p => p.Key != "format"))
                     query.Add(new("format", "csv"));
                 // The output usually ends up in a spreadsheet, and ids and names are text that anyone can send.
                 if (!query.Exists(p => p.Key.ToLowerInvariant() is "bom" or "escape_formulas"))
                     query.Add(new("escape_formulas", "true"));
-                return await IngestApi.AskAsync(parsed, async api =>
+                return await IngestApi.RunAsync(parsed, async api =>
                 {
                     await using var output = ProcessContext.Current.OpenStandardOutput();
-                    var headers = await api.CopyAsync(Tables[parsed.GetValue(Table)!], query, output, stop);
+                    var headers = await api.DownloadAsync(
+                        Tables[parsed.GetValue(Table)!],
+                        query,
+                        output,
+                        cancellationToken
+                    );
                     if (headers.TryGetValues(CompletenessHeaders.Reasons, out var reasons))
                         WarnIncomplete(reasons.SelectMany(codes => codes.Split(',')));
-                    return CommandLine.Done;
+                    return CommandLine.Success;
                 });
             }
         );
@@ -58,7 +63,7 @@ static class ExportCommand
     {
         foreach (var code in codes)
             Console.Error.WriteLine(
-                $"pipeline: the table may be incomplete ({Shown.Line(code)}). {IncompleteReason.Find(code)?.Detail}"
+                $"pipeline: the table may be incomplete ({TerminalText.Escape(code)}). {IncompleteReason.Find(code)?.Detail}"
             );
     }
 }

@@ -10,14 +10,14 @@ namespace Pipeline.Cli.Commands;
 /// </summary>
 sealed class GrafanaSources(string tenant)
 {
-    static readonly JsonSerializerOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    static readonly JsonSerializerOptions RelaxedJson = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>
     /// The suffix of the variable names. It isn't uppercased, because acme and Acme are different tenants.
     /// </summary>
-    readonly string _suffix = TenantName.Of(tenant).Replace("-", "__", StringComparison.Ordinal);
+    readonly string _suffix = TenantName.Encode(tenant).Replace("-", "__", StringComparison.Ordinal);
 
-    public string Role { get; } = $"grafana_{TenantName.Of(tenant)}";
+    public string Role { get; } = $"grafana_{TenantName.Encode(tenant)}";
 
     public string PasswordVariable => $"PIPELINE_GRAFANA_PASSWORD_{_suffix}";
 
@@ -29,10 +29,10 @@ sealed class GrafanaSources(string tenant)
             apiVersion: 1
 
             datasources:
-              - name: {Quoted($"Pipeline PostgreSQL, {tenant}")}
+              - name: {Quote($"Pipeline PostgreSQL, {tenant}")}
                 type: grafana-postgresql-datasource
                 url: $PIPELINE_POSTGRES_ADDRESS
-                user: {Quoted(Role)}
+                user: {Quote(Role)}
                 jsonData:
                   database: $PIPELINE_POSTGRES_DATABASE
                   sslmode: $PIPELINE_POSTGRES_SSLMODE
@@ -40,18 +40,18 @@ sealed class GrafanaSources(string tenant)
                   maxOpenConns: 10
                 secureJsonData:
                   password: ${PasswordVariable}
-            """ + (influx is null ? "" : OfInflux(influx));
+            """ + (influx is null ? "" : ToInfluxYaml(influx));
 
-    string OfInflux(InfluxOptions influx) =>
+    string ToInfluxYaml(InfluxOptions influx) =>
         $"""
 
 
-              - name: {Quoted($"Pipeline InfluxDB, {tenant}")}
+              - name: {Quote($"Pipeline InfluxDB, {tenant}")}
                 type: influxdb
                 url: $PIPELINE_INFLUX_URL
                 jsonData:
                   version: InfluxQL
-                  dbName: {Quoted(influx.BucketOf(tenant))}
+                  dbName: {Quote(influx.GetBucket(tenant))}
                   httpMode: GET
             """
         + (
@@ -68,6 +68,6 @@ sealed class GrafanaSources(string tenant)
     /// <summary>
     /// Quotes a string and doubles each <c>$</c>, which Grafana would otherwise expand as a variable.
     /// </summary>
-    static string Quoted(string text) =>
-        JsonSerializer.Serialize(text, Plain).Replace("$", "$$", StringComparison.Ordinal);
+    static string Quote(string text) =>
+        JsonSerializer.Serialize(text, RelaxedJson).Replace("$", "$$", StringComparison.Ordinal);
 }

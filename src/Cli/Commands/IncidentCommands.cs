@@ -9,13 +9,13 @@ static class IncidentCommands
 {
     const string Path = "api/v1/ops/incidents";
 
-    public static Command Make() =>
+    public static Command Create() =>
         new("incidents", "Lists and acknowledges incidents in which a Kafka partition lost records")
         {
-            Subcommands = { MakeList(), MakeAcknowledge() },
+            Subcommands = { CreateList(), CreateAcknowledge() },
         };
 
-    static Command MakeList()
+    static Command CreateList()
     {
         var all = new Option<bool>("--all") { Description = "Include acknowledged incidents" };
         var command = new Command("list", "Lists the unacknowledged incidents, each with the period to send again")
@@ -24,14 +24,14 @@ static class IncidentCommands
         };
         command.SetAction(
             (parsed, cancellationToken) =>
-                IngestApi.AskAsync(parsed, async api =>
+                IngestApi.RunAsync(parsed, async api =>
                     Print(parsed, await ListAsync(api, parsed.GetValue(all), cancellationToken))
                 )
         );
         return command;
     }
 
-    static Command MakeAcknowledge()
+    static Command CreateAcknowledge()
     {
         var ids = new Argument<long[]>("ID")
         {
@@ -55,7 +55,7 @@ static class IncidentCommands
         });
         command.SetAction(
             (parsed, cancellationToken) =>
-                IngestApi.AskAsync(parsed, api =>
+                IngestApi.RunAsync(parsed, api =>
                     AcknowledgeAsync(parsed, api, parsed.GetValue(ids) ?? [], cancellationToken)
                 )
         );
@@ -78,7 +78,7 @@ static class IncidentCommands
             Console.Error.WriteLine(
                 $"pipeline: there is no incident {unknown}, so nothing was acknowledged. pipeline incidents list shows the ids."
             );
-            return CommandLine.Refused;
+            return CommandLine.Failure;
         }
         List<JsonNode?> acknowledged = [];
         foreach (var id in ids.Length > 0 ? ids.Distinct() : known)
@@ -107,6 +107,6 @@ static class IncidentCommands
             ("stops partition", "stops_partition"),
             ("acknowledged by", "acknowledged_by")
         );
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 }

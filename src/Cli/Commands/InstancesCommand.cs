@@ -7,13 +7,13 @@ namespace Pipeline.Cli.Commands;
 /// <summary><c>pipeline instances</c>: lists the registered processes and the engines that Ingest uses.</summary>
 static class InstancesCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var command = new Command("instances", "Lists the running processes and the analysis engines that Ingest uses")
         {
             Options = { IngestApi.Url, Listing.Json },
         };
-        command.SetAction((parsed, cancellationToken) => IngestApi.AskAsync(parsed, async api =>
+        command.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
                     var list = await api.GetAsync("api/v1/ops/instances", [], cancellationToken);
                     if (parsed.GetValue(Listing.Json))
@@ -21,9 +21,9 @@ static class InstancesCommand
                     else
                         Print(parsed, list);
                     if (list["instances"] is not null)
-                        return CommandLine.Done;
+                        return CommandLine.Success;
                     Console.Error.WriteLine("pipeline: cannot list the processes, because PostgreSQL is unavailable");
-                    return CommandLine.Refused;
+                    return CommandLine.Failure;
                 }));
         return command;
     }
@@ -39,7 +39,7 @@ static class InstancesCommand
         Listing.Write(parsed, instances, Columns("name", "roles", "version", "address", "state"));
         if (list["engines"]!.AsArray() is not { Count: > 0 } engines)
             return;
-        Console.WriteLine($"\nAnalysis engines of this Ingest ({Shown.Line($"{list["strategy"]}")}):");
+        Console.WriteLine($"\nAnalysis engines of this Ingest ({TerminalText.Escape($"{list["strategy"]}")}):");
         Listing.Write(
             parsed,
             engines,

@@ -32,7 +32,7 @@ static class KeyCommands
         Required = true,
     };
 
-    static readonly Option<string>[] Limits =
+    static readonly Option<string>[] Restrictions =
     [
         new("--tenant")
         {
@@ -52,13 +52,13 @@ static class KeyCommands
         Description = "The number of hours for which the old key stays valid. Default: 24",
     };
 
-    public static Command Make(HostSettings settings) =>
+    public static Command Create(HostSettings settings) =>
         new("keys", "Creates, lists, rotates and revokes API keys. Hosts require keys when Pipeline:Auth:Mode is Keys")
         {
-            Subcommands = { MakeInit(settings), MakeAdd(), MakeList(), MakeRotate(), MakeRevoke() },
+            Subcommands = { CreateInit(settings), CreateAdd(), CreateList(), CreateRotate(), CreateRevoke() },
         };
 
-    static Command MakeInit(HostSettings settings)
+    static Command CreateInit(HostSettings settings)
     {
         var init = new Command(
             "init",
@@ -67,31 +67,34 @@ static class KeyCommands
         {
             Options = { Again },
         };
-        init.SetAction((parsed, stop) => settings.AskPostgresAsync("pipeline-keys", async database =>
+        init.SetAction((parsed, cancellationToken) => settings.WithDatabaseAsync("pipeline-keys", async database =>
                 {
                     var keys = new KeyStore(database.Source);
-                    if (!parsed.GetValue(Again) && (await keys.ReadAsync(stop)).Any(IsAdmin))
+                    if (!parsed.GetValue(Again) && (await keys.ReadAsync(cancellationToken)).Any(IsAdmin))
                     {
                         Console.Error.WriteLine(
                             "pipeline: an admin key already exists. Use it to run keys add, or add --again to create another one"
                         );
-                        return CommandLine.Refused;
+                        return CommandLine.Failure;
                     }
-                    var text = NewKeyText.Make();
-                    var entry = await database.Audit.RecordAsync(HostDatabase.Entry("keys init"), stop);
+                    var newKey = NewKeyText.Make();
+                    var entry = await database.Audit.RecordAsync(
+                        HostDatabase.CreateAuditEntry("keys init"),
+                        cancellationToken
+                    );
                     await keys.AddAsync(
-                        new StoredKey(text.Id, text.Hash, Admin, Admin, null, null, null, null)
+                        new StoredKey(newKey.Id, newKey.Hash, Admin, Admin, null, null, null, null)
                         {
                             MadeBy = "pipeline keys init",
                         },
-                        stop
+                        cancellationToken
                     );
                     Console.Error.WriteLine(
                         "Created an admin key for all tenants. Save it now, because it won't be shown again:"
                     );
-                    Console.WriteLine(text.Text);
-                    await database.EndAsync(entry, $$"""{"id":"{{text.Id}}"}""");
-                    return CommandLine.Done;
+                    Console.WriteLine(newKey.Text);
+                    await database.RecordSuccessAsync(entry, $$"""{"id":"{{newKey.Id}}"}""");
+                    return CommandLine.Success;
                 }));
         return init;
     }
@@ -99,7 +102,7 @@ static class KeyCommands
     static bool IsAdmin(StoredKey key) =>
         key.Tenant is null && Rights.TryRead(key.Role, out var scopes) && scopes == Rights.All;
 
-    static Command MakeAdd()
+    static Command CreateAdd()
     {
         var add = new Command(
             "add",
@@ -109,16 +112,16 @@ static class KeyCommands
             Arguments = { Name },
             Options = { Role, IngestApi.Url, Listing.Json },
         };
-        foreach (var limit in Limits)
-            add.Options.Add(limit);
+        foreach (var restriction in Restrictions)
+            add.Options.Add(restriction);
         add.SetAction(
-            (parsed, stop) =>
-                IngestApi.AskAsync(parsed, async api =>
-                    Tell(
+            (parsed, cancellationToken) =>
+                IngestApi.RunAsync(parsed, async api =>
+                    PrintNewKey(
                         parsed,
                         await api.PostAsync(
                             Path,
-                            Limits
+                            Restrictions
                                 .Append(Role)
                                 .Select(o => new KeyValuePair<string, string?>(
                                     o.Name.TrimStart('-').Replace('-', '_'),
@@ -127,7 +130,7 @@ static class KeyCommands
                                 .Where(p => p.Value is not null)
                                 .Prepend(new("name", parsed.GetValue(Name))),
                             new ByteArrayContent([]),
-                            stop
+                            cancellationToken
                         )
                     )
                 )
@@ -135,22 +138,22 @@ static class KeyCommands
         return add;
     }
 
-    static Command MakeList()
+    static Command CreateList()
     {
         var list = new Command("list", "Lists the keys with their permissions and when each was last used")
         {
             Options = { IngestApi.Url, Listing.Json },
         };
         list.SetAction(
-            (parsed, stop) =>
-                IngestApi.AskAsync(parsed, async api =>
-                    Show(parsed, [.. (await api.GetAsync(Path, [], stop))["keys"]!.AsArray()])
+            (parsed, cancellationToken) =>
+                IngestApi.RunAsync(parsed, async api =>
+                    Show(parsed, [.. (await api.GetAsync(Path, [], cancellationToken))["keys"]!.AsArray()])
                 )
         );
         return list;
     }
 
-    static Command MakeRotate()
+    static Command CreateRotate()
     {
         var rotate = new Command(
             "rotate",
@@ -161,15 +164,15 @@ static class KeyCommands
             Options = { Overlap, IngestApi.Url, Listing.Json },
         };
         rotate.SetAction(
-            (parsed, stop) =>
-                IngestApi.AskAsync(parsed, async api =>
-                    Tell(
+            (parsed, cancellationToken) =>
+                IngestApi.RunAsync(parsed, async api =>
+                    PrintNewKey(
                         parsed,
                         await api.PostAsync(
                             $"{Path}/{Uri.EscapeDataString(parsed.GetValue(Id)!)}/rotation",
                             parsed.GetValue(Overlap) is { } hours ? [new("overlap_hours", hours)] : [],
                             new ByteArrayContent([]),
-                            stop
+                            cancellationToken
                         )
                     )
                 )
@@ -177,7 +180,7 @@ static class KeyCommands
         return rotate;
     }
 
-    static Command MakeRevoke()
+    static Command CreateRevoke()
     {
         var revoke = new Command("revoke", "Revokes a key or an invitation. All hosts reject it within seconds")
         {
@@ -185,35 +188,38 @@ static class KeyCommands
             Options = { IngestApi.Url, Listing.Json },
         };
         revoke.SetAction(
-            (parsed, stop) =>
-                IngestApi.AskAsync(parsed, async api =>
-                    Show(parsed, await api.DeleteAsync($"{Path}/{Uri.EscapeDataString(parsed.GetValue(Id)!)}", stop))
+            (parsed, cancellationToken) =>
+                IngestApi.RunAsync(parsed, async api =>
+                    Show(
+                        parsed,
+                        await api.DeleteAsync($"{Path}/{Uri.EscapeDataString(parsed.GetValue(Id)!)}", cancellationToken)
+                    )
                 )
         );
         return revoke;
     }
 
     /// <summary>Writes only the key to standard output, so that it can be redirected to a file.</summary>
-    static int Tell(ParseResult parsed, JsonNode made)
+    static int PrintNewKey(ParseResult parsed, JsonNode created)
     {
         if (parsed.GetValue(Listing.Json))
-            Listing.Write(made);
+            Listing.Write(created);
         else
         {
-            Console.Error.WriteLine($"Created key {made["id"]}. Save it now, because it won't be shown again:");
-            Console.WriteLine((string?)made["key"]);
-            if (made["warning"] is { } warning)
-                Console.Error.WriteLine(Shown.Line($"{warning}"));
+            Console.Error.WriteLine($"Created key {created["id"]}. Save it now, because it won't be shown again:");
+            Console.WriteLine((string?)created["key"]);
+            if (created["warning"] is { } warning)
+                Console.Error.WriteLine(TerminalText.Escape($"{warning}"));
             if (
-                made["tenant"] is { } tenant
-                && Rights.TryRead($"{made["role"]}", out var scopes)
+                created["tenant"] is { } tenant
+                && Rights.TryRead($"{created["role"]}", out var scopes)
                 && (scopes & (Scope.Metrics | Scope.Operations)) != Scope.None
             )
                 Console.Error.WriteLine(
-                    $"This key is for tenant '{Shown.Line($"{tenant}")}'. /metrics, doctor, lag, replays and traffic rules cover all tenants and need a key created with --tenant '*'."
+                    $"This key is for tenant '{TerminalText.Escape($"{tenant}")}'. /metrics, doctor, lag, replays and traffic rules cover all tenants and need a key created with --tenant '*'."
                 );
         }
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 
     static int Show(ParseResult parsed, params JsonNode?[] keys)
@@ -232,6 +238,6 @@ static class KeyCommands
             ("created by", "made_by"),
             ("state", "state")
         );
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 }

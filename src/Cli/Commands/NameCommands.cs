@@ -16,33 +16,34 @@ static class NameCommands
 
     static readonly Argument<string> Id = new("ID") { Description = "The id that events use" },
         Name = new("NAME") { Description = "The name to show" },
-        Table = new("FILE") { Description = "CSV or JSON with the columns kind, id and name; - for standard input" };
+        InputFile =
+            new("FILE") { Description = "CSV or JSON with the columns kind, id and name; - for standard input" };
 
-    public static Command Make() =>
+    public static Command Create() =>
         new("names", "Lists and sets the display names of users and projects")
         {
             Subcommands =
             {
-                Make("list", "Lists all names", [], ListAsync),
-                Make(
+                Create("list", "Lists all names", [], ListAsync),
+                Create(
                     "set",
                     "Sets one name. Example: pipeline names set user cvat:5 'Ada Lovelace'",
                     [Kind, Id, Name],
-                    (parsed, api, token) => PutAsync(parsed, api, Row(parsed, parsed.GetValue(Name)), token)
+                    (parsed, api, token) => PutAsync(parsed, api, CreateBody(parsed, parsed.GetValue(Name)), token)
                 ),
-                Make("remove", "Removes one name", [Kind, Id], (parsed, api, token) =>
-                    PutAsync(parsed, api, Row(parsed, name: null), token)
+                Create("remove", "Removes one name", [Kind, Id], (parsed, api, token) =>
+                    PutAsync(parsed, api, CreateBody(parsed, name: null), token)
                 ),
-                Make(
+                Create(
                     "import",
                     "Sets the names in a file and keeps all others. Example: pipeline names import names.csv",
-                    [Table],
-                    (parsed, api, token) => PutAsync(parsed, api, Open(parsed.GetValue(Table)!), token)
+                    [InputFile],
+                    (parsed, api, token) => PutAsync(parsed, api, Open(parsed.GetValue(InputFile)!), token)
                 ),
             },
         };
 
-    static Command Make(
+    static Command Create(
         string name,
         string description,
         Argument[] arguments,
@@ -52,11 +53,11 @@ static class NameCommands
         var command = new Command(name, description) { Options = { IngestApi.Tenant, IngestApi.Url, Listing.Json } };
         foreach (var argument in arguments)
             command.Arguments.Add(argument);
-        command.SetAction((parsed, cancellationToken) => IngestApi.AskAsync(parsed, async api =>
+        command.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
                     await api.SelectTenantAsync(parsed, cancellationToken);
                     await run(parsed, api, cancellationToken);
-                    return CommandLine.Done;
+                    return CommandLine.Success;
                 }));
         return command;
     }
@@ -67,7 +68,7 @@ static class NameCommands
         Listing.Write(parsed, names.AsArray(), ("kind", "kind"), ("id", "id"), ("name", "name"));
     }
 
-    static JsonContent Row(ParseResult parsed, string? name) =>
+    static JsonContent CreateBody(ParseResult parsed, string? name) =>
         JsonContent.Create(
             new[]
             {
@@ -82,7 +83,7 @@ static class NameCommands
 
     static StreamContent Open(string path) =>
         path.Length == 0
-            ? throw new RefusedException("FILE must not be empty")
+            ? throw new CommandFailedException("FILE must not be empty")
             : new(path == "-" ? Console.OpenStandardInput() : File.OpenRead(path));
 
     static async Task PutAsync(ParseResult parsed, IngestApi api, HttpContent body, CancellationToken cancellationToken)
@@ -91,8 +92,8 @@ static class NameCommands
         if (parsed.GetValue(Listing.Json))
             Listing.Write(result);
         else
-            Console.WriteLine(Shown.Line($"{result["set"]} set, {result["removed"]} removed"));
+            Console.WriteLine(TerminalText.Escape($"{result["set"]} set, {result["removed"]} removed"));
         if (result["left_out"] is { } skipped)
-            throw new RefusedException($"user names are not stored while pseudonyms are on: {skipped} skipped");
+            throw new CommandFailedException($"user names are not stored while pseudonyms are on: {skipped} skipped");
     }
 }

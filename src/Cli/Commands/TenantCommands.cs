@@ -22,18 +22,18 @@ static class TenantCommands
         Description = "The tenant's name, as used in keys and topic settings",
     };
 
-    static readonly Option<bool> Anew = new("--new-password")
+    static readonly Option<bool> NewPassword = new("--new-password")
     {
         Description = "Generate a new password even if the role has one. The old password stops working",
     };
 
-    public static Command Make(HostSettings settings) =>
+    public static Command Create(HostSettings settings) =>
         new("tenants", "Sets up separate Grafana data sources for tenants. Uses the hosts' settings")
         {
-            Subcommands = { MakeAdd(settings), MakeList(settings), MakeRewrite(settings) },
+            Subcommands = { CreateAdd(settings), CreateList(settings), CreateRewrite(settings) },
         };
 
-    static Command MakeAdd(HostSettings settings)
+    static Command CreateAdd(HostSettings settings)
     {
         var add = new Command(
             "add",
@@ -41,34 +41,43 @@ static class TenantCommands
         )
         {
             Arguments = { Tenant },
-            Options = { Anew },
+            Options = { NewPassword },
         };
         add.SetAction(
-            async (parsed, stop) =>
+            async (parsed, cancellationToken) =>
             {
                 var tenant = parsed.GetValue(Tenant)!;
-                if (Wrong(tenant) is { } wrong)
+                if (ValidateName(tenant) is { } error)
                 {
-                    Console.Error.WriteLine($"pipeline: {wrong}");
-                    return CommandLine.WrongUsage;
+                    Console.Error.WriteLine($"pipeline: {error}");
+                    return CommandLine.UsageError;
                 }
                 if (!settings.TryReadInflux(out var influx))
-                    return CommandLine.WrongUsage;
-                return await settings.AskPostgresAsync(Application, async host =>
+                    return CommandLine.UsageError;
+                return await settings.WithDatabaseAsync(Application, async hostDb =>
                 {
-                    var entry = await host.Audit.RecordAsync(HostDatabase.Entry($"tenants add {tenant}"), stop);
-                    var code = await AddAsync(host.Source, influx, tenant, parsed.GetValue(Anew), stop);
+                    var entry = await hostDb.Audit.RecordAsync(
+                        HostDatabase.CreateAuditEntry($"tenants add {tenant}"),
+                        cancellationToken
+                    );
+                    var exitCode = await AddAsync(
+                        hostDb.Source,
+                        influx,
+                        tenant,
+                        parsed.GetValue(NewPassword),
+                        cancellationToken
+                    );
                     // If the command failed, its audit entry gets no outcome.
-                    if (code == CommandLine.Done)
-                        await host.EndAsync(entry);
-                    return code;
+                    if (exitCode == CommandLine.Success)
+                        await hostDb.RecordSuccessAsync(entry);
+                    return exitCode;
                 });
             }
         );
         return add;
     }
 
-    static string? Wrong(string tenant) =>
+    static string? ValidateName(string tenant) =>
         tenant is Topics.DefaultTenant ? $"tenant {tenant} already has its data sources in ops/grafana/provisioning"
         : tenant.Length is 0 or > EventLimits.KeyCharactersMax || tenant.Any(char.IsControl) || tenant == "*"
             ? $"a tenant's name must have 1 to {EventLimits.KeyCharactersMax} characters, must not contain control characters, and must not be *"
@@ -78,12 +87,12 @@ static class TenantCommands
         NpgsqlDataSource database,
         InfluxOptions? influx,
         string tenant,
-        bool anew,
-        CancellationToken stop
+        bool resetPassword,
+        CancellationToken cancellationToken
     )
     {
         var sources = new GrafanaSources(tenant);
-        var password = await new PanelRoles(database).BindAsync(sources.Role, tenant, anew, stop);
+        var password = await new PanelRoles(database).BindAsync(sources.Role, tenant, resetPassword, cancellationToken);
         if (password is null)
             Console.Error.WriteLine($"Role {sources.Role} keeps its password.");
         else
@@ -95,17 +104,17 @@ static class TenantCommands
         }
         Console.WriteLine(sources.ToYaml(influx));
         if (influx is null)
-            return CommandLine.Done;
+            return CommandLine.Success;
         try
         {
-            return await AddBucketAsync(database, influx, tenant, password is null ? null : sources, stop);
+            return await AddBucketAsync(database, influx, tenant, password is null ? null : sources, cancellationToken);
         }
         catch (InfluxUnavailableException e)
         {
             Console.Error.WriteLine(
                 $"pipeline: InfluxDB is unavailable: {e.Message}. The tenant's bucket will be created when its first point is written{(influx.Api == InfluxApi.V1 ? "" : ". To get a token for Grafana, run this command again with --new-password")}"
             );
-            return CommandLine.NoAnswer;
+            return CommandLine.NoResponse;
         }
     }
 
@@ -115,39 +124,39 @@ static class TenantCommands
         InfluxOptions influx,
         string tenant,
         GrafanaSources? sources,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         using var writer = new InfluxWriter(influx);
-        var refusal = (await new PointBuckets(database).AddAsync(tenant, stop)).Contains(tenant)
-            ? await writer.MakeBucketAsync(tenant, stop)
+        var error = (await new PointBuckets(database).AddAsync(tenant, cancellationToken)).Contains(tenant)
+            ? await writer.EnsureBucketAsync(tenant, cancellationToken)
             : $"{PointBuckets.TenantsMax} tenants already have an InfluxDB bucket, which is the limit";
-        if (refusal is not null)
+        if (error is not null)
         {
-            Console.Error.WriteLine($"pipeline: {refusal}");
-            return CommandLine.Refused;
+            Console.Error.WriteLine($"pipeline: {error}");
+            return CommandLine.Failure;
         }
         if (sources is null || influx.Api == InfluxApi.V1)
-            return CommandLine.Done;
+            return CommandLine.Success;
         Console.Error.WriteLine(
-            await writer.MakeReaderAsync(tenant, stop) is { } token
+            await writer.CreateReadTokenAsync(tenant, cancellationToken) is { } token
                 ? $"{sources.TokenVariable}={token}"
-                : $"InfluxDB did not let Pipeline create a token. Set {sources.TokenVariable} to a token that can read only the bucket {influx.BucketOf(tenant)}"
+                : $"InfluxDB did not let Pipeline create a token. Set {sources.TokenVariable} to a token that can read only the bucket {influx.GetBucket(tenant)}"
         );
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 
-    static Command MakeList(HostSettings settings)
+    static Command CreateList(HostSettings settings)
     {
         var list = new Command("list", "Lists the tenants with their PostgreSQL roles and InfluxDB buckets")
         {
             Options = { Listing.Json },
         };
         list.SetAction(
-            async (parsed, stop) =>
-                settings.TryReadInflux(out var influx) ? await settings.AskPostgresAsync(Application, async host =>
+            async (parsed, cancellationToken) =>
+                settings.TryReadInflux(out var influx) ? await settings.WithDatabaseAsync(Application, async hostDb =>
                     {
-                        var tenants = await new PanelRoles(host.Source).ListAsync(stop);
+                        var tenants = await new PanelRoles(hostDb.Source).ListAsync(cancellationToken);
                         Listing.Write(
                             parsed,
                             tenants.Select(t =>
@@ -158,7 +167,7 @@ static class TenantCommands
                                         ["role"] = t.Role,
                                         ["bucket"] =
                                             t.HasBucket || t.Tenant == Topics.DefaultTenant
-                                                ? influx?.BucketOf(t.Tenant)
+                                                ? influx?.GetBucket(t.Tenant)
                                                 : null,
                                     }
                             ),
@@ -166,27 +175,30 @@ static class TenantCommands
                             ("role", "role"),
                             ("bucket", "bucket")
                         );
-                        return CommandLine.Done;
-                    }) : CommandLine.WrongUsage
+                        return CommandLine.Success;
+                    }) : CommandLine.UsageError
         );
         return list;
     }
 
-    static Command MakeRewrite(HostSettings settings)
+    static Command CreateRewrite(HostSettings settings)
     {
         var rewrite = new Command(
             "rewrite",
             "Rewrites all InfluxDB points from the events in PostgreSQL, each into its tenant's bucket"
         );
-        rewrite.SetAction((_, stop) => settings.AskPostgresAsync(Application, async host =>
+        rewrite.SetAction((_, cancellationToken) => settings.WithDatabaseAsync(Application, async hostDb =>
                 {
-                    var entry = await host.Audit.RecordAsync(HostDatabase.Entry("tenants rewrite"), stop);
-                    await PointRewrites.RequestAsync(host.Source, stop);
-                    await host.EndAsync(entry);
+                    var entry = await hostDb.Audit.RecordAsync(
+                        HostDatabase.CreateAuditEntry("tenants rewrite"),
+                        cancellationToken
+                    );
+                    await PointRewrites.RequestAsync(hostDb.Source, cancellationToken);
+                    await hostDb.RecordSuccessAsync(entry);
                     Console.WriteLine(
                         "Processors with the events-influx role will start the rewrite shortly. Run pipeline replay list to see the progress."
                     );
-                    return CommandLine.Done;
+                    return CommandLine.Success;
                 }));
         return rewrite;
     }

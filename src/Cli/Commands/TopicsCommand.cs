@@ -6,17 +6,17 @@ namespace Pipeline.Cli.Commands;
 /// <summary><c>pipeline topics</c>: lists Pipeline's Kafka topics with their replication and retention.</summary>
 static class TopicsCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var topics = new Command("topics", "Lists the Kafka topics with their partitions, replicas and retention")
         {
             Options = { IngestApi.Url, Listing.Json },
         };
-        topics.SetAction((parsed, stop) => IngestApi.AskAsync(parsed, async api =>
+        topics.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
                     Listing.Write(
                         parsed,
-                        (await api.GetAsync("api/v1/ops/topics", [], stop))["topics"]!.AsArray(),
+                        (await api.GetAsync("api/v1/ops/topics", [], cancellationToken))["topics"]!.AsArray(),
                         ("topic", "topic"),
                         ("holds", "holds"),
                         ("partitions", "partitions"),
@@ -26,7 +26,7 @@ static class TopicsCommand
                         ("retention bytes", "kept_bytes"),
                         ("timestamp type", "time")
                     );
-                    return CommandLine.Done;
+                    return CommandLine.Success;
                 }));
         return topics;
     }

@@ -21,7 +21,7 @@ static class TrailCommand
         Description = "The tenant of the user or the event id. Default: 'default'",
     };
 
-    public static Command Make()
+    public static Command Create()
     {
         var trail = new Command(
             "trail",
@@ -32,7 +32,7 @@ static class TrailCommand
             Options = { User, Days, Tenant, IngestApi.Url, Listing.Json },
         };
         trail.SetAction(
-            (parsed, stop) =>
+            (parsed, cancellationToken) =>
             {
                 if (
                     (parsed.GetValue(Event) is null) == (parsed.GetValue(User) is null)
@@ -40,10 +40,10 @@ static class TrailCommand
                 )
                 {
                     Console.Error.WriteLine("pipeline: specify either EVENT, or --user with an optional --days");
-                    return Task.FromResult(CommandLine.WrongUsage);
+                    return Task.FromResult(CommandLine.UsageError);
                 }
                 if (parsed.GetValue(User) is { } user)
-                    return IngestApi.AskAsync(parsed, async api =>
+                    return IngestApi.RunAsync(parsed, async api =>
                     {
                         KeyValuePair<string, string?>[] query =
                         [
@@ -51,35 +51,38 @@ static class TrailCommand
                             new("days", parsed.GetValue(Days)),
                             new("tenant", parsed.GetValue(Tenant)),
                         ];
-                        return UserTrailListing.Write(parsed, await api.GetAsync("api/v1/ops/trail", query, stop));
+                        return UserTrailListing.Write(
+                            parsed,
+                            await api.GetAsync("api/v1/ops/trail", query, cancellationToken)
+                        );
                     });
                 var parts = parsed.GetValue(Event)!.Split('/');
                 if (parts.Length is not (1 or 3))
                 {
                     Console.Error.WriteLine("pipeline: EVENT must be an event id or topic/partition/offset");
-                    return Task.FromResult(CommandLine.WrongUsage);
+                    return Task.FromResult(CommandLine.UsageError);
                 }
-                return IngestApi.AskAsync(parsed, async api =>
+                return IngestApi.RunAsync(parsed, async api =>
                 {
-                    var found = await api.GetAsync(
+                    var response = await api.GetAsync(
                         $"api/v1/ops/trail/{string.Join('/', parts.Select(Uri.EscapeDataString))}",
                         parts.Length == 1 ? [new("tenant", parsed.GetValue(Tenant))] : [],
-                        stop
+                        cancellationToken
                     );
                     if (parsed.GetValue(Listing.Json))
                     {
-                        Listing.Write(found);
-                        return CommandLine.Done;
+                        Listing.Write(response);
+                        return CommandLine.Success;
                     }
-                    Console.WriteLine(Shown.Line(Listing.Text(found, "state")));
+                    Console.WriteLine(TerminalText.Escape(Listing.Text(response, "state")));
                     Listing.Write(
                         parsed,
-                        found["steps"]!.AsArray(),
+                        response["steps"]!.AsArray(),
                         ("at", "at"),
                         ("step", "step"),
                         ("detail", "detail")
                     );
-                    return CommandLine.Done;
+                    return CommandLine.Success;
                 });
             }
         );

@@ -11,7 +11,7 @@ static class UserTrailListing
         if (parsed.GetValue(Listing.Json))
         {
             Listing.Write(trail);
-            return CommandLine.Done;
+            return CommandLine.Success;
         }
         Listing.Write(
             parsed,
@@ -24,7 +24,7 @@ static class UserTrailListing
             ("detail", "detail")
         );
         foreach (var note in trail["notes"]!.AsArray())
-            Console.Error.WriteLine(Shown.Line($"{note}"));
-        return CommandLine.Done;
+            Console.Error.WriteLine(TerminalText.Escape($"{note}"));
+        return CommandLine.Success;
     }
 }

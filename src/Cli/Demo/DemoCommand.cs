@@ -30,7 +30,7 @@ static class DemoCommand
 
     static readonly Option<bool> Exit = new("--exit") { Description = "Exit after the summary" };
 
-    public static Command Make(HostSettings settings)
+    public static Command Create(HostSettings settings)
     {
         var demo = new Command(
             Name,
@@ -45,35 +45,35 @@ static class DemoCommand
 
     static async Task<int> StartAsync(ParseResult parsed, HostSettings settings)
     {
-        var (given, port) = (parsed.GetValue(Postgres), parsed.GetValue(Port));
-        var source = given is null ? Setting : Postgres.Name;
+        var (address, port) = (parsed.GetValue(Postgres), parsed.GetValue(Port));
+        var source = address is null ? Setting : Postgres.Name;
         var postgres = new PostgresOptions
         {
-            ConnectionString = given ?? settings.ReadOne(Setting) ?? "",
+            ConnectionString = address ?? settings.ReadOne(Setting) ?? "",
             // Unlike a host, the demo doesn't retry a connection that a busy machine is slow to open.
             ConnectTimeout = TimeSpan.FromSeconds(30),
         };
         if (FindUsageError(postgres, source, port) is { } error)
         {
-            Console.Error.WriteLine($"pipeline demo: {Shown.Line(Passwords.Hide(error))}");
-            return CommandLine.WrongUsage;
+            Console.Error.WriteLine($"pipeline demo: {TerminalText.Escape(Passwords.Hide(error))}");
+            return CommandLine.UsageError;
         }
 
         // Handle signals so that the data is removed before exit. SIGHUP means that the terminal was closed.
-        using var stop = new CancellationTokenSource();
+        using var stopping = new CancellationTokenSource();
         using PosixSignalRegistration interrupt = StopOn(PosixSignal.SIGINT),
             terminate = StopOn(PosixSignal.SIGTERM),
             hangUp = StopOn(PosixSignal.SIGHUP);
         return await CommandErrors.RunAsync(
             "pipeline demo",
             e => PostgresErrors.Describe(e)?.Replace(Setting, source, StringComparison.Ordinal),
-            () => RunAsync(postgres, port, parsed.GetValue(Exit), stop.Token)
+            () => RunAsync(postgres, port, parsed.GetValue(Exit), stopping.Token)
         );
 
         PosixSignalRegistration StopOn(PosixSignal signal) => PosixSignalRegistration.Create(signal, context =>
             {
                 context.Cancel = true;
-                stop.Cancel();
+                stopping.Cancel();
             });
     }
 
@@ -88,16 +88,23 @@ static class DemoCommand
             : null;
     }
 
-    static async Task<int> RunAsync(PostgresOptions postgres, int port, bool exits, CancellationToken cancellationToken)
+    static async Task<int> RunAsync(
+        PostgresOptions postgres,
+        int port,
+        bool exitAfterSummary,
+        CancellationToken cancellationToken
+    )
     {
         await using var database = await DemoDatabase.CreateAsync(postgres, cancellationToken);
-        Console.WriteLine($"Using the database {Shown.Line(database.Name)}. The demo's data is removed at exit.");
+        Console.WriteLine(
+            $"Using the database {TerminalText.Escape(database.Name)}. The demo's data is removed at exit."
+        );
         await using var hosts = new DemoHosts(database.ConnectionString, cancellationToken);
         try
         {
             var (ingest, processors) = await hosts.StartAsync(port);
             var exitCode = await LoadAsync(ingest, hosts.Kafka, database, hosts.Stopping);
-            if (exits || exitCode != CommandLine.Done)
+            if (exitAfterSummary || exitCode != CommandLine.Success)
                 return exitCode;
             Console.WriteLine("To try other commands in a second terminal:");
             Console.WriteLine(
@@ -106,12 +113,12 @@ static class DemoCommand
             Console.WriteLine($"Open the console in your browser: {new Uri(ingest, "console")}");
             Console.WriteLine("Press Ctrl-C to stop the demo and remove its data.");
             await Task.Delay(Timeout.Infinite, hosts.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return hosts.HasCrashed ? CommandLine.Refused : CommandLine.Done;
+            return hosts.HasCrashed ? CommandLine.Failure : CommandLine.Success;
         }
         catch (Exception) when (hosts.Stopping.IsCancellationRequested)
         {
             // A host that crashed has logged the cause.
-            return hosts.HasCrashed ? CommandLine.Refused : Interrupted;
+            return hosts.HasCrashed ? CommandLine.Failure : Interrupted;
         }
     }
 
@@ -122,18 +129,18 @@ static class DemoCommand
         CancellationToken cancellationToken
     )
     {
-        await using var books = new Books(database.ConnectionString);
+        await using var conservation = new ConservationReader(database.ConnectionString);
         Console.WriteLine("Sending five simulated weeks of a small team …");
         var sent = await DemoSetup.SendAsync(kafka, cancellationToken);
         Console.WriteLine($"Waiting until all {sent} events are stored …");
         await DemoSetup.WaitAsync(
             "the events weren't stored",
-            async () => (await books.Read(cancellationToken)).Outcomes >= sent,
+            async () => (await conservation.ReadAsync(cancellationToken)).Outcomes >= sent,
             cancellationToken
         );
         Console.WriteLine();
-        await DemoSetup.AddNamesAndPlansAsync(ingest, books, cancellationToken);
+        await DemoSetup.AddNamesAndPlansAsync(ingest, conservation, cancellationToken);
         Console.WriteLine();
-        return await DemoSummary.PrintAsync(ingest, books, WeekTable.PeopleMax, cancellationToken);
+        return await DemoSummary.PrintAsync(ingest, conservation, TeamTable.MaxPeople, cancellationToken);
     }
 }

@@ -28,13 +28,13 @@ sealed class DemoDatabase : IAsyncDisposable
         WHERE nspname ~ '^({Marker}|control|pipeline|rev_[0-9]+)$' AND to_regnamespace('{Marker}') IS NOT NULL
         """;
 
-    readonly string _given;
+    readonly string _originalConnectionString;
     readonly bool _isNew;
 
-    DemoDatabase(NpgsqlConnectionStringBuilder given, string name, bool isNew)
+    DemoDatabase(NpgsqlConnectionStringBuilder settings, string name, bool isNew)
     {
-        (_given, _isNew, Name) = (given.ConnectionString, isNew, name);
-        ConnectionString = new NpgsqlConnectionStringBuilder(_given)
+        (_originalConnectionString, _isNew, Name) = (settings.ConnectionString, isNew, name);
+        ConnectionString = new NpgsqlConnectionStringBuilder(_originalConnectionString)
         {
             Database = name,
             Pooling = true,
@@ -51,21 +51,21 @@ sealed class DemoDatabase : IAsyncDisposable
     /// </summary>
     public static async Task<DemoDatabase> CreateAsync(PostgresOptions options, CancellationToken cancellationToken)
     {
-        var given = options.Build("pipeline-demo");
-        given.Pooling = false;
-        given.Database ??= Environment.GetEnvironmentVariable("PGDATABASE") ?? "postgres";
-        await using var connection = new NpgsqlConnection(given.ConnectionString);
+        var settings = options.Build("pipeline-demo");
+        settings.Pooling = false;
+        settings.Database ??= Environment.GetEnvironmentVariable("PGDATABASE") ?? "postgres";
+        await using var connection = new NpgsqlConnection(settings.ConnectionString);
         await connection.OpenAsync(cancellationToken);
         try
         {
             var name = $"{Marker}_{Random.Shared.Next():x8}";
             await QueryAsync(connection, $"CREATE DATABASE {name} TEMPLATE template0 ENCODING 'UTF8'");
-            return new DemoDatabase(given, name, isNew: true);
+            return new DemoDatabase(settings, name, isNew: true);
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
             await ClaimAsync(connection);
-            return new DemoDatabase(given, connection.Database, isNew: false);
+            return new DemoDatabase(settings, connection.Database, isNew: false);
         }
     }
 
@@ -76,15 +76,15 @@ sealed class DemoDatabase : IAsyncDisposable
                 $"Another demo is using the database {connection.Database}, or was killed. Stop it, or name another "
                     + $"database. To remove what a killed demo left, run: {drop}"
             );
-        var obstacle =
+        var reason =
             await QueryAsync(connection, SelectIsEmpty) is false ? "is not empty"
             : await QueryAsync(connection, "SELECT has_database_privilege(current_database(), 'CREATE')") is false
                 ? "belongs to another user"
             : null;
-        if (obstacle is not null)
+        if (reason is not null)
             throw new FailureException(
                 $"The user {connection.UserName} may not create databases, and the database {connection.Database} "
-                    + $"{obstacle}. Name an empty database that this user owns, or a user with the privilege CREATEDB."
+                    + $"{reason}. Name an empty database that this user owns, or a user with the privilege CREATEDB."
             );
         await QueryAsync(connection, $"CREATE SCHEMA {Marker}");
     }
@@ -93,7 +93,7 @@ sealed class DemoDatabase : IAsyncDisposable
     {
         try
         {
-            await using var connection = new NpgsqlConnection(_given);
+            await using var connection = new NpgsqlConnection(_originalConnectionString);
             await connection.OpenAsync();
             if (_isNew)
             {

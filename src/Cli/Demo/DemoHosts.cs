@@ -36,7 +36,7 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
     /// <summary>Canceled by the caller's token, or when a host stops.</summary>
     public CancellationToken Stopping => _stopping.Token;
 
-    public bool HasCrashed => _apps.Exists(app => app.Services.GetRequiredService<GracefulStop>().FollowsCrash);
+    public bool HasCrashed => _apps.Exists(app => app.Services.GetRequiredService<GracefulStop>().HasServiceCrashed);
 
     /// <param name="port">Ingest's port, or 0 for any.</param>
     public async Task<(Uri Ingest, Uri Processors)> StartAsync(int port)
@@ -44,8 +44,8 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
         // The telemetry exporter reads this variable directly.
         Environment.SetEnvironmentVariable("OTEL_EXPORTER_OTLP_ENDPOINT", null);
         // Bypass any configured HTTP proxy, because it can't reach the hosts on loopback.
-        var direct = Environment.GetEnvironmentVariable("no_proxy") ?? Environment.GetEnvironmentVariable("NO_PROXY");
-        Environment.SetEnvironmentVariable("no_proxy", $"127.0.0.1,{direct}");
+        var noProxy = Environment.GetEnvironmentVariable("no_proxy") ?? Environment.GetEnvironmentVariable("NO_PROXY");
+        Environment.SetEnvironmentVariable("no_proxy", $"127.0.0.1,{noProxy}");
 
         // Migrate first, because a running host would retry a failed migration forever.
         await using (var database = SessionSettings.CreateDataSource(new NpgsqlConnectionStringBuilder(postgres)))
@@ -66,7 +66,7 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
         );
         var ingest = await StartAsync(
             IngestHost.Program("pipeline ingest"),
-            FreePort(port),
+            ChoosePort(port),
             new()
             {
                 ["Pipeline:Analysis:Engines:0"] = processors.ToString(),
@@ -110,7 +110,7 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
     }
 
     /// <returns>The requested port if it is available; otherwise 0, which selects any free port.</returns>
-    static int FreePort(int port)
+    static int ChoosePort(int port)
     {
         try
         {

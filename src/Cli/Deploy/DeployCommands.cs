@@ -9,13 +9,13 @@ namespace Pipeline.Cli.Deploy;
 /// <summary><c>pipeline deploy</c>: checks a deployment file, and renders it for Compose, Helm or systemd.</summary>
 static class DeployCommands
 {
-    public static Command Make() =>
+    public static Command Create() =>
         new("deploy", "Checks a deployment file (pipeline.yaml), and renders it for Compose, Helm or systemd")
         {
-            Subcommands = { MakeCheck(), MakeRender() },
+            Subcommands = { CreateCheck(), CreateRender() },
         };
 
-    static Command MakeCheck()
+    static Command CreateCheck()
     {
         var file = FileArgument();
         var command = new Command("check", "Lists everything in the file that can't work, with the line and the fix")
@@ -32,17 +32,17 @@ static class DeployCommands
             if (parsed.GetValue(Listing.Json))
                 Listing.Write(ToJson(path, deployment, problems));
             else if (deployment is not null && problems.IsEmpty)
-                Console.WriteLine($"{path} is valid: {Summary(deployment)}");
+                Console.WriteLine($"{path} is valid: {Summarize(deployment)}");
             else
                 Print(path, problems, Console.Out);
             if (!parsed.GetValue(Listing.Json))
                 PrintWarnings(path, problems);
-            return problems.IsEmpty ? CommandLine.Done : CommandLine.Refused;
+            return problems.IsEmpty ? CommandLine.Success : CommandLine.Failure;
         });
         return command;
     }
 
-    static Command MakeRender()
+    static Command CreateRender()
     {
         var target = new Argument<string>("target")
         {
@@ -81,7 +81,7 @@ static class DeployCommands
         if (!problems.IsEmpty)
         {
             Print(path, problems, Console.Error);
-            return CommandLine.Refused;
+            return CommandLine.Failure;
         }
         if (output is null)
             Console.Write(string.Join('\n', files.Select(f => f.Key == "" ? f.Value : $"# {f.Key}\n{f.Value}")));
@@ -96,7 +96,7 @@ static class DeployCommands
             Rendering.EnsureReplaceable(output);
             File.WriteAllText(output, files[""]);
         }
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 
     static Deployment? Load(string path, Problems problems, string? target = null)
@@ -114,7 +114,7 @@ static class DeployCommands
         CapacityChecks.Run(deployment, problems);
         SettingChecks.Run(deployment, problems);
         var isForHelm = target is null ? deployment.IsCluster : target == "helm";
-        AgreementChecks.Run(deployment, defaultAuthMode: isForHelm ? "Keys" : "None", problems);
+        ConsistencyChecks.Run(deployment, defaultAuthMode: isForHelm ? "Keys" : "None", problems);
         return deployment;
     }
 
@@ -130,11 +130,11 @@ static class DeployCommands
             Console.Error.WriteLine($"{path}:{warning.Line}: warning: {warning.Message}");
     }
 
-    static string Summary(Deployment deployment)
+    static string Summarize(Deployment deployment)
     {
         var processes = deployment.Services.Sum(s => s.Replicas);
         return $"{processes} {(processes == 1 ? "process" : "processes")} with {string.Join(", ", deployment.Servers.Select(s => s.Name))}; "
-            + $"{Resources.Format(CapacityChecks.Memory(deployment))} of memory; up to {CapacityChecks.Connections(deployment)} PostgreSQL connections.";
+            + $"{Resources.Format(CapacityChecks.SumMemory(deployment))} of memory; up to {CapacityChecks.SumConnections(deployment)} PostgreSQL connections.";
     }
 
     static JsonObject ToJson(string path, Deployment? deployment, Problems problems) =>
@@ -142,8 +142,8 @@ static class DeployCommands
         {
             ["file"] = path,
             ["valid"] = problems.IsEmpty,
-            ["memory_mib"] = deployment is null ? null : CapacityChecks.Memory(deployment),
-            ["connections"] = deployment is null ? null : CapacityChecks.Connections(deployment),
+            ["memory_mib"] = deployment is null ? null : CapacityChecks.SumMemory(deployment),
+            ["connections"] = deployment is null ? null : CapacityChecks.SumConnections(deployment),
             ["problems"] = ToJson(problems.ByLine),
             ["warnings"] = ToJson(problems.Warnings),
         };

@@ -9,20 +9,22 @@ sealed record FileProblem(int Line, string Code, string Message);
 /// <summary>Collects the problems of a file, so that one run reports all of them.</summary>
 sealed class Problems
 {
-    readonly List<FileProblem> _found = [],
+    readonly List<FileProblem> _errors = [],
         _warnings = [];
 
-    public bool IsEmpty => _found.Count == 0;
+    public bool IsEmpty => _errors.Count == 0;
 
     /// <summary>Shared settings and YAML aliases are checked once for each use, but reported once.</summary>
-    public IEnumerable<FileProblem> ByLine => _found.Distinct().OrderBy(p => p.Line);
+    public IEnumerable<FileProblem> ByLine => _errors.Distinct().OrderBy(p => p.Line);
 
-    public void Add(int line, string code, string message) => _found.Add(new(line, code, Shown.Line(message)));
+    public void Add(int line, string code, string message) =>
+        _errors.Add(new(line, code, TerminalText.Escape(message)));
 
     public IEnumerable<FileProblem> Warnings => _warnings;
 
     /// <summary>Reports a likely mistake that may be intentional. The file stays valid.</summary>
-    public void Warn(int line, string code, string message) => _warnings.Add(new(line, code, Shown.Line(message)));
+    public void Warn(int line, string code, string message) =>
+        _warnings.Add(new(line, code, TerminalText.Escape(message)));
 
     /// <summary>Reports a name that is not one of the known ones.</summary>
     /// <returns>The name that was probably meant. Checking continues with it, which avoids follow-up errors.</returns>
@@ -30,11 +32,13 @@ sealed class Problems
     {
         if (known.Contains(name))
             return name;
-        var meant = NearNames.Like(name.ToLowerInvariant(), known).FirstOrDefault()
+        var suggestion = NearNames.Like(name.ToLowerInvariant(), known).FirstOrDefault()
             ?? known.FirstOrDefault(k => name.Contains(k, StringComparison.OrdinalIgnoreCase));
-        var fix = meant is null ? $"Remove it, or use one of {string.Join(", ", known)}." : $"Did you mean {meant}?";
+        var fix = suggestion is null
+            ? $"Remove it, or use one of {string.Join(", ", known)}."
+            : $"Did you mean {suggestion}?";
         Add(line, $"unknown_{kind}", $"{Quote(name)} is not a known {kind}. {fix}");
-        return meant;
+        return suggestion;
     }
 
     public void AddSecret(int line, string name) =>
@@ -45,5 +49,5 @@ sealed class Problems
         );
 
     /// <summary>Shortens a text from the file, and hides the password of a URL.</summary>
-    public static string Quote(string text) => $"'{NearNames.Shown(Shown.Address(text))}'";
+    public static string Quote(string text) => $"'{NearNames.Shown(TerminalText.RedactUrl(text))}'";
 }

@@ -16,10 +16,10 @@ static class AllHosts
     const string ProcessorsUrls = "--processors-urls",
         DefaultProcessorsUrls = "http://127.0.0.1:8081",
         RolesSetting = "Pipeline:Processors:Roles",
-        Roles = "events-postgres,events-influx,failures,analysis,results-postgres,schedules";
+        DefaultRoles = "events-postgres,events-influx,failures,analysis,results-postgres,schedules";
 
-    static readonly string[] Everywhere = ["*", "+", "0.0.0.0", "[::]"],
-        Addresses = ["urls", "http_ports", "https_ports"],
+    static readonly string[] WildcardHosts = ["*", "+", "0.0.0.0", "[::]"],
+        AddressKeys = ["urls", "http_ports", "https_ports"],
         EngineSources = ["Pipeline:Analysis:Engines", "Pipeline:Discovery:Dns"];
 
     public static Task<int> RunAsync(string[] args) =>
@@ -27,70 +27,72 @@ static class AllHosts
 
     static async Task<int> RunBothAsync(string[] args)
     {
-        var (others, urls) = Take(HostWords.WithRoles(args));
-        using var stop = new CancellationTokenSource();
+        var (hostArgs, urls) = ExtractProcessorsUrls(HostSubcommands.ExpandRoles(args));
+        using var stopping = new CancellationTokenSource();
         var notifier = new ServiceNotifier(hosts: 2);
         var ingest = WithDefaults(IngestHost.Program("pipeline ingest"), settings => [
-                new("urls", Addresses.All(a => settings[a] is null) ? Api.IngestApi.Default : null),
-                new("Pipeline:Analysis:Engines:0", Executes(settings) ? Callable(urls) : null),
+                new("urls", AddressKeys.All(a => settings[a] is null) ? Api.IngestApi.DefaultUrl : null),
+                new("Pipeline:Analysis:Engines:0", RunsEngine(settings) ? GetLocalUrl(urls) : null),
                 // Keep discovery on, which the default engine above would otherwise disable.
                 new(
                     "Pipeline:Discovery:UseRegistered",
                     EngineSources.Any(s => settings.GetSection(s).Exists()) ? null : "true"
                 ),
             ]) with { Notifier = notifier };
-        var processors = WithDefaults(ProcessorsHost.Program("pipeline process"), _ => [new(RolesSetting, Roles)]) with
+        var processors = WithDefaults(ProcessorsHost.Program("pipeline process"), _ =>
+            [new(RolesSetting, DefaultRoles)]
+        ) with
         {
             SharesProcess = true,
             Notifier = notifier,
             AddressSettings = $"{ProcessorsUrls} and Pipeline:Analysis:GrpcAddress",
         };
-        if (ingest.Answered(others) is { } answered)
-            return answered == 0 ? processors.Answered(others) ?? 0 : answered;
+        if (ingest.HandleUsageCommands(hostArgs) is { } infoExitCode)
+            return infoExitCode == 0 ? processors.HandleUsageCommands(hostArgs) ?? 0 : infoExitCode;
         // The processors come first, so that their address is checked before Ingest uses it.
-        var processorsApp = processors.Build([.. others, $"--urls={urls}"]);
-        var ingestApp = ingest.Build(others);
-        var report = ingest.Check(ingestApp, others).Union(processors.Check(processorsApp, others));
-        if (report.Print(others.Contains(HostCommands.Validate)) is { } exitCode)
+        var processorsApp = processors.Build([.. hostArgs, $"--urls={urls}"]);
+        var ingestApp = ingest.Build(hostArgs);
+        var report = ingest.CheckSettings(ingestApp, hostArgs).Union(processors.CheckSettings(processorsApp, hostArgs));
+        if (report.Print(hostArgs.Contains(HostCommands.Validate)) is { } exitCode)
             return exitCode;
         Task<int>[] hosts =
         [
-            Task.Run(() => ingest.RunAsync(ingestApp, others, stop.Token)),
-            Task.Run(() => processors.RunAsync(processorsApp, others, stop.Token)),
+            Task.Run(() => ingest.RunAsync(ingestApp, hostArgs, stopping.Token)),
+            Task.Run(() => processors.RunAsync(processorsApp, hostArgs, stopping.Token)),
         ];
         await Task.WhenAny(hosts);
-        await stop.CancelAsync();
+        await stopping.CancelAsync();
         return (await Task.WhenAll(hosts)).Max();
     }
 
-    static (string[] Others, string Urls) Take(string[] args)
+    static (string[] Others, string Urls) ExtractProcessorsUrls(string[] args)
     {
-        var at = Array.FindIndex(args, a =>
+        var index = Array.FindIndex(args, a =>
             a == ProcessorsUrls || a.StartsWith(ProcessorsUrls + "=", StringComparison.Ordinal)
         );
-        if (at < 0)
+        if (index < 0)
             return (args, DefaultProcessorsUrls);
-        return args[at].Length > ProcessorsUrls.Length
-            ? ([.. args[..at], .. args[(at + 1)..]], args[at][(ProcessorsUrls.Length + 1)..])
+        return args[index].Length > ProcessorsUrls.Length
+            ? ([.. args[..index], .. args[(index + 1)..]], args[index][(ProcessorsUrls.Length + 1)..])
             : (
-                [.. args[..at], .. args[Math.Min(at + 2, args.Length)..]],
-                args.ElementAtOrDefault(at + 1) ?? DefaultProcessorsUrls
+                [.. args[..index], .. args[Math.Min(index + 2, args.Length)..]],
+                args.ElementAtOrDefault(index + 1) ?? DefaultProcessorsUrls
             );
     }
 
     /// <summary>Returns true if the processors run an analysis engine that Ingest can forward requests to.</summary>
-    static bool Executes(IConfiguration settings) =>
-        (settings[RolesSetting] ?? Roles).Split(',').Any(r => r.Trim() is "analysis" or "engine");
+    static bool RunsEngine(IConfiguration settings) =>
+        (settings[RolesSetting] ?? DefaultRoles).Split(',').Any(r => r.Trim() is "analysis" or "engine");
 
     /// <summary>
     /// Returns the local URL of the first listen address, or null if its port is assigned dynamically.
     /// </summary>
-    static string? Callable(string urls)
+    static string? GetLocalUrl(string urls)
     {
         var address = BindingAddress.Parse(urls.Split(';')[0]);
         return address.Port == 0
             ? null
-            : $"{address.Scheme}://{(Everywhere.Contains(address.Host) ? "127.0.0.1" : address.Host)}:{address.Port}";
+            : $"{address.Scheme}://{(WildcardHosts.Contains(address.Host) ? "127.0.0.1" : address.Host)}:{address.Port}";
     }
 
     /// <summary>Adds default settings with the lowest priority, and prints the host's addresses at startup.</summary>
@@ -102,10 +104,10 @@ static class AllHosts
         {
             Add = builder =>
             {
-                var given = defaults(builder.Configuration).Where(d => d.Value is not null).ToList();
+                var values = defaults(builder.Configuration).Where(d => d.Value is not null).ToList();
                 ((IConfigurationBuilder)builder.Configuration).Sources.Insert(
                     0,
-                    new MemoryConfigurationSource { InitialData = given }
+                    new MemoryConfigurationSource { InitialData = values }
                 );
                 host.Add(builder);
             },

@@ -7,31 +7,31 @@ namespace Pipeline.Cli.Hosts;
 
 /// <summary>Gives a command direct access to the hosts' database.</summary>
 /// <param name="Keys">The keys for the audit log's hash chain.</param>
-/// <param name="Seal">The cipher that decrypts dead letters.</param>
+/// <param name="Cipher">The cipher that decrypts dead letters.</param>
 sealed record HostDatabase(
     NpgsqlDataSource Source,
     NpgsqlConnectionStringBuilder Settings,
     AuditKeys Keys,
-    DeadLetterCipher Seal
+    DeadLetterCipher Cipher
 )
 {
     public AuditLog Audit { get; } = new(Source, Keys);
 
-    /// <param name="words">The command line, without options.</param>
-    public static NewAuditEntry Entry(string words, string? file = null) =>
+    /// <param name="command">The command line, without options.</param>
+    public static NewAuditEntry CreateAuditEntry(string command, string? file = null) =>
         new(
             IngestApi.Operator,
             NewAuditEntry.Command,
-            words,
+            command,
             file is null ? "" : QueryString.Create("file", file).ToString()
         );
 
     /// <summary>Marks an audit entry as successful.</summary>
-    public async Task EndAsync(long entry, string? body = null)
+    public async Task RecordSuccessAsync(long entryId, string? body = null)
     {
         try
         {
-            await Audit.RecordOutcomeAsync(entry, StatusCodes.Status200OK, body, CancellationToken.None);
+            await Audit.RecordOutcomeAsync(entryId, StatusCodes.Status200OK, body, CancellationToken.None);
         }
         catch (NpgsqlException)
         {

@@ -13,19 +13,19 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Cli.Hosts;
 
 /// <summary>Reads the hosts' settings, for commands that work without a running host.</summary>
-/// <param name="words">The command-line arguments that specify settings.</param>
-sealed class HostSettings(string[] words)
+/// <param name="settingArgs">The command-line arguments that specify settings.</param>
+sealed class HostSettings(string[] settingArgs)
 {
     const string Prefix = $"--{PipelineConfiguration.Root}:";
 
     /// <summary>Prevents repeated warnings if a command reads its settings in several steps.</summary>
-    readonly HashSet<string> _warned = [];
+    readonly HashSet<string> _printedWarnings = [];
 
     /// <summary>
     /// Separates settings from the other arguments. Like the hosts, it accepts <c>--Pipeline:Name=value</c> and
     /// <c>--Pipeline:Name value</c>.
     /// </summary>
-    public static (string[] Others, HostSettings Settings) Take(string[] args)
+    public static (string[] Others, HostSettings Settings) Extract(string[] args)
     {
         var (others, settings) = (new List<string>(), new List<string>());
         for (var i = 0; i < args.Length; i++)
@@ -39,13 +39,13 @@ sealed class HostSettings(string[] words)
     }
 
     /// <returns>Null, after printing the errors, if the settings are invalid.</returns>
-    (PostgresOptions Postgres, AuditKeys Keys, DeadLetterCipher Seal)? Read()
+    (PostgresOptions Postgres, AuditKeys Keys, DeadLetterCipher Cipher)? ReadDatabaseSettings()
     {
-        var builder = SettingSources.NewBuilder(words);
+        var builder = SettingSources.NewBuilder(settingArgs);
         builder.Services.AddArea<PostgresOptions>(PostgresOptions.Section);
         builder.Services.AddArea<AuditOptions>(AuditOptions.Section);
         builder.Services.AddArea<DeadLetterKeyOptions>(DeadLetterKeyOptions.Section);
-        using var services = Checked(builder);
+        using var services = BuildValidated(builder);
         return services is null
             ? null
             : (
@@ -59,8 +59,8 @@ sealed class HostSettings(string[] words)
     /// <exception cref="IOException">The setting's file can't be read.</exception>
     public string? ReadOne(string name)
     {
-        var configuration = SettingSources.NewBuilder(words).Configuration;
-        var error = SecretFiles.Errors(configuration.GetSection(name + "_FILE")).FirstOrDefault();
+        var configuration = SettingSources.NewBuilder(settingArgs).Configuration;
+        var error = SecretFiles.GetErrors(configuration.GetSection(name + "_FILE")).FirstOrDefault();
         return error is null ? configuration[name] : throw new IOException(error);
     }
 
@@ -68,12 +68,12 @@ sealed class HostSettings(string[] words)
     /// <returns>False, after printing the errors, if the settings are invalid.</returns>
     public bool TryReadInflux(out InfluxOptions? influx)
     {
-        var builder = SettingSources.NewBuilder(words);
+        var builder = SettingSources.NewBuilder(settingArgs);
         influx = null;
         if (!builder.Configuration.IsConfigured(InfluxOptions.Section))
             return true;
         builder.Services.AddArea<InfluxOptions>(InfluxOptions.Section);
-        using var services = Checked(builder);
+        using var services = BuildValidated(builder);
         influx = services?.GetRequiredService<InfluxOptions>();
         return influx is not null;
     }
@@ -81,7 +81,7 @@ sealed class HostSettings(string[] words)
     /// <returns>Null, after printing the errors, if the analysis settings are invalid.</returns>
     public PythonOptions? ReadPython()
     {
-        var builder = SettingSources.NewBuilder(words);
+        var builder = SettingSources.NewBuilder(settingArgs);
         builder.Services.AddAnalysisSettings();
         using var services = builder.Services.BuildServiceProvider();
         var options = new AnalysisSettings();
@@ -105,11 +105,11 @@ sealed class HostSettings(string[] words)
     }
 
     /// <returns>Null, after printing the errors, if the settings are invalid.</returns>
-    ServiceProvider? Checked(WebApplicationBuilder builder)
+    ServiceProvider? BuildValidated(WebApplicationBuilder builder)
     {
         var services = builder.Services.BuildServiceProvider();
         var report = new SettingsReport(
-            [.. PipelineConfiguration.Warnings(services, builder.Configuration).Where(_warned.Add)],
+            [.. PipelineConfiguration.Warnings(services, builder.Configuration).Where(_printedWarnings.Add)],
             PipelineConfiguration.Errors(services, builder.Configuration)
         );
         if (report.Print(validateOnly: false) is null)
@@ -119,15 +119,15 @@ sealed class HostSettings(string[] words)
     }
 
     /// <summary>Runs a command against the hosts' database. <see cref="CommandErrors"/> reports failures.</summary>
-    public async Task<int> AskPostgresAsync(string application, Func<HostDatabase, Task<int>> run)
+    public async Task<int> WithDatabaseAsync(string application, Func<HostDatabase, Task<int>> run)
     {
-        if (Read() is not var (options, keys, seal))
-            return CommandLine.WrongUsage;
+        if (ReadDatabaseSettings() is not var (options, keys, cipher))
+            return CommandLine.UsageError;
         var settings = options.Build(application);
         (settings.Pooling, settings.CommandTimeout) = (false, 0);
         // Override any configured name, so that this command's sessions and locks aren't attributed to a host.
         settings.ApplicationName = application;
         await using var database = SessionSettings.CreateDataSource(settings);
-        return await run(new HostDatabase(database, settings, keys, seal));
+        return await run(new HostDatabase(database, settings, keys, cipher));
     }
 }

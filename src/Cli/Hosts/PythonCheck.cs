@@ -34,9 +34,9 @@ static class PythonCheck
         if (options.Python == PythonUse.Off)
             return report;
         if (Environment.IsPrivilegedProcess && !OperatingSystem.IsWindows())
-            report.Warnings.Add(PythonFixes.Root);
+            report.Warnings.Add(PythonFixes.RunAsRoot);
         // The engine would wait forever for a folder that it can't read.
-        report.Problems.AddRange(PythonFixes.OfFolders(options));
+        report.Problems.AddRange(PythonFixes.CheckFolders(options));
         if (report.Problems.Count > 0)
             return report;
         options.PythonWorkersMax = 1;
@@ -66,7 +66,7 @@ static class PythonCheck
                 if (engine.State.Status == PythonStatus.Ready)
                     await use(engine);
                 else
-                    report.Problems.Add(PythonFixes.OfStart(engine.State, options));
+                    report.Problems.Add(PythonFixes.StartFailed(engine.State, options));
             }
             finally
             {
@@ -77,9 +77,9 @@ static class PythonCheck
         async Task CallAsync(PythonEngine engine)
         {
             double[] values = [1, 3, 4, 7, 9];
-            var call = PythonCall.Of(TestAlgorithm, values, options.PythonStartTimeout);
+            var call = PythonCall.Create(TestAlgorithm, values, options.PythonStartTimeout);
             if ((await engine.CallAsync(call, cancellationToken)).Error is { } error)
-                report.Problems.Add(PythonFixes.OfCall(TestAlgorithm, error));
+                report.Problems.Add(PythonFixes.CallFailed(TestAlgorithm, error));
             else
                 report.TestCall = TestAlgorithm;
         }
@@ -92,9 +92,9 @@ static class PythonCheck
         (report.Libraries, report.Isolation) = (state.Libraries, state.Isolation);
         report.AlgorithmsFolder = options.AlgorithmsIn(options.FindFolder()!);
         report.Algorithms.AddRange(engine.Catalogue.Entries.Keys.Order(StringComparer.Ordinal));
-        report.Problems.AddRange(engine.Catalogue.Faults.Select(fault => PythonFixes.OfFile(fault, state)));
+        report.Problems.AddRange(engine.Catalogue.Faults.Select(fault => PythonFixes.LoadFailed(fault, state)));
         if (report.Algorithms.Count == 0 && report.Problems.Count == 0)
             report.Problems.Add(PythonFixes.NoAlgorithms(report.AlgorithmsFolder));
-        report.Warnings.AddRange(PythonFixes.OfIsolation(state, options));
+        report.Warnings.AddRange(PythonFixes.CheckIsolation(state, options));
     }
 }

@@ -10,18 +10,18 @@ static class PythonFixes
         Guide = "docs/python-workers.md",
         Packages = "numpy scipy scikit-learn statsmodels";
 
-    public static PythonFinding Root { get; } =
+    public static PythonFinding RunAsRoot { get; } =
         new(
             "This check ran as root, which can read every file. The result may differ for the service user.",
             "Run it as the user of the processors, with their settings."
         );
 
-    public static IEnumerable<PythonFinding> OfFolders(PythonOptions options)
+    public static IEnumerable<PythonFinding> CheckFolders(PythonOptions options)
     {
         if (options.FindFolder() is not { } folder)
             return [new("worker.py was not found.", $"Set {Setting}Folder to the release's folder \"python\".")];
         var algorithms = options.AlgorithmsIn(folder);
-        if ((Unreadable(folder, depth: 1) ?? Unreadable(algorithms, depth: 0)) is { } unreadable)
+        if ((FindUnreadable(folder, depth: 1) ?? FindUnreadable(algorithms, depth: 0)) is { } unreadable)
             return [unreadable];
         if (!File.Exists(Path.Combine(folder, "worker.py")))
             return [new($"{folder} does not contain worker.py.", $"Correct {Setting}Folder, or remove that setting.")];
@@ -30,12 +30,12 @@ static class PythonFixes
             : [new($"The folder {algorithms} does not exist.", $"Create it, or correct {Setting}Algorithms.")];
     }
 
-    public static PythonFinding OfStart(PythonState state, PythonOptions options)
+    public static PythonFinding StartFailed(PythonState state, PythonOptions options)
     {
         var interpreter = options.PythonInterpreter;
         if (Path.IsPathRooted(interpreter))
         {
-            if (UnreadableInterpreter(interpreter) is { } unreadable)
+            if (CheckInterpreterAccess(interpreter) is { } unreadable)
                 return unreadable;
             if (!File.Exists(interpreter))
                 return new(
@@ -52,7 +52,7 @@ static class PythonFixes
         return new($"Python can't be used: {state.Reason}", fix);
     }
 
-    public static PythonFinding OfFile(AlgorithmFault fault, PythonState state) =>
+    public static PythonFinding LoadFailed(AlgorithmFault fault, PythonState state) =>
         new(
             $"{fault.File} failed to load: {fault.Reason}",
             fault.Reason.Contains("ModuleNotFoundError", StringComparison.Ordinal)
@@ -63,13 +63,13 @@ static class PythonFixes
     public static PythonFinding NoAlgorithms(string folder) =>
         new($"{folder} contains no algorithms.", $"Add algorithm files, or correct {Setting}Algorithms.");
 
-    public static PythonFinding OfCall(string algorithm, PythonError error) =>
+    public static PythonFinding CallFailed(string algorithm, PythonError error) =>
         new(
             $"The test call of {algorithm} failed: {error.Message} {error.Output}".TrimEnd(),
             $"Check that the built-in algorithms are unchanged, and that the memory limits ({Setting}MemoryBytesMax and the service's own) leave room for a worker."
         );
 
-    public static IEnumerable<PythonFinding> OfIsolation(PythonState state, PythonOptions options)
+    public static IEnumerable<PythonFinding> CheckIsolation(PythonState state, PythonOptions options)
     {
         if (options.Python == PythonUse.Embedded)
         {
@@ -94,15 +94,15 @@ static class PythonFixes
     }
 
     /// <summary>Python reports the packages of a virtual environment that it can't read as missing.</summary>
-    static PythonFinding? UnreadableInterpreter(string interpreter)
+    static PythonFinding? CheckInterpreterAccess(string interpreter)
     {
         var environment = Path.GetFullPath(Path.Combine(interpreter, "..", ".."));
-        return Unreadable(interpreter, depth: 0)
-            ?? (File.Exists(Path.Combine(environment, "pyvenv.cfg")) ? Unreadable(environment, depth: 4) : null);
+        return FindUnreadable(interpreter, depth: 0)
+            ?? (File.Exists(Path.Combine(environment, "pyvenv.cfg")) ? FindUnreadable(environment, depth: 4) : null);
     }
 
     /// <summary>Tries to open a file, or a folder's files down to <paramref name="depth"/> subfolder levels.</summary>
-    static PythonFinding? Unreadable(string path, int depth)
+    static PythonFinding? FindUnreadable(string path, int depth)
     {
         try
         {
@@ -115,7 +115,7 @@ static class PythonFixes
                 .EnumerateFileSystemEntries(path)
                 .Where(entry => Path.GetFileName(entry) is not (['.', ..] or "__pycache__"))
                 .Where(entry => depth > 0 || !Directory.Exists(entry))
-                .Select(entry => Unreadable(entry, depth - 1))
+                .Select(entry => FindUnreadable(entry, depth - 1))
                 .FirstOrDefault(finding => finding is not null);
         }
         catch (UnauthorizedAccessException)

@@ -11,47 +11,49 @@ namespace Pipeline.Contracts.Analysis;
 /// </summary>
 static class AnalysisInputReader
 {
-    const string Kinds = "values, columns, texts, f64le, events, labels";
+    const string InputKinds = "values, columns, texts, f64le, events, labels";
 
     /// <summary>The same limit as in the statistics API.</summary>
-    const int DaysMax = 36_600;
+    const int MaxDays = 36_600;
 
     public static AnalysisInput? Read(ref Utf8JsonReader reader, ReadOnlySpan<byte> json, string path)
     {
         var fields = new JsonFields(path);
         AnalysisInput? input = null;
-        if (!fields.BeginOrNull(ref reader))
+        if (!fields.ExpectObjectOrNull(ref reader))
             return null;
-        while (fields.Next(ref reader, out var name))
+        while (fields.MoveNext(ref reader, out var name))
         {
-            AnalysisInput? found =
+            AnalysisInput? fieldInput =
                 reader.TokenType == JsonTokenType.Null
                     ? null
                     : name switch
                     {
-                        "values" => new ValuesInput(Numbers(ref reader, fields.At(name), AnalysisLimits.ValuesMax)),
-                        "columns" => Columns(ref reader, fields.At(name)),
-                        "texts" => new TextsInput(Texts(ref reader, fields.At(name))),
-                        "f64le" => new ValuesInput(Float64(ref reader, fields.At(name))),
-                        "events" => Events(ref reader, fields.At(name)),
+                        "values" => new ValuesInput(
+                            ReadNumbers(ref reader, fields.GetPath(name), AnalysisLimits.ValuesMax)
+                        ),
+                        "columns" => ReadColumns(ref reader, fields.GetPath(name)),
+                        "texts" => new TextsInput(ReadTexts(ref reader, fields.GetPath(name))),
+                        "f64le" => new ValuesInput(ReadBase64Doubles(ref reader, fields.GetPath(name))),
+                        "events" => ReadEventsInput(ref reader, fields.GetPath(name)),
                         "labels" => LabelsInputReader.Read(ref reader, json),
-                        _ => throw fields.Unknown(Kinds),
+                        _ => throw fields.UnknownField(InputKinds),
                     };
-            if (found is not null && input is not null)
-                throw JsonFields.Invalid(path, $"input must have only one of {Kinds}.");
-            input ??= found;
+            if (fieldInput is not null && input is not null)
+                throw JsonFields.Invalid(path, $"input must have only one of {InputKinds}.");
+            input ??= fieldInput;
         }
-        return input ?? throw JsonFields.Invalid(path, $"input must have one of {Kinds}.");
+        return input ?? throw JsonFields.Invalid(path, $"input must have one of {InputKinds}.");
     }
 
-    static double[] Numbers(ref Utf8JsonReader reader, string path, int most)
+    static double[] ReadNumbers(ref Utf8JsonReader reader, string path, int maxCount)
     {
         if (reader.TokenType != JsonTokenType.StartArray)
             throw JsonFields.Invalid(path, "Expected an array of numbers.");
         var numbers = new List<double>();
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
         {
-            if (numbers.Count == most)
+            if (numbers.Count == maxCount)
                 throw new AnalysisException(
                     new AnalysisFault(
                         AnalysisFaultCode.TooLarge,
@@ -75,12 +77,16 @@ static class AnalysisInputReader
         return [.. numbers];
     }
 
-    static ColumnsInput Columns(ref Utf8JsonReader reader, string path)
+    static ColumnsInput ReadColumns(ref Utf8JsonReader reader, string path)
     {
         var fields = new JsonFields(path);
-        var (names, columns, left) = (new List<string>(), new List<ReadOnlyMemory<double>>(), AnalysisLimits.ValuesMax);
-        fields.Begin(ref reader);
-        while (fields.Next(ref reader, out var name))
+        var (names, columns, remaining) = (
+            new List<string>(),
+            new List<ReadOnlyMemory<double>>(),
+            AnalysisLimits.ValuesMax
+        );
+        fields.ExpectObject(ref reader);
+        while (fields.MoveNext(ref reader, out var name))
         {
             if (names.Count == AnalysisLimits.ColumnsMax)
                 throw new AnalysisException(
@@ -90,8 +96,8 @@ static class AnalysisInputReader
                         path
                     )
                 );
-            var column = Numbers(ref reader, fields.At(name), left);
-            left -= column.Length;
+            var column = ReadNumbers(ref reader, fields.GetPath(name), remaining);
+            remaining -= column.Length;
             names.Add(name);
             columns.Add(column);
         }
@@ -100,7 +106,7 @@ static class AnalysisInputReader
             : throw JsonFields.Invalid(path, "columns must contain at least one column.");
     }
 
-    static List<string> Texts(ref Utf8JsonReader reader, string path)
+    static List<string> ReadTexts(ref Utf8JsonReader reader, string path)
     {
         if (reader.TokenType != JsonTokenType.StartArray)
             throw JsonFields.Invalid(path, "Expected an array of strings.");
@@ -125,7 +131,7 @@ static class AnalysisInputReader
     }
 
     /// <summary>Decodes a Base64 (RFC 4648) string of little-endian IEEE 754 doubles.</summary>
-    static double[] Float64(ref Utf8JsonReader reader, string path)
+    static double[] ReadBase64Doubles(ref Utf8JsonReader reader, string path)
     {
         if (reader.TokenType != JsonTokenType.String || !reader.TryGetBytesFromBase64(out var bytes))
             throw JsonFields.Invalid(path, "Expected a base64 string.");
@@ -156,30 +162,33 @@ static class AnalysisInputReader
         return values;
     }
 
-    static EventsInput Events(ref Utf8JsonReader reader, string path)
+    static EventsInput ReadEventsInput(ref Utf8JsonReader reader, string path)
     {
         var fields = new JsonFields(path);
         var input = new EventsInput("", null, null, null, null, null);
-        fields.Begin(ref reader);
-        while (fields.Next(ref reader, out var name))
+        fields.ExpectObject(ref reader);
+        while (fields.MoveNext(ref reader, out var name))
             input = name switch
             {
-                "metric" => input with { Metric = fields.Text(ref reader, AnalysisLimits.MetricCharactersMax) ?? "" },
-                "project_id" => input with { ProjectId = fields.Text(ref reader, EventLimits.KeyCharactersMax) },
-                "user_id" => input with { UserId = fields.Text(ref reader, EventLimits.KeyCharactersMax) },
-                "from" when JsonFields.Date(ref reader) is { } date => input with { FromDate = date },
-                "from" => input with { From = fields.Time(ref reader) },
-                "to" when JsonFields.Date(ref reader) is { } date => input with { ToDate = date },
+                "metric" => input with
+                {
+                    Metric = fields.ReadString(ref reader, AnalysisLimits.MetricCharactersMax) ?? "",
+                },
+                "project_id" => input with { ProjectId = fields.ReadString(ref reader, EventLimits.KeyCharactersMax) },
+                "user_id" => input with { UserId = fields.ReadString(ref reader, EventLimits.KeyCharactersMax) },
+                "from" when JsonFields.ReadDateOrNull(ref reader) is { } date => input with { FromDate = date },
+                "from" => input with { From = fields.ReadTime(ref reader) },
+                "to" when JsonFields.ReadDateOrNull(ref reader) is { } date => input with { ToDate = date },
                 "to" when reader.TokenType == JsonTokenType.String && reader.ValueTextEquals("now"u8) => input with
                 {
                     EndsNow = true,
                 },
-                "to" => input with { To = fields.Time(ref reader) },
-                "days" => input with { Days = fields.WholeNumber(ref reader, 1, DaysMax) },
-                "bucket" => input with { Bucket = fields.Text(ref reader, 16) },
-                "tz" => input with { Zone = fields.Text(ref reader, 64) },
-                "skip_empty" => input with { SkipEmpty = fields.Flag(ref reader) },
-                _ => throw fields.Unknown("metric, project_id, user_id, from, to, days, bucket, tz, skip_empty"),
+                "to" => input with { To = fields.ReadTime(ref reader) },
+                "days" => input with { Days = fields.ReadInt32(ref reader, 1, MaxDays) },
+                "bucket" => input with { Bucket = fields.ReadString(ref reader, 16) },
+                "tz" => input with { Zone = fields.ReadString(ref reader, 64) },
+                "skip_empty" => input with { SkipEmpty = fields.ReadBoolean(ref reader) },
+                _ => throw fields.UnknownField("metric, project_id, user_id, from, to, days, bucket, tz, skip_empty"),
             };
         if (input.Metric.Length == 0)
             throw JsonFields.Invalid($"{path}/metric", "metric is required.");
@@ -192,11 +201,11 @@ static class AnalysisInputReader
         if (input is { Days: not null } and not { From: null, FromDate: null, To: null, ToDate: null, EndsNow: false })
             throw JsonFields.Invalid($"{path}/days", "Give either days, or from and to.");
         if (input.From >= input.To)
-            throw Reversed($"{input.From.Value.UtcDateTime:s}Z", $"{input.To.Value.UtcDateTime:s}Z");
+            throw ReversedRangeError($"{input.From.Value.UtcDateTime:s}Z", $"{input.To.Value.UtcDateTime:s}Z");
         if (input.FromDate > input.ToDate)
-            throw Reversed($"{input.FromDate:O}", $"{input.ToDate:O}");
+            throw ReversedRangeError($"{input.FromDate:O}", $"{input.ToDate:O}");
 
-        AnalysisException Reversed(string from, string to) =>
+        AnalysisException ReversedRangeError(string from, string to) =>
             JsonFields.Invalid($"{path}/to", $"from must be before to, but from is {from} and to is {to}.");
     }
 }

@@ -16,7 +16,7 @@ public static class AnalysisRequestReader
     /// <summary>Parses an HTTP body or a Kafka record value as one request. Invalid input doesn't throw.</summary>
     /// <returns>Null on success, or the first error.</returns>
     public static AnalysisFault? Read(ReadOnlySpan<byte> json, out AnalysisRequest? request) =>
-        Read(json, Request, out request);
+        Read(json, ReadRequest, out request);
 
     /// <summary>Parses JSON that contains only the value of <c>input.labels</c>.</summary>
     public static AnalysisFault? ReadLabels(ReadOnlySpan<byte> json, out AnalysisInput? input) =>
@@ -39,13 +39,13 @@ public static class AnalysisRequestReader
         {
             var reader = new Utf8JsonReader(json, ReaderOptions);
             reader.Read();
-            var whole = read(ref reader, json);
+            var result = read(ref reader, json);
             if (reader.Read())
                 return new AnalysisFault(
                     AnalysisFaultCode.MalformedRequest,
                     "There is extra content after the request's JSON object."
                 );
-            value = whole;
+            value = result;
             return null;
         }
         catch (JsonException e)
@@ -61,42 +61,42 @@ public static class AnalysisRequestReader
         }
     }
 
-    static AnalysisRequest Request(ref Utf8JsonReader reader, ReadOnlySpan<byte> json)
+    static AnalysisRequest ReadRequest(ref Utf8JsonReader reader, ReadOnlySpan<byte> json)
     {
         var fields = new JsonFields("");
         string? requestId = null,
             algorithm = null;
         JsonElement? parameters = null;
         AnalysisInput? input = null;
-        var (priority, options, seconds) = (AnalysisPriority.Normal, (AnalysisOptions?)null, (int?)null);
-        fields.Begin(ref reader);
-        while (fields.Next(ref reader, out var name))
+        var (priority, options, timeoutOverrideMs) = (AnalysisPriority.Normal, (AnalysisOptions?)null, (int?)null);
+        fields.ExpectObject(ref reader);
+        while (fields.MoveNext(ref reader, out var name))
         {
             switch (name)
             {
                 case "request_id":
-                    requestId = fields.Text(ref reader, AnalysisLimits.RequestIdCharactersMax);
+                    requestId = fields.ReadString(ref reader, AnalysisLimits.RequestIdCharactersMax);
                     break;
                 case "algorithm":
-                    algorithm = fields.Text(ref reader, AnalysisLimits.AlgorithmCharactersMax);
+                    algorithm = fields.ReadString(ref reader, AnalysisLimits.AlgorithmCharactersMax);
                     break;
                 case "parameters":
-                    parameters = fields.Object(ref reader);
+                    parameters = fields.ReadObject(ref reader);
                     break;
                 case "priority":
-                    priority = Priority(ref reader, fields);
+                    priority = ReadPriority(ref reader, fields);
                     break;
                 case "input":
-                    input = AnalysisInputReader.Read(ref reader, json, fields.At(name));
+                    input = AnalysisInputReader.Read(ref reader, json, fields.GetPath(name));
                     break;
                 case "options":
-                    options = Options(ref reader, fields.At(name));
+                    options = ReadOptions(ref reader, fields.GetPath(name));
                     break;
                 case "timeout_seconds":
-                    seconds = TimeoutMs(ref reader, fields, 1000);
+                    timeoutOverrideMs = ReadTimeoutMs(ref reader, fields, 1000);
                     break;
                 default:
-                    throw fields.Unknown(
+                    throw fields.UnknownField(
                         "request_id, algorithm, parameters, priority, input, options, timeout_seconds"
                     );
             }
@@ -110,40 +110,40 @@ public static class AnalysisRequestReader
             parameters,
             priority,
             input,
-            seconds is { } ms ? options with { TimeoutMs = ms } : options
+            timeoutOverrideMs is { } ms ? options with { TimeoutMs = ms } : options
         );
     }
 
-    static AnalysisPriority Priority(ref Utf8JsonReader reader, JsonFields fields) =>
-        fields.Text(ref reader, 16) is not { } name ? AnalysisPriority.Normal
+    static AnalysisPriority ReadPriority(ref Utf8JsonReader reader, JsonFields fields) =>
+        fields.ReadString(ref reader, 16) is not { } name ? AnalysisPriority.Normal
         : AnalysisPriorities.TryParse(name, out var priority) ? priority
-        : throw fields.Wrong("high, normal or low");
+        : throw fields.InvalidValue("high, normal or low");
 
-    static AnalysisOptions Options(ref Utf8JsonReader reader, string path)
+    static AnalysisOptions ReadOptions(ref Utf8JsonReader reader, string path)
     {
         var fields = new JsonFields(path);
         var options = AnalysisOptions.Default;
-        if (!fields.BeginOrNull(ref reader))
+        if (!fields.ExpectObjectOrNull(ref reader))
             return options;
-        while (fields.Next(ref reader, out var name))
+        while (fields.MoveNext(ref reader, out var name))
         {
             options = name switch
             {
-                "prefer_native" => options with { PreferNative = fields.Flag(ref reader) },
-                "allow_python" => options with { AllowPython = fields.Flag(ref reader) },
-                "include_metadata" => options with { IncludeMetadata = fields.Flag(ref reader) },
-                "timeout_ms" => options with { TimeoutMs = TimeoutMs(ref reader, fields, 1) },
-                _ => throw fields.Unknown("prefer_native, allow_python, timeout_ms, include_metadata"),
+                "prefer_native" => options with { PreferNative = fields.ReadBoolean(ref reader) },
+                "allow_python" => options with { AllowPython = fields.ReadBoolean(ref reader) },
+                "include_metadata" => options with { IncludeMetadata = fields.ReadBoolean(ref reader) },
+                "timeout_ms" => options with { TimeoutMs = ReadTimeoutMs(ref reader, fields, 1) },
+                _ => throw fields.UnknownField("prefer_native, allow_python, timeout_ms, include_metadata"),
             };
         }
         return options;
     }
 
-    static int TimeoutMs(ref Utf8JsonReader reader, JsonFields fields, int unitMs)
+    static int ReadTimeoutMs(ref Utf8JsonReader reader, JsonFields fields, int unitMs)
     {
-        var ms = fields.Number(ref reader) * unitMs;
+        var ms = fields.ReadDouble(ref reader) * unitMs;
         return ms is >= 1 and <= AnalysisLimits.TimeoutMsMax
             ? (int)ms
-            : throw fields.Wrong($"between 1 ms and {AnalysisLimits.TimeoutMsMax / 3_600_000} h");
+            : throw fields.InvalidValue($"between 1 ms and {AnalysisLimits.TimeoutMsMax / 3_600_000} h");
     }
 }

@@ -33,31 +33,31 @@ public static class AnalysisResultReader
             );
             if (
                 document.RootElement is not { ValueKind: JsonValueKind.Object } root
-                || Text(root, "request_id") is not { Length: > 0 } id
+                || GetString(root, "request_id") is not { Length: > 0 } id
                 || id.EnumerateRunes().Count() > AnalysisLimits.RequestIdCharactersMax
             )
                 return "A result must be an object with a request_id.";
-            var state = Text(root, "status") is { } status ? TaskStates.Parse(status) : TaskState.None;
+            var state = GetString(root, "status") is { } status ? TaskStates.Parse(status) : TaskState.None;
             if (state is not (TaskState.Completed or TaskState.Abandoned))
                 return "status must be completed or abandoned.";
             var (value, error) = (
-                Object(root, "result"),
-                root.TryGetProperty("error", out var found) && found.ValueKind == JsonValueKind.Object
-                    ? found
+                GetObjectJson(root, "result"),
+                root.TryGetProperty("error", out var errorElement) && errorElement.ValueKind == JsonValueKind.Object
+                    ? errorElement
                     : (JsonElement?)null
             );
             if (state == TaskState.Completed && value is null)
                 return "A completed job must have a result.";
-            if (state == TaskState.Abandoned && (error is null || Text(error.Value, "code") is null))
+            if (state == TaskState.Abandoned && (error is null || GetString(error.Value, "code") is null))
                 return "An abandoned job must have an error with a code.";
             result = new AnalysisResult(
                 id,
                 state,
                 value,
-                error is { } e ? Text(e, "code") : null,
-                error is { } m ? Text(m, "message") ?? "" : null,
-                error is { } p ? Text(p, "path") ?? "" : null,
-                Metadata(root)
+                error is { } e ? GetString(e, "code") : null,
+                error is { } m ? GetString(m, "message") ?? "" : null,
+                error is { } p ? GetString(p, "path") ?? "" : null,
+                ReadMetadata(root)
             );
             return null;
         }
@@ -75,8 +75,8 @@ public static class AnalysisResultReader
     /// Returns the metadata, or null if the queries for statistics and erasures couldn't read it. Invalid metadata is
     /// dropped so that the result can still be stored.
     /// </summary>
-    static string? Metadata(JsonElement root) =>
-        Object(root, "metadata") is { } text
+    static string? ReadMetadata(JsonElement root) =>
+        GetObjectJson(root, "metadata") is { } text
         && JsonStrings.HasOnlyScalarEscapes(System.Text.Encoding.UTF8.GetBytes(text))
         && HasFiniteNumbers(root.GetProperty("metadata"))
         && (
@@ -98,12 +98,12 @@ public static class AnalysisResultReader
             _ => true,
         };
 
-    static string? Text(JsonElement parent, string name) =>
+    static string? GetString(JsonElement parent, string name) =>
         parent.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String
             ? value.GetString()
             : null;
 
-    static string? Object(JsonElement parent, string name) =>
+    static string? GetObjectJson(JsonElement parent, string name) =>
         parent.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.Object
             ? value.GetRawText()
             : null;

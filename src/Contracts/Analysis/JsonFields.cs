@@ -12,18 +12,20 @@ sealed class JsonFields(string path)
     readonly HashSet<string> _seen = new(StringComparer.Ordinal);
     string _name = "";
 
-    string Here => At(_name);
+    string CurrentPath => GetPath(_name);
 
-    public string At(string name) => $"{path}/{Escape(name)}";
+    public string GetPath(string name) => $"{path}/{Escape(name)}";
 
     public static AnalysisException Invalid(string path, string message) =>
         new(new AnalysisFault(AnalysisFaultCode.InvalidRequest, message, path));
 
-    public AnalysisException Wrong(string wanted) => Invalid(Here, $"{NearNames.Shown(_name)} must be {wanted}.");
+    public AnalysisException InvalidValue(string expected) =>
+        Invalid(CurrentPath, $"{NearNames.Shown(_name)} must be {expected}.");
 
-    public AnalysisException Unknown(string known) => Invalid(Here, $"Unknown field. Valid fields: {known}.");
+    public AnalysisException UnknownField(string validFields) =>
+        Invalid(CurrentPath, $"Unknown field. Valid fields: {validFields}.");
 
-    public void Begin(ref Utf8JsonReader reader)
+    public void ExpectObject(ref Utf8JsonReader reader)
     {
         if (reader.TokenType != JsonTokenType.StartObject)
             throw Invalid(
@@ -35,16 +37,16 @@ sealed class JsonFields(string path)
     }
 
     /// <returns>False if the value is null, which is treated as absent.</returns>
-    public bool BeginOrNull(ref Utf8JsonReader reader)
+    public bool ExpectObjectOrNull(ref Utf8JsonReader reader)
     {
         if (reader.TokenType == JsonTokenType.Null)
             return false;
-        Begin(ref reader);
+        ExpectObject(ref reader);
         return true;
     }
 
     /// <summary>Moves to the next field's value. Returns false at the end of the object.</summary>
-    public bool Next(ref Utf8JsonReader reader, out string name)
+    public bool MoveNext(ref Utf8JsonReader reader, out string name)
     {
         name = "";
         reader.Read();
@@ -52,53 +54,53 @@ sealed class JsonFields(string path)
             return false;
         name = _name = reader.GetString()!;
         if (!_seen.Add(name))
-            throw Invalid(Here, "This field is given twice.");
+            throw Invalid(CurrentPath, "This field is given twice.");
         reader.Read();
         return true;
     }
 
     /// <summary>Reads null or a non-empty string without control characters. The limit is in code points.</summary>
-    public string? Text(ref Utf8JsonReader reader, int charactersMax)
+    public string? ReadString(ref Utf8JsonReader reader, int maxCharacters)
     {
         if (reader.TokenType == JsonTokenType.Null)
             return null;
         if (reader.TokenType != JsonTokenType.String)
-            throw Wrong("a string");
+            throw InvalidValue("a string");
         var text = reader.GetString()!;
         var runes = text.EnumerateRunes().Count();
-        return runes == 0 || runes > charactersMax || text.Any(char.IsControl)
-            ? throw Wrong($"a string of 1 to {charactersMax} characters without control characters")
+        return runes == 0 || runes > maxCharacters || text.Any(char.IsControl)
+            ? throw InvalidValue($"a string of 1 to {maxCharacters} characters without control characters")
             : text;
     }
 
-    public bool Flag(ref Utf8JsonReader reader) =>
+    public bool ReadBoolean(ref Utf8JsonReader reader) =>
         reader.TokenType is JsonTokenType.True or JsonTokenType.False
             ? reader.GetBoolean()
-            : throw Wrong("true or false");
+            : throw InvalidValue("true or false");
 
-    public double Number(ref Utf8JsonReader reader) =>
+    public double ReadDouble(ref Utf8JsonReader reader) =>
         reader.TokenType == JsonTokenType.Number
         && JsonNumbers.ToDouble(reader.ValueSpan) is var number
         && double.IsFinite(number)
             ? number
-            : throw Wrong("a number");
+            : throw InvalidValue("a number");
 
     /// <summary>Reads null or an object, without validating its fields.</summary>
-    public JsonElement? Object(ref Utf8JsonReader reader)
+    public JsonElement? ReadObject(ref Utf8JsonReader reader)
     {
         if (reader.TokenType == JsonTokenType.Null)
             return null;
         return reader.TokenType == JsonTokenType.StartObject
             ? JsonElement.ParseValue(ref reader)
-            : throw Wrong("an object");
+            : throw InvalidValue("an object");
     }
 
     /// <summary>The range of <see cref="DateTimeOffset"/>. A UTC offset can push a valid time outside it.</summary>
-    static readonly long YearOneUs =
+    static readonly long MinTimeUs =
             (DateTimeOffset.MinValue - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
-        YearTenThousandUs = (DateTimeOffset.MaxValue - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+        MaxTimeUs = (DateTimeOffset.MaxValue - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
-    public DateTimeOffset? Time(ref Utf8JsonReader reader)
+    public DateTimeOffset? ReadTime(ref Utf8JsonReader reader)
     {
         if (reader.TokenType == JsonTokenType.Null)
             return null;
@@ -106,27 +108,29 @@ sealed class JsonFields(string path)
             reader.TokenType == JsonTokenType.String
             && !reader.ValueIsEscaped
             && Rfc3339.TryParse(reader.ValueSpan, out var us)
-            && us >= YearOneUs
-            && us < YearTenThousandUs
+            && us >= MinTimeUs
+            && us < MaxTimeUs
             ? DateTimeOffset.UnixEpoch.AddMicroseconds(us)
-            : throw Wrong("a date such as 2024-01-01, or an RFC 3339 time with an offset such as 2024-01-01T00:00:00Z");
+            : throw InvalidValue(
+                "a date such as 2024-01-01, or an RFC 3339 time with an offset such as 2024-01-01T00:00:00Z"
+            );
     }
 
     /// <returns>Null if the value is anything other than a date without a time.</returns>
-    public static DateOnly? Date(ref Utf8JsonReader reader) =>
+    public static DateOnly? ReadDateOrNull(ref Utf8JsonReader reader) =>
         reader.TokenType == JsonTokenType.String
         && DateOnly.TryParseExact(reader.GetString(), "yyyy-MM-dd", CultureInfo.InvariantCulture, default, out var date)
             ? date
             : null;
 
-    public int? WholeNumber(ref Utf8JsonReader reader, int min, int max) =>
+    public int? ReadInt32(ref Utf8JsonReader reader, int min, int max) =>
         reader.TokenType == JsonTokenType.Null ? null
         : reader.TokenType == JsonTokenType.Number
         && reader.TryGetInt32(out var number)
         && number >= min
         && number <= max
             ? number
-        : throw Wrong($"a whole number from {min} to {max}");
+        : throw InvalidValue($"a whole number from {min} to {max}");
 
     static string Escape(string name) =>
         NearNames.Shown(name).Replace("~", "~0", StringComparison.Ordinal).Replace("/", "~1", StringComparison.Ordinal);

@@ -13,17 +13,17 @@ sealed class LabelsInputReader
 {
     const string Path = LabelsInput.Path;
 
-    const int RowsMax = 2_000_000,
-        DistinctLabelsMax = 100_000;
+    const int MaxRows = 2_000_000,
+        MaxDistinctLabels = 100_000;
 
     /// <summary>The limit on the total number of spans and boxes, or of choices in distinct labels.</summary>
-    const int ItemsMax = 2_000_000;
+    const int MaxItems = 2_000_000;
 
-    const int LabelBytesMax = 1024 * 1024,
-        CharactersMax = LabelLimits.ClassCharactersMax,
+    const int MaxLabelBytes = 1024 * 1024,
+        MaxCharacters = LabelLimits.ClassCharactersMax,
         NoLabel = -1;
 
-    const string RowShape = "Expected a list of three values: [task, worker, label].";
+    const string InvalidRowMessage = "Expected a list of three values: [task, worker, label].";
 
     readonly TextTable _tasks = new(),
         _workers = new(),
@@ -38,8 +38,8 @@ sealed class LabelsInputReader
     readonly List<LabelRow> _rows = [];
     readonly ArrayBufferWriter<char> _buffer = new();
     AnswerKind _kind;
-    int _row,
-        _items;
+    int _rowIndex,
+        _itemCount;
 
     enum Column
     {
@@ -63,12 +63,15 @@ sealed class LabelsInputReader
     static ProjectLabelsInput ReadProject(ref Utf8JsonReader reader)
     {
         var (fields, input) = (new JsonFields(Path), new ProjectLabelsInput("", null));
-        while (fields.Next(ref reader, out var name))
+        while (fields.MoveNext(ref reader, out var name))
             input = name switch
             {
-                "project_id" => input with { ProjectId = fields.Text(ref reader, EventLimits.KeyCharactersMax) ?? "" },
-                "question" => input with { Question = fields.Text(ref reader, EventLimits.KeyCharactersMax) },
-                _ => throw fields.Unknown("project_id, question"),
+                "project_id" => input with
+                {
+                    ProjectId = fields.ReadString(ref reader, EventLimits.KeyCharactersMax) ?? "",
+                },
+                "question" => input with { Question = fields.ReadString(ref reader, EventLimits.KeyCharactersMax) },
+                _ => throw fields.UnknownField("project_id, question"),
             };
         return input.ProjectId != ""
             ? input
@@ -78,20 +81,20 @@ sealed class LabelsInputReader
     LabelsInput ReadRows(ref Utf8JsonReader reader, ReadOnlySpan<byte> json)
     {
         var start = (int)reader.TokenStartIndex;
-        for (; Next(ref reader); _row++)
+        for (; MoveNext(ref reader); _rowIndex++)
         {
-            if (_row == RowsMax)
-                throw TooLarge($"{RowsMax} labels");
-            RequireRow(reader.TokenType == JsonTokenType.StartArray && Next(ref reader));
+            if (_rowIndex == MaxRows)
+                throw TooLarge($"{MaxRows} labels");
+            RequireRow(reader.TokenType == JsonTokenType.StartArray && MoveNext(ref reader));
             var task = ReadText(ref reader, _tasks, Column.Task);
-            RequireRow(Next(ref reader));
+            RequireRow(MoveNext(ref reader));
             var worker = ReadText(ref reader, _workers, Column.Worker);
-            RequireRow(Next(ref reader));
+            RequireRow(MoveNext(ref reader));
             var labelStart = (int)reader.TokenStartIndex;
             reader.Skip();
             if (ReadLabel(json[labelStart..(int)reader.BytesConsumed]) is not NoLabel and var answer)
                 _rows.Add(new(task, worker, answer));
-            RequireRow(!Next(ref reader));
+            RequireRow(!MoveNext(ref reader));
         }
         var digest = SHA256.HashData(json[start..(int)reader.BytesConsumed]);
         return new(_kind, _rows.ToArray(), _tasks.Texts, _workers.Texts, _answers, digest);
@@ -99,18 +102,16 @@ sealed class LabelsInputReader
 
     int ReadLabel(ReadOnlySpan<byte> label)
     {
-        if (label.Length > LabelBytesMax)
-            throw Invalid(Column.Label, $"The label has {label.Length} bytes, but the limit is {LabelBytesMax}.");
+        if (label.Length > MaxLabelBytes)
+            throw Invalid(Column.Label, $"The label has {label.Length} bytes, but the limit is {MaxLabelBytes}.");
         if (label is [(byte)'[', .. var items] && items.TrimStart(" \t\r\n"u8)[0] == '[')
             return ReadRegions(label);
-        var number = _choiceJson.Add(Decode(label), out var isNew);
+        var index = _choiceJson.Add(Decode(label), out var isNew);
         if (isNew)
             _choiceAnswers.Add(
-                number < DistinctLabelsMax
-                    ? ReadChoices(label)
-                    : throw TooLarge($"{DistinctLabelsMax} different labels")
+                index < MaxDistinctLabels ? ReadChoices(label) : throw TooLarge($"{MaxDistinctLabels} different labels")
             );
-        return _choiceAnswers[number];
+        return _choiceAnswers[index];
     }
 
     int ReadChoices(ReadOnlySpan<byte> label)
@@ -119,7 +120,7 @@ sealed class LabelsInputReader
         var (isList, choices) = (label[0] == '[', new List<string>(1));
         if (isList)
             reader.Read();
-        for (var count = 1; Next(ref reader); count++)
+        for (var count = 1; MoveNext(ref reader); count++)
         {
             if (count > LabelLimits.ItemsMax)
                 throw Invalid(Column.Label, $"A label is limited to {LabelLimits.ItemsMax} choices.");
@@ -159,8 +160,8 @@ sealed class LabelsInputReader
                 Column.Label,
                 $"This label has {answer.Kind.Name()}, but earlier ones have {_kind.Name()}. Send one kind in each request."
             );
-        if ((_items += answer.Choices.Count + answer.Regions.Count) > ItemsMax)
-            throw TooLarge($"{ItemsMax} {_kind.Name()}");
+        if ((_itemCount += answer.Choices.Count + answer.Regions.Count) > MaxItems)
+            throw TooLarge($"{MaxItems} {_kind.Name()}");
         _answers.Add(answer);
         return _answers.Count - 1;
     }
@@ -170,23 +171,24 @@ sealed class LabelsInputReader
     {
         var text = reader.TokenType switch
         {
-            _ when reader.ValueSpan.Length > LabelBytesMax => throw InvalidText(column),
+            _ when reader.ValueSpan.Length > MaxLabelBytes => throw InvalidText(column),
             JsonTokenType.String when reader.ValueIsEscaped => reader.GetString().AsSpan(),
-            JsonTokenType.Number when reader.ValueSpan.ContainsAny(".eE"u8) => LabelReader.NumberText(reader.ValueSpan)
-                ?? throw InvalidText(column),
+            JsonTokenType.Number when reader.ValueSpan.ContainsAny(".eE"u8) => LabelReader.FormatNumber(
+                reader.ValueSpan
+            ) ?? throw InvalidText(column),
             JsonTokenType.String or JsonTokenType.Number => Decode(reader.ValueSpan),
             JsonTokenType.True or JsonTokenType.False when column == Column.Label => Decode(reader.ValueSpan),
             _ => throw InvalidText(column),
         };
-        var number = table.Add(text, out var isNew);
-        return !isNew || IsValid(text, column) ? number : throw InvalidText(column);
+        var index = table.Add(text, out var isNew);
+        return !isNew || IsValid(text, column) ? index : throw InvalidText(column);
     }
 
     static bool IsValid(ReadOnlySpan<char> text, Column column)
     {
         var length = 0;
         foreach (var rune in text.EnumerateRunes())
-            if (Rune.IsControl(rune) || ++length > CharactersMax)
+            if (Rune.IsControl(rune) || ++length > MaxCharacters)
                 return false;
         return length > 0 || column == Column.Label;
     }
@@ -199,23 +201,23 @@ sealed class LabelsInputReader
     }
 
     /// <returns>False at the end of the list.</returns>
-    static bool Next(ref Utf8JsonReader reader) => reader.Read() && reader.TokenType != JsonTokenType.EndArray;
+    static bool MoveNext(ref Utf8JsonReader reader) => reader.Read() && reader.TokenType != JsonTokenType.EndArray;
 
     void RequireRow(bool isValid)
     {
         if (!isValid)
-            throw JsonFields.Invalid(Path + "/" + _row, RowShape);
+            throw JsonFields.Invalid(Path + "/" + _rowIndex, InvalidRowMessage);
     }
 
     AnalysisException InvalidText(Column column) =>
         Invalid(
             column,
-            $"{column}s must be numbers, or strings of 1 to {CharactersMax} characters without control characters."
+            $"{column}s must be numbers, or strings of 1 to {MaxCharacters} characters without control characters."
                 + (column == Column.Label ? " A label can also be a list of those, of spans or of boxes." : "")
         );
 
     AnalysisException Invalid(Column column, string message) =>
-        JsonFields.Invalid($"{Path}/{_row}/{column:D}", message);
+        JsonFields.Invalid($"{Path}/{_rowIndex}/{column:D}", message);
 
     static AnalysisException TooLarge(string limit) =>
         new(new AnalysisFault(AnalysisFaultCode.TooLarge, $"A request is limited to {limit}.", Path));

@@ -16,7 +16,7 @@ sealed record BatchResponse(int Status, string Message)
 
     public static async Task<BatchResponse> ReadAsync(
         HttpResponseMessage http,
-        int events,
+        int eventCount,
         CancellationToken cancellationToken
     )
     {
@@ -37,7 +37,7 @@ sealed record BatchResponse(int Status, string Message)
             );
             if (body.TryGetProperty("code", out var code))
                 response = response with { Message = $"HTTP {status} {code}: {body.GetProperty("detail")}" };
-            if (!body.TryGetProperty("total_count", out var total) || total.GetInt32() != events)
+            if (!body.TryGetProperty("total_count", out var total) || total.GetInt32() != eventCount)
                 return response;
             var results = body.GetProperty("results")
                 .EnumerateArray()

@@ -10,7 +10,7 @@ namespace Pipeline.Contracts.Client;
 // Not a record: a copy made by "with" would keep the id, and the server wouldn't store it as a new event.
 public sealed class PipelineEvent
 {
-    static readonly JsonWriterOptions Compact = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>
     /// Events with the same id are stored once, so it is safe to send this object again. By default, each object gets a
@@ -49,7 +49,7 @@ public sealed class PipelineEvent
     internal byte[] ToLine()
     {
         var line = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(line, Compact))
+        using (var json = new Utf8JsonWriter(line, WriterOptions))
         {
             json.WriteStartObject();
             Write("event_id", EventId);

@@ -9,10 +9,10 @@ namespace Pipeline.Contracts.Client;
 public sealed class PipelineProducer
 {
     /// <summary>Below Ingest's default limit of 4 MiB, and below nginx's default of 1 MiB.</summary>
-    const int BatchBytesMax = 1_000_000;
+    const int MaxBatchBytes = 1_000_000;
 
-    static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(200),
-        LongestDelay = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(200),
+        MaxRetryDelay = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// The default client. Redirects are disabled because they could leak the API key to another server.
@@ -91,34 +91,34 @@ public sealed class PipelineProducer
     {
         var result = new SendResult();
         var pending = Serialize(events, result);
-        var (bytesMax, delay, progressAt) = (BatchBytesMax, FirstDelay, Clock.GetTimestamp());
+        var (maxBytes, delay, lastProgressAt) = (MaxBatchBytes, InitialRetryDelay, Clock.GetTimestamp());
         while (pending.Count > 0)
         {
-            var batch = TakeBatch(pending, bytesMax);
+            var batch = TakeBatch(pending, maxBytes);
             var response = await PostAsync(batch, cancellationToken).ConfigureAwait(false);
-            var retries = Settle(batch, response, result);
+            var retries = ApplyResponse(batch, response, result);
             for (var i = retries.Count - 1; i >= 0; i--)
                 pending.Push(retries[i]);
             if (retries.Count < batch.Count)
-                (delay, progressAt) = (FirstDelay, Clock.GetTimestamp());
+                (delay, lastProgressAt) = (InitialRetryDelay, Clock.GetTimestamp());
             if (retries.Count == 0)
                 continue;
             if (response.Status == 413)
             {
                 // Ingest or a proxy has a lower limit.
-                bytesMax = batch.Sum(e => e.Line.Length) / 2;
+                maxBytes = batch.Sum(e => e.Line.Length) / 2;
                 continue;
             }
             // Jitter keeps producers from all retrying at once after an outage.
             var wait = delay * (0.5 + (Random.Shared.NextDouble() / 2));
             wait += response.RetryAfter > TimeSpan.Zero ? response.RetryAfter : TimeSpan.Zero;
-            if (!response.IsTransient || Clock.GetElapsedTime(progressAt) + wait > RetryTimeout)
+            if (!response.IsTransient || Clock.GetElapsedTime(lastProgressAt) + wait > RetryTimeout)
             {
                 (result.Unsent, result.Error) = ([.. pending.Select(e => e.Event)], response.Message);
                 break;
             }
             await Task.Delay(wait, Clock, cancellationToken).ConfigureAwait(false);
-            delay = delay * 2 < LongestDelay ? delay * 2 : LongestDelay;
+            delay = delay * 2 < MaxRetryDelay ? delay * 2 : MaxRetryDelay;
         }
         return result;
     }
@@ -149,21 +149,21 @@ public sealed class PipelineProducer
         return new(lines);
     }
 
-    static List<PendingEvent> TakeBatch(Stack<PendingEvent> pending, int bytesMax)
+    static List<PendingEvent> TakeBatch(Stack<PendingEvent> pending, int maxBytes)
     {
         List<PendingEvent> batch = [pending.Pop()];
         var bytes = batch[0].Line.Length;
         while (
             batch.Count < EventLimits.BatchEventsMax
             && pending.TryPeek(out var next)
-            && (bytes += next.Line.Length) <= bytesMax
+            && (bytes += next.Line.Length) <= maxBytes
         )
             batch.Add(pending.Pop());
         return batch;
     }
 
     /// <summary>Adds the accepted and rejected events to the result, and returns the events to retry.</summary>
-    static List<PendingEvent> Settle(List<PendingEvent> batch, BatchResponse response, SendResult result)
+    static List<PendingEvent> ApplyResponse(List<PendingEvent> batch, BatchResponse response, SendResult result)
     {
         if (response.Status == 413 && batch is [var only])
         {
@@ -174,10 +174,10 @@ public sealed class PipelineProducer
             return batch;
         var retries = new List<PendingEvent>();
         for (var i = 0; i < batch.Count; i++)
-            if (!response.Results.TryGetValue(i, out var verdict))
+            if (!response.Results.TryGetValue(i, out var eventResult))
                 result.Accepted++;
-            else if (verdict.IsRejected)
-                result.RejectedList.Add(new(batch[i].Event, verdict.Reason, verdict.Detail));
+            else if (eventResult.IsRejected)
+                result.RejectedList.Add(new(batch[i].Event, eventResult.Reason, eventResult.Detail));
             else
                 retries.Add(batch[i]);
         return retries;

@@ -52,9 +52,9 @@ public static class EventActions
             ? EventAction.Other
             : parsed.Type switch
             {
-                EventType.ToolEfficiency => OfTool(name),
-                EventType.TaskStatus => OfTask(name),
-                _ => OfObject(name),
+                EventType.ToolEfficiency => ParseToolAction(name),
+                EventType.TaskStatus => ParseTaskAction(name),
+                _ => ParseAnnotationAction(name),
             };
     }
 
@@ -72,7 +72,7 @@ public static class EventActions
             : ObjectSource.Other;
     }
 
-    static EventAction OfObject(ReadOnlySpan<byte> name) =>
+    static EventAction ParseAnnotationAction(ReadOnlySpan<byte> name) =>
         name.Length switch
         {
             4 when name.SequenceEqual("save"u8) => EventAction.Save,
@@ -84,7 +84,7 @@ public static class EventActions
             _ => EventAction.Other,
         };
 
-    static EventAction OfTask(ReadOnlySpan<byte> name) =>
+    static EventAction ParseTaskAction(ReadOnlySpan<byte> name) =>
         name.Length switch
         {
             6 when name.SequenceEqual("submit"u8) => EventAction.Submit,
@@ -98,7 +98,7 @@ public static class EventActions
             _ => EventAction.Other,
         };
 
-    static EventAction OfTool(ReadOnlySpan<byte> name) =>
+    static EventAction ParseToolAction(ReadOnlySpan<byte> name) =>
         name.Length switch
         {
             4 when name.SequenceEqual("undo"u8) => EventAction.Undo,

@@ -78,15 +78,22 @@ public static class EventFields
     /// <summary>Returns the fields of <c>data</c> for an event type.</summary>
     public static IEnumerable<EventField> Of(EventType type) =>
         FieldRule
-            .Of(type)
+            .GetRules(type)
             .Select(rule =>
             {
-                var (meaning, example) = TextOf(type, rule.Field);
-                return new EventField(rule.Field.Name(), rule.Kind, rule.Required, meaning, example, rule.Words);
+                var (meaning, example) = Describe(type, rule.Field);
+                return new EventField(
+                    rule.Field.Name(),
+                    rule.Kind,
+                    rule.Required,
+                    meaning,
+                    example,
+                    rule.AllowedValues
+                );
             })
             .Concat(type == EventType.Label ? LabelSchema.Fields : []);
 
-    static (string Meaning, string Example) TextOf(EventType type, DataField field) =>
+    static (string Meaning, string Example) Describe(EventType type, DataField field) =>
         (type, field) switch
         {
             (EventType.Annotation, DataField.Type) => ("What was done to the object.", "\"create\""),

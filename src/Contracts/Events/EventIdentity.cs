@@ -36,9 +36,9 @@ public static class EventIdentity
     /// <summary>Derives an id from the Kafka topic id, partition and offset, for a record without a batch id.</summary>
     public static Guid FromLog(string topicId, int partition, long offset)
     {
-        Span<byte> at = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(at, offset);
-        return Derive(2, topicId, partition, at);
+        Span<byte> offsetBytes = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(offsetBytes, offset);
+        return Derive(2, topicId, partition, offsetBytes);
     }
 
     /// <summary>Derives an id from a CloudEvent's <c>source</c> and <c>id</c> attributes.</summary>
@@ -54,7 +54,7 @@ public static class EventIdentity
     {
         Span<byte> id = stackalloc byte[16];
         Derive(3, source, 0, Encoding.UTF8.GetBytes(ownId)).TryWriteBytes(id, bigEndian: true, out _);
-        SourceMark.CopyTo(id);
+        ImportedIdPrefix.CopyTo(id);
         return new Guid(id, bigEndian: true);
     }
 
@@ -63,10 +63,10 @@ public static class EventIdentity
     {
         Span<byte> id = stackalloc byte[16];
         eventId.TryWriteBytes(id, bigEndian: true, out _);
-        return id.StartsWith(SourceMark) && id[6] >> 4 == 8;
+        return id.StartsWith(ImportedIdPrefix) && id[6] >> 4 == 8;
     }
 
-    static ReadOnlySpan<byte> SourceMark => "src"u8;
+    static ReadOnlySpan<byte> ImportedIdPrefix => "src"u8;
 
     static Guid Derive(byte kind, string name, int number, ReadOnlySpan<byte> value)
     {

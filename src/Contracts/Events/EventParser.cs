@@ -6,7 +6,7 @@ namespace Pipeline.Contracts.Events;
 
 /// <summary>
 /// Parses and validates one event. Ingest and the processors share this code, so an accepted event never fails
-/// validation later. An event in the canonical format is parsed in one pass. If that fails, <see cref="EventForms"/>
+/// validation later. An event in the canonical format is parsed in one pass. If that fails, <see cref="EventNormalizer"/>
 /// tries to normalize the event and parses it again.
 /// </summary>
 public static class EventParser
@@ -38,7 +38,7 @@ public static class EventParser
             );
         try
         {
-            return ParseWhole(value, ref parsed);
+            return ParseSingleEvent(value, ref parsed);
         }
         catch (JsonException)
         {
@@ -49,7 +49,7 @@ public static class EventParser
         }
     }
 
-    static EventFault ParseWhole(ReadOnlySpan<byte> value, ref ParsedEvent parsed)
+    static EventFault ParseSingleEvent(ReadOnlySpan<byte> value, ref ParsedEvent parsed)
     {
         var reader = new Utf8JsonReader(value, ReaderOptions);
         if (!reader.Read())
@@ -58,12 +58,12 @@ public static class EventParser
         return reader.Read() ? new EventFault(FaultReason.MalformedJson) : fault;
     }
 
-    static EventFault ParseCopy(byte[] copy, ref ParsedEvent parsed, ReadingNote? note = null)
+    static EventFault ParseCopy(byte[] copy, ref ParsedEvent parsed, ReadingNote? warning = null)
     {
         var fault = Parse(copy, ref parsed);
         parsed.Rewritten ??= copy;
-        if (note is not null)
-            parsed.Notes = [note, .. parsed.Notes ?? []];
+        if (warning is not null)
+            parsed.Notes = [warning, .. parsed.Notes ?? []];
         return fault;
     }
 
@@ -74,22 +74,24 @@ public static class EventParser
     /// <exception cref="JsonException">The input is not valid JSON.</exception>
     public static EventFault ReadEvent(ref Utf8JsonReader reader, ReadOnlySpan<byte> body, ref ParsedEvent parsed)
     {
-        var fault = ReadEvent(ref reader, body, ref parsed, anyWord: false);
-        return fault.Exists && EventForms.MayBeRead(fault) ? EventForms.Read(body, ref parsed, fault) : fault;
+        var fault = ReadEvent(ref reader, body, ref parsed, allowUnknownValues: false);
+        return fault.Exists && EventNormalizer.IsPossiblyFixable(fault)
+            ? EventNormalizer.NormalizeAndParse(body, ref parsed, fault)
+            : fault;
     }
 
-    internal static EventFault ReadRewritten(byte[] text, ref ParsedEvent parsed)
+    internal static EventFault ParseNormalized(byte[] text, ref ParsedEvent parsed)
     {
         var reader = new Utf8JsonReader(text, ReaderOptions);
         reader.Read();
-        return ReadEvent(ref reader, text, ref parsed, anyWord: true);
+        return ReadEvent(ref reader, text, ref parsed, allowUnknownValues: true);
     }
 
     static EventFault ReadEvent(
         ref Utf8JsonReader reader,
         ReadOnlySpan<byte> body,
         ref ParsedEvent parsed,
-        bool anyWord
+        bool allowUnknownValues
     )
     {
         parsed = default;
@@ -112,54 +114,54 @@ public static class EventParser
             return new EventFault(FaultReason.TooLarge);
         if (!JsonStrings.HasOnlyScalarEscapes(bytes))
             return new EventFault(FaultReason.InvalidString);
-        return Check(ref parsed, body, anyWord);
+        return Check(ref parsed, body, allowUnknownValues);
     }
 
     static EventFault ReadFields(ref Utf8JsonReader reader, ref ParsedEvent parsed)
     {
         var fault = EventFault.None;
-        var deepest = reader.CurrentDepth + EventLimits.DepthMax - 1;
+        var maxDepth = reader.CurrentDepth + EventLimits.DepthMax - 1;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
-            ref var slot = ref Slot(ref parsed, ref reader, out var name);
+            ref var slot = ref GetTokenSlot(ref parsed, ref reader, out var name);
             reader.Read();
             if (name is null)
-                Note(ref fault, Skip(ref reader, deepest));
+                KeepFirstFault(ref fault, SkipAndValidate(ref reader, maxDepth));
             else if (slot.Exists)
-                Note(ref fault, Duplicate(ref reader, name, deepest));
+                KeepFirstFault(ref fault, SkipDuplicateField(ref reader, name, maxDepth));
             else if (name == "data" && reader.TokenType == JsonTokenType.StartObject)
-                Note(ref fault, ReadData(ref reader, ref slot, ref parsed.Data, deepest));
+                KeepFirstFault(ref fault, ReadData(ref reader, ref slot, ref parsed.Data, maxDepth));
             else
             {
-                slot = TokenOf(ref reader);
-                Note(ref fault, Skip(ref reader, deepest));
+                slot = GetCurrentToken(ref reader);
+                KeepFirstFault(ref fault, SkipAndValidate(ref reader, maxDepth));
             }
         }
         return fault;
     }
 
-    static EventFault ReadData(ref Utf8JsonReader reader, ref Token whole, ref DataTokens data, int deepest)
+    static EventFault ReadData(ref Utf8JsonReader reader, ref Token dataToken, ref DataTokens data, int maxDepth)
     {
         var fault = EventFault.None;
         var start = (int)reader.TokenStartIndex;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
-            var field = NameOf(ref reader);
+            var field = ReadDataFieldName(ref reader);
             reader.Read();
             if (field != DataField.Unknown)
             {
                 ref var slot = ref data[(int)field];
                 if (slot.Exists && !field.IsLenient())
-                    Note(ref fault, new EventFault(FaultReason.DuplicateField, field.Path()));
-                slot = TokenOf(ref reader);
+                    KeepFirstFault(ref fault, new EventFault(FaultReason.DuplicateField, field.Path()));
+                slot = GetCurrentToken(ref reader);
             }
-            Note(ref fault, Skip(ref reader, deepest));
+            KeepFirstFault(ref fault, SkipAndValidate(ref reader, maxDepth));
         }
-        whole = new Token(start, (int)reader.BytesConsumed - start, JsonTokenType.StartObject, Escaped: false);
+        dataToken = new Token(start, (int)reader.BytesConsumed - start, JsonTokenType.StartObject, Escaped: false);
         return fault;
     }
 
-    static DataField NameOf(ref Utf8JsonReader reader)
+    static DataField ReadDataFieldName(ref Utf8JsonReader reader)
     {
         if (!reader.ValueIsEscaped)
             return DataFields.Parse(reader.ValueSpan);
@@ -181,7 +183,7 @@ public static class EventParser
     /// Returns a reference to the token in <paramref name="parsed"/> for the reader's current property. If the property
     /// is unknown, <paramref name="name"/> is null and the reference must not be used.
     /// </summary>
-    static ref Token Slot(ref ParsedEvent parsed, scoped ref Utf8JsonReader reader, out string? name)
+    static ref Token GetTokenSlot(ref ParsedEvent parsed, scoped ref Utf8JsonReader reader, out string? name)
     {
         scoped var text = reader.ValueSpan;
         if (reader.ValueIsEscaped)
@@ -228,10 +230,10 @@ public static class EventParser
     }
 
     /// <summary>Skips a value, validating its numbers and depth, and leaves the reader on its last token.</summary>
-    /// <param name="deepest">
+    /// <param name="maxDepth">
     /// The highest reader depth allowed for an object or array, adjusted for the levels that enclose the event.
     /// </param>
-    static EventFault Skip(ref Utf8JsonReader reader, int deepest)
+    static EventFault SkipAndValidate(ref Utf8JsonReader reader, int maxDepth)
     {
         if (reader.TokenType == JsonTokenType.Number)
             return JsonNumbers.IsFinite(reader.ValueSpan)
@@ -245,48 +247,48 @@ public static class EventParser
         {
             if (
                 reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray
-                && reader.CurrentDepth > deepest
+                && reader.CurrentDepth > maxDepth
             )
-                Note(ref fault, new EventFault(FaultReason.TooDeep));
+                KeepFirstFault(ref fault, new EventFault(FaultReason.TooDeep));
             else if (reader.TokenType == JsonTokenType.Number && !JsonNumbers.IsFinite(reader.ValueSpan))
-                Note(ref fault, new EventFault(FaultReason.NumberOutOfRange));
+                KeepFirstFault(ref fault, new EventFault(FaultReason.NumberOutOfRange));
         } while (reader.Read() && reader.CurrentDepth > depth);
         return fault;
     }
 
     /// <summary>Returns whether a value's escapes, numbers and depth are valid for a top-level field.</summary>
-    internal static bool IsReadable(ReadOnlySpan<byte> value)
+    internal static bool IsValidFieldValue(ReadOnlySpan<byte> value)
     {
         var reader = new Utf8JsonReader(value, ReaderOptions);
         reader.Read();
         // Subtract one level for the event object, and one because the reader's depth is zero-based.
-        return JsonStrings.HasOnlyScalarEscapes(value) && !Skip(ref reader, EventLimits.DepthMax - 2).Exists;
+        return JsonStrings.HasOnlyScalarEscapes(value) && !SkipAndValidate(ref reader, EventLimits.DepthMax - 2).Exists;
     }
 
-    static EventFault Duplicate(ref Utf8JsonReader reader, string name, int deepest)
+    static EventFault SkipDuplicateField(ref Utf8JsonReader reader, string name, int maxDepth)
     {
-        Skip(ref reader, deepest);
+        SkipAndValidate(ref reader, maxDepth);
         return new EventFault(FaultReason.DuplicateField, name);
     }
 
-    static Token TokenOf(ref Utf8JsonReader reader)
+    static Token GetCurrentToken(ref Utf8JsonReader reader)
     {
-        var quoted = reader.TokenType == JsonTokenType.String ? 1 : 0;
+        var quoteLength = reader.TokenType == JsonTokenType.String ? 1 : 0;
         return new Token(
-            (int)reader.TokenStartIndex + quoted,
+            (int)reader.TokenStartIndex + quoteLength,
             reader.ValueSpan.Length,
             reader.TokenType,
             reader.ValueIsEscaped
         );
     }
 
-    static void Note(ref EventFault fault, EventFault found)
+    static void KeepFirstFault(ref EventFault fault, EventFault newFault)
     {
         if (!fault.Exists)
-            fault = found;
+            fault = newFault;
     }
 
-    static EventFault Check(ref ParsedEvent parsed, ReadOnlySpan<byte> body, bool anyWord)
+    static EventFault Check(ref ParsedEvent parsed, ReadOnlySpan<byte> body, bool allowUnknownValues)
     {
         var fault = CheckKey(parsed.EventTypeToken, body, "event_type", required: true);
         if (fault.Exists)
@@ -309,7 +311,7 @@ public static class EventParser
             || (fault = CheckObject(parsed.Metadata, "metadata", required: false)).Exists
         )
             return fault;
-        fault = FieldRule.Check(parsed.Type, parsed.Data, body, anyWord);
+        fault = FieldRule.Check(parsed.Type, parsed.Data, body, allowUnknownValues);
         return
             parsed.Type == EventType.Label
             && !fault.Exists
@@ -362,8 +364,8 @@ public static class EventParser
         var valid =
             JsonStrings.TryDecodeKey(token, body, scratch, out var text)
             && text.Length == 36
-            && System.Buffers.Text.Utf8Parser.TryParse(text, out parsed.EventId, out var used, 'D')
-            && used == 36
+            && System.Buffers.Text.Utf8Parser.TryParse(text, out parsed.EventId, out var bytesConsumed, 'D')
+            && bytesConsumed == 36
             && parsed.EventId != Guid.Empty;
         return valid ? EventFault.None : new EventFault(FaultReason.InvalidEventId);
     }

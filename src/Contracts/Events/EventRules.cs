@@ -18,82 +18,84 @@ public enum FieldKind : byte
 }
 
 /// <summary>The validation rule for one field of <c>data</c>. Each event type has its own rules.</summary>
-/// <param name="Words">The allowed values, or null if the field isn't an enumeration.</param>
-sealed record FieldRule(DataField Field, FieldKind Kind, bool Required, WordList? Words = null)
+/// <param name="AllowedValues">The allowed values, or null if the field isn't an enumeration.</param>
+sealed record FieldRule(DataField Field, FieldKind Kind, bool Required, WordList? AllowedValues = null)
 {
-    readonly byte[][]? _words = Words is null ? null : [.. Words.Names.Select(Encoding.UTF8.GetBytes)];
+    readonly byte[][]? _allowedValuesUtf8 = AllowedValues is null
+        ? null
+        : [.. AllowedValues.Names.Select(Encoding.UTF8.GetBytes)];
 
     static readonly FieldRule[][] ByType =
     [
         [],
         [
-            Must(DataField.Type, FieldKind.Key, EventWords.Annotation),
-            Must(DataField.AnnotationType, FieldKind.Key),
-            Must(DataField.Duration, FieldKind.Positive),
-            Must(DataField.Success, FieldKind.Boolean),
-            May(DataField.ObjectId, FieldKind.Key),
-            May(DataField.Source, FieldKind.Key, EventWords.Source),
-            May(DataField.Error, FieldKind.Text),
+            RequiredField(DataField.Type, FieldKind.Key, EventWords.Annotation),
+            RequiredField(DataField.AnnotationType, FieldKind.Key),
+            RequiredField(DataField.Duration, FieldKind.Positive),
+            RequiredField(DataField.Success, FieldKind.Boolean),
+            OptionalField(DataField.ObjectId, FieldKind.Key),
+            OptionalField(DataField.Source, FieldKind.Key, EventWords.Source),
+            OptionalField(DataField.Error, FieldKind.Text),
         ],
         [
-            Must(DataField.Type, FieldKind.Key, EventWords.Task),
-            Must(DataField.TaskId, FieldKind.Key),
-            May(DataField.Duration, FieldKind.Number),
-            May(DataField.Success, FieldKind.Boolean),
-            May(DataField.AnnotationCount, FieldKind.Number),
-            May(DataField.Assignee, FieldKind.Text),
-            May(DataField.SubmissionId, FieldKind.Key),
-            May(DataField.Reset, FieldKind.Boolean),
-            May(DataField.Error, FieldKind.Text),
+            RequiredField(DataField.Type, FieldKind.Key, EventWords.Task),
+            RequiredField(DataField.TaskId, FieldKind.Key),
+            OptionalField(DataField.Duration, FieldKind.Number),
+            OptionalField(DataField.Success, FieldKind.Boolean),
+            OptionalField(DataField.AnnotationCount, FieldKind.Number),
+            OptionalField(DataField.Assignee, FieldKind.Text),
+            OptionalField(DataField.SubmissionId, FieldKind.Key),
+            OptionalField(DataField.Reset, FieldKind.Boolean),
+            OptionalField(DataField.Error, FieldKind.Text),
         ],
         [
-            Must(DataField.Tool, FieldKind.Key),
-            Must(DataField.Action, FieldKind.Key),
-            Must(DataField.Duration, FieldKind.Number),
-            Must(DataField.Success, FieldKind.Boolean),
+            RequiredField(DataField.Tool, FieldKind.Key),
+            RequiredField(DataField.Action, FieldKind.Key),
+            RequiredField(DataField.Duration, FieldKind.Number),
+            RequiredField(DataField.Success, FieldKind.Boolean),
         ],
         [
-            Must(DataField.Action, FieldKind.Key),
-            May(DataField.Element, FieldKind.Text),
-            May(DataField.Duration, FieldKind.Number),
-            May(DataField.Count, FieldKind.Number),
+            RequiredField(DataField.Action, FieldKind.Key),
+            OptionalField(DataField.Element, FieldKind.Text),
+            OptionalField(DataField.Duration, FieldKind.Number),
+            OptionalField(DataField.Count, FieldKind.Number),
         ],
         [
-            May(DataField.Fps, FieldKind.Number),
-            May(DataField.MemoryUsage, FieldKind.Number),
-            May(DataField.CpuUsage, FieldKind.Number),
-            May(DataField.RenderTime, FieldKind.Number),
-            May(DataField.NetworkLatency, FieldKind.Number),
-            May(DataField.LoadTime, FieldKind.Number),
+            OptionalField(DataField.Fps, FieldKind.Number),
+            OptionalField(DataField.MemoryUsage, FieldKind.Number),
+            OptionalField(DataField.CpuUsage, FieldKind.Number),
+            OptionalField(DataField.RenderTime, FieldKind.Number),
+            OptionalField(DataField.NetworkLatency, FieldKind.Number),
+            OptionalField(DataField.LoadTime, FieldKind.Number),
         ],
         [
-            Must(DataField.Type, FieldKind.Key),
-            Must(DataField.Message, FieldKind.Text),
-            May(DataField.Severity, FieldKind.Key),
-            May(DataField.Fingerprint, FieldKind.Key),
+            RequiredField(DataField.Type, FieldKind.Key),
+            RequiredField(DataField.Message, FieldKind.Text),
+            OptionalField(DataField.Severity, FieldKind.Key),
+            OptionalField(DataField.Fingerprint, FieldKind.Key),
         ],
         [],
         // LabelReader checks the other fields.
-        [Must(DataField.TaskId, FieldKind.Key)],
+        [RequiredField(DataField.TaskId, FieldKind.Key)],
     ];
 
-    public static IReadOnlyList<FieldRule> Of(EventType type) => ByType[(int)type];
+    public static IReadOnlyList<FieldRule> GetRules(EventType type) => ByType[(int)type];
 
-    /// <param name="anyWord">
+    /// <param name="allowUnknownValues">
     /// Whether enum fields accept unknown values. True after the known aliases have been normalized.
     /// </param>
-    public static EventFault Check(EventType type, in DataTokens data, ReadOnlySpan<byte> body, bool anyWord)
+    public static EventFault Check(EventType type, in DataTokens data, ReadOnlySpan<byte> body, bool allowUnknownValues)
     {
         foreach (var rule in ByType[(int)type])
         {
-            var fault = rule.Check(data[(int)rule.Field], body, anyWord);
+            var fault = rule.Check(data[(int)rule.Field], body, allowUnknownValues);
             if (fault.Exists)
                 return fault;
         }
         return EventFault.None;
     }
 
-    EventFault Check(Token token, ReadOnlySpan<byte> body, bool anyWord)
+    EventFault Check(Token token, ReadOnlySpan<byte> body, bool allowUnknownValues)
     {
         if (token.Kind is JsonTokenType.None or JsonTokenType.Null || Field.IsLenient())
             return Required ? new EventFault(FaultReason.MissingField, Field.Path()) : EventFault.None;
@@ -111,18 +113,18 @@ sealed record FieldRule(DataField Field, FieldKind Kind, bool Required, WordList
             default:
                 if (token.Kind != JsonTokenType.String)
                     return WrongType;
-                return Kind == FieldKind.Text ? EventFault.None : CheckKey(token, body, anyWord);
+                return Kind == FieldKind.Text ? EventFault.None : CheckKey(token, body, allowUnknownValues);
         }
     }
 
-    EventFault CheckKey(Token token, ReadOnlySpan<byte> body, bool anyWord)
+    EventFault CheckKey(Token token, ReadOnlySpan<byte> body, bool allowUnknownValues)
     {
-        if (_words is null || anyWord)
+        if (_allowedValuesUtf8 is null || allowUnknownValues)
             return JsonStrings.CheckKey(token, body, Field.Path());
         Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
         if (!JsonStrings.TryDecodeKey(token, body, scratch, out var text))
             return new EventFault(FaultReason.InvalidValue, Field.Path());
-        foreach (var value in _words)
+        foreach (var value in _allowedValuesUtf8)
             if (text.SequenceEqual(value))
                 return EventFault.None;
         return new EventFault(FaultReason.InvalidValue, Field.Path());
@@ -130,9 +132,9 @@ sealed record FieldRule(DataField Field, FieldKind Kind, bool Required, WordList
 
     EventFault WrongType => new(FaultReason.WrongType, Field.Path());
 
-    static FieldRule Must(DataField field, FieldKind kind, WordList? words = null) =>
-        new(field, kind, Required: true, words);
+    static FieldRule RequiredField(DataField field, FieldKind kind, WordList? allowedValues = null) =>
+        new(field, kind, Required: true, allowedValues);
 
-    static FieldRule May(DataField field, FieldKind kind, WordList? words = null) =>
-        new(field, kind, Required: false, words);
+    static FieldRule OptionalField(DataField field, FieldKind kind, WordList? allowedValues = null) =>
+        new(field, kind, Required: false, allowedValues);
 }

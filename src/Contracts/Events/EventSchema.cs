@@ -27,10 +27,10 @@ public static class EventSchema
     /// <summary>Returns the schema for embedding, without <c>$schema</c>, <c>$id</c> and <c>title</c>.</summary>
     public static JsonObject Event()
     {
-        var schema = Fields(EventFields.Own);
+        var schema = BuildObjectSchema(EventFields.Own);
         schema["description"] = "Other unambiguous notations are also accepted. The response lists them in warnings.";
         schema["oneOf"] = new JsonArray([
-            .. Enum.GetValues<EventType>().Where(t => t != EventType.None).Select(DataOf),
+            .. Enum.GetValues<EventType>().Where(t => t != EventType.None).Select(BuildEventTypeSchema),
         ]);
         schema["examples"] = new JsonArray(Example(EventType.Annotation));
         return schema;
@@ -48,31 +48,33 @@ public static class EventSchema
         return example;
     }
 
-    static JsonNode DataOf(EventType type) =>
+    static JsonNode BuildEventTypeSchema(EventType type) =>
         new JsonObject
         {
             ["title"] = type.Name(),
             ["properties"] = new JsonObject
             {
                 ["event_type"] = new JsonObject { ["const"] = type.Name() },
-                ["data"] = Fields(EventFields.Of(type)),
+                ["data"] = BuildObjectSchema(EventFields.Of(type)),
             },
         };
 
-    static JsonObject Fields(IEnumerable<EventField> fields)
+    static JsonObject BuildObjectSchema(IEnumerable<EventField> fields)
     {
         var all = fields.ToList();
         var schema = new JsonObject
         {
             ["type"] = "object",
-            ["properties"] = new JsonObject(all.Select(f => KeyValuePair.Create(f.Name, (JsonNode?)Field(f)))),
+            ["properties"] = new JsonObject(
+                all.Select(f => KeyValuePair.Create(f.Name, (JsonNode?)BuildFieldSchema(f)))
+            ),
         };
         if (all.Exists(f => f.Required))
             schema["required"] = new JsonArray([.. all.Where(f => f.Required).Select(f => (JsonNode)f.Name)]);
         return schema;
     }
 
-    static JsonObject Field(EventField field)
+    static JsonObject BuildFieldSchema(EventField field)
     {
         var type = field.Structure
             ?? field.Kind switch
@@ -86,9 +88,9 @@ public static class EventSchema
             ["type"] = field.Required ? type : new JsonArray(type, "null"),
             ["description"] = field.Meaning,
         };
-        if (field.Words is { } words)
+        if (field.Words is { } allowedValues)
             schema["enum"] = new JsonArray([
-                .. words.Names.Select(w => (JsonNode?)w),
+                .. allowedValues.Names.Select(w => (JsonNode?)w),
                 .. field.Required ? [] : new JsonNode?[] { null },
             ]);
         else if (field.Format is not null)
@@ -98,7 +100,7 @@ public static class EventSchema
         if (field.Kind == FieldKind.Positive)
             schema["minimum"] = 0;
         if (field == LabelSchema.Answers)
-            (schema["items"], schema["maxItems"]) = (LabelSchema.Answer(), LabelLimits.AnswersMax);
+            (schema["items"], schema["maxItems"]) = (LabelSchema.BuildAnswerSchema(), LabelLimits.AnswersMax);
         if (field.Structure is null)
             schema["examples"] = new JsonArray(JsonNode.Parse(field.Example));
         return schema;

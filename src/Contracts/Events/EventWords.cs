@@ -12,16 +12,16 @@ public sealed record EventWord(string Word, params string[] Forms);
 /// </summary>
 public sealed class WordList
 {
-    const int LongestForm = 64;
+    const int MaxAliasLength = 64;
 
-    readonly FrozenDictionary<string, string> _words;
+    readonly FrozenDictionary<string, string> _valuesByAlias;
 
     public WordList(string? prefix, params EventWord[] words)
     {
         (Prefix, Words) = (prefix, words);
-        var forms = words.SelectMany(w => w.Forms.Append(w.Word).Select(f => (Form: Fold(f), w.Word)));
-        _words = forms
-            .SelectMany(f => prefix is null ? [f] : new[] { f, (Fold(prefix) + f.Form, f.Word) })
+        var aliases = words.SelectMany(w => w.Forms.Append(w.Word).Select(f => (Form: Normalize(f), w.Word)));
+        _valuesByAlias = aliases
+            .SelectMany(f => prefix is null ? [f] : new[] { f, (Normalize(prefix) + f.Form, f.Word) })
             .ToFrozenDictionary(f => f.Item1, f => f.Word);
     }
 
@@ -32,9 +32,10 @@ public sealed class WordList
     public IEnumerable<string> Names => Words.Select(w => w.Word);
 
     /// <returns>The canonical value, or null if the text isn't recognized.</returns>
-    public string? Find(string text) => text.Length <= LongestForm ? _words.GetValueOrDefault(Fold(text)) : null;
+    public string? Find(string text) =>
+        text.Length <= MaxAliasLength ? _valuesByAlias.GetValueOrDefault(Normalize(text)) : null;
 
-    static string Fold(string text) =>
+    static string Normalize(string text) =>
         string.Concat(text.Where(c => c is not ('_' or '-' or ' ' or '.'))).ToLowerInvariant();
 }
 

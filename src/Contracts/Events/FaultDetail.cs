@@ -10,8 +10,8 @@ public static class FaultDetail
     /// <param name="value">The bytes of the rejected event.</param>
     public static string Of(EventFault fault, ReadOnlySpan<byte> value)
     {
-        if (UnreadableDetail.Of(fault.Reason, value) is { } unreadable)
-            return unreadable;
+        if (JsonErrorDetail.Describe(fault.Reason, value) is { } jsonError)
+            return jsonError;
         var field = fault.Field
             ?? fault.Reason switch
             {
@@ -34,12 +34,12 @@ public static class FaultDetail
             if (fault.Reason == FaultReason.InvalidLabel)
                 return LabelReader.Check(Encoding.UTF8.GetBytes($"{sent}")) ?? fault.Detail;
             if (fault.Reason == FaultReason.TimestampOutOfRange)
-                return $"timestamp must be between the year 2000 and 24 hours after the event is received; {Shown(sent)} was sent. "
+                return $"timestamp must be between the year 2000 and 24 hours after the event is received; {FormatValue(sent)} was sent. "
                     + "If the client's clock may be wrong, send its current time in the X-Sent-At header.";
-            var text = sent is { ValueKind: JsonValueKind.String } given ? given.GetString()! : "";
+            var text = sent is { ValueKind: JsonValueKind.String } element ? element.GetString()! : "";
             return fault.Reason == FaultReason.MissingField
-                ? $"{field} is required: {Wanted(json.RootElement, field, "")}.{Like(json.RootElement, field)}"
-                : $"{field} must be {Wanted(json.RootElement, field, text)}; {Shown(sent)} was sent.";
+                ? $"{field} is required: {DescribeExpected(json.RootElement, field, "")}.{SuggestRename(json.RootElement, field)}"
+                : $"{field} must be {DescribeExpected(json.RootElement, field, text)}; {FormatValue(sent)} was sent.";
         }
     }
 
@@ -60,15 +60,15 @@ public static class FaultDetail
 
     static JsonElement? Find(JsonElement root, string path)
     {
-        var at = root;
+        var current = root;
         foreach (var name in path.Split('.'))
-            if (at.ValueKind != JsonValueKind.Object || !at.TryGetProperty(name, out at))
+            if (current.ValueKind != JsonValueKind.Object || !current.TryGetProperty(name, out current))
                 return null;
-        return at;
+        return current;
     }
 
     /// <summary>Describes the valid values of a field. Enum values that resemble the sent value come first.</summary>
-    static string Wanted(JsonElement root, string field, string sent)
+    static string DescribeExpected(JsonElement root, string field, string sent)
     {
         if (field is "timestamp")
             return TimeForms.Wanted;
@@ -77,17 +77,17 @@ public static class FaultDetail
         if (field is "data" or "metadata")
             return "a JSON object";
         if (field is "event_type")
-            return OneOf(EventWords.Types, sent);
+            return ListAllowedValues(EventWords.Types, sent);
         var type = Find(root, "event_type") is { ValueKind: JsonValueKind.String } text
             ? EventWords.Types.Find(text.GetString()!)
             : null;
         var rule = type is null
             ? null
             : FieldRule
-                .Of(EventTypes.Parse(Encoding.ASCII.GetBytes(type)))
+                .GetRules(EventTypes.Parse(Encoding.ASCII.GetBytes(type)))
                 .FirstOrDefault(r => r.Field.Path() == field);
-        return rule?.Words is { } words
-            ? OneOf(words, sent)
+        return rule?.AllowedValues is { } allowedValues
+            ? ListAllowedValues(allowedValues, sent)
             : rule?.Kind switch
             {
                 FieldKind.Number => "a number",
@@ -99,24 +99,24 @@ public static class FaultDetail
             };
     }
 
-    static string OneOf(WordList words, string sent)
+    static string ListAllowedValues(WordList allowedValues, string sent)
     {
-        var names = words.Names.ToList();
+        var names = allowedValues.Names.ToList();
         var nearest = sent.Length == 0 ? [] : NearNames.Of(NearNames.Shown(sent).ToLowerInvariant(), names).ToList();
         return "one of " + string.Join(", ", nearest.Concat(names.Except(nearest)));
     }
 
     /// <summary>Suggests an existing field whose name may be a misspelling of the missing field.</summary>
-    static string Like(JsonElement root, string field)
+    static string SuggestRename(JsonElement root, string field)
     {
         var (parent, name) = field.StartsWith("data.", StringComparison.Ordinal)
             ? (Find(root, "data"), field[5..])
             : (root, field);
-        var like = parent is { ValueKind: JsonValueKind.Object } fields
+        var similarName = parent is { ValueKind: JsonValueKind.Object } fields
             ? NearNames.Like(name, fields.EnumerateObject().Select(f => f.Name).Where(n => n != name)).FirstOrDefault()
             : null;
-        return like is null ? "" : $" Did you mean to rename the field {NearNames.Shown(like)}?";
+        return similarName is null ? "" : $" Did you mean to rename the field {NearNames.Shown(similarName)}?";
     }
 
-    static string Shown(JsonElement? sent) => sent is null ? "nothing" : NearNames.Shown(sent.Value.GetRawText());
+    static string FormatValue(JsonElement? sent) => sent is null ? "nothing" : NearNames.Shown(sent.Value.GetRawText());
 }

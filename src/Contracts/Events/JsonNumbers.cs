@@ -6,7 +6,9 @@ public static class JsonNumbers
 {
     /// <summary>Converts a number token that the JSON reader has validated to the nearest double.</summary>
     public static double ToDouble(ReadOnlySpan<byte> token) =>
-        Utf8Parser.TryParse(token, out double value, out var used) && used == token.Length ? value : double.NaN;
+        Utf8Parser.TryParse(token, out double value, out var bytesConsumed) && bytesConsumed == token.Length
+            ? value
+            : double.NaN;
 
     /// <summary>
     /// Returns whether a number fits in a double. Only a token with an exponent or more than 308 digits can overflow,

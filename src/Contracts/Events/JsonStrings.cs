@@ -12,7 +12,7 @@ public static class JsonStrings
     /// <summary>
     /// The size of a fully escaped key. A surrogate pair (\uXXXX\uXXXX) takes 12 bytes per code point.
     /// </summary>
-    const int EscapedKeyBytesMax = EventLimits.KeyCharactersMax * 12;
+    const int MaxEscapedKeyBytes = EventLimits.KeyCharactersMax * 12;
 
     /// <summary>
     /// Validates a string that is part of a key. It must have 1 to 128 code points and no control characters.
@@ -29,7 +29,7 @@ public static class JsonStrings
         if (
             !TryDecodeKey(token, body, scratch, out var text)
             || text.IsEmpty
-            || CodePoints(text) > EventLimits.KeyCharactersMax
+            || CountCodePoints(text) > EventLimits.KeyCharactersMax
         )
             return new EventFault(FaultReason.InvalidLength, field);
         return text.IndexOfAnyInRange((byte)0, (byte)0x1F) >= 0 || text.Contains((byte)0x7F)
@@ -55,9 +55,9 @@ public static class JsonStrings
 
     static bool TryUnescapeKey(Token token, ReadOnlySpan<byte> body, Span<byte> scratch, ref ReadOnlySpan<byte> text)
     {
-        if (token.Length > EscapedKeyBytesMax)
+        if (token.Length > MaxEscapedKeyBytes)
             return false;
-        Span<byte> unescaped = stackalloc byte[EscapedKeyBytesMax];
+        Span<byte> unescaped = stackalloc byte[MaxEscapedKeyBytes];
         // The reader can only unescape a complete token, so include the quotes.
         var reader = new Utf8JsonReader(body.Slice(token.Start - 1, token.Length + 2));
         reader.Read();
@@ -75,29 +75,29 @@ public static class JsonStrings
     /// </summary>
     public static bool HasOnlyScalarEscapes(ReadOnlySpan<byte> json)
     {
-        for (var at = json.IndexOf((byte)'\\'); at >= 0 && at + 1 < json.Length; )
+        for (var index = json.IndexOf((byte)'\\'); index >= 0 && index + 1 < json.Length; )
         {
-            var next = at + 2;
-            if (json[at + 1] == 'u')
+            var next = index + 2;
+            if (json[index + 1] == 'u')
             {
-                if (!TryHex(json, at + 2, out var unit) || unit == 0 || (unit & 0xFC00) == 0xDC00)
+                if (!TryParseHex(json, index + 2, out var codeUnit) || codeUnit == 0 || (codeUnit & 0xFC00) == 0xDC00)
                     return false;
-                next = at + 6;
-                if ((unit & 0xFC00) == 0xD800)
+                next = index + 6;
+                if ((codeUnit & 0xFC00) == 0xD800)
                 {
                     if (
                         next + 6 > json.Length
                         || json[next] != '\\'
                         || json[next + 1] != 'u'
-                        || !TryHex(json, next + 2, out var low)
+                        || !TryParseHex(json, next + 2, out var low)
                         || (low & 0xFC00) != 0xDC00
                     )
                         return false;
                     next += 6;
                 }
             }
-            var step = json[next..].IndexOf((byte)'\\');
-            at = step < 0 ? -1 : next + step;
+            var distance = json[next..].IndexOf((byte)'\\');
+            index = distance < 0 ? -1 : next + distance;
         }
         return true;
     }
@@ -109,15 +109,15 @@ public static class JsonStrings
     public static bool IsNamed(ref Utf8JsonReader reader, ReadOnlySpan<byte> name) =>
         (!reader.ValueIsEscaped || HasOnlyScalarEscapes(reader.ValueSpan)) && reader.ValueTextEquals(name);
 
-    static bool TryHex(ReadOnlySpan<byte> json, int start, out int unit)
+    static bool TryParseHex(ReadOnlySpan<byte> json, int start, out int codeUnit)
     {
-        unit = 0;
+        codeUnit = 0;
         return start + 4 <= json.Length
-            && System.Buffers.Text.Utf8Parser.TryParse(json.Slice(start, 4), out unit, out var used, 'x')
-            && used == 4;
+            && System.Buffers.Text.Utf8Parser.TryParse(json.Slice(start, 4), out codeUnit, out var bytesConsumed, 'x')
+            && bytesConsumed == 4;
     }
 
-    static int CodePoints(ReadOnlySpan<byte> utf8)
+    static int CountCodePoints(ReadOnlySpan<byte> utf8)
     {
         var count = 0;
         foreach (var b in utf8)

@@ -12,28 +12,28 @@ public static class NonFinite
     /// <returns>The positions of the replaced literals, in order.</returns>
     public static List<NonFinitePlace> Replace(Span<byte> json)
     {
-        var places = new List<NonFinitePlace>();
+        var positions = new List<NonFinitePlace>();
         for (var i = 0; i < json.Length; i++)
         {
             if (json[i] == '"')
-                i = EndOfText(json, i);
+                i = FindClosingQuote(json, i);
             else if (
                 (
                     json[i] == 'N' ? "NaN"u8
                     : json[i] == 'I' ? "Infinity"u8
                     : default
                 )
-                    is { Length: > 0 } word
-                && json[i..].StartsWith(word)
+                    is { Length: > 0 } literal
+                && json[i..].StartsWith(literal)
             )
             {
-                places.Add(new NonFinitePlace(i, word.Length));
-                json.Slice(i, word.Length).Fill((byte)'0');
+                positions.Add(new NonFinitePlace(i, literal.Length));
+                json.Slice(i, literal.Length).Fill((byte)'0');
                 json[i + 1] = (byte)'.';
-                i += word.Length - 1;
+                i += literal.Length - 1;
             }
         }
-        return places;
+        return positions;
     }
 
     /// <summary>Undoes <see cref="Replace"/>.</summary>
@@ -43,7 +43,7 @@ public static class NonFinite
             (length == 3 ? "NaN"u8 : "Infinity"u8).CopyTo(json[start..]);
     }
 
-    static int EndOfText(ReadOnlySpan<byte> json, int start)
+    static int FindClosingQuote(ReadOnlySpan<byte> json, int start)
     {
         for (var i = start + 1; i < json.Length; i++)
         {

@@ -6,14 +6,14 @@ public static class OccurredAt
     /// <summary>
     /// This tolerance is small because an accurate clock never reports a send time after the arrival.
     /// </summary>
-    const long AheadToleratedUs = 5 * Rfc3339.MicrosecondsPerSecond;
+    const long ClockAheadToleranceUs = 5 * Rfc3339.MicrosecondsPerSecond;
 
     /// <summary>
     /// This tolerance is large because a proxy that buffers a slow upload makes the sender's clock appear to be behind.
     /// </summary>
-    const long BehindToleratedUs = 5 * 60 * Rfc3339.MicrosecondsPerSecond;
+    const long ClockBehindToleranceUs = 5 * 60 * Rfc3339.MicrosecondsPerSecond;
 
-    const long FutureToleratedUs = 24 * 3600 * Rfc3339.MicrosecondsPerSecond;
+    const long MaxFutureUs = 24 * 3600 * Rfc3339.MicrosecondsPerSecond;
     const long Year2000Us = 946_684_800 * Rfc3339.MicrosecondsPerSecond;
 
     /// <summary>
@@ -32,8 +32,10 @@ public static class OccurredAt
     {
         if ((attemptSentAtUs ?? sentAtUs) is not { } sent)
             return 0;
-        var ahead = sent - receivedAtUs;
-        return ahead > AheadToleratedUs || (attemptSentAtUs is not null && ahead < -BehindToleratedUs) ? ahead : 0;
+        var skewUs = sent - receivedAtUs;
+        return skewUs > ClockAheadToleranceUs || (attemptSentAtUs is not null && skewUs < -ClockBehindToleranceUs)
+            ? skewUs
+            : 0;
     }
 
     /// <summary>
@@ -50,9 +52,9 @@ public static class OccurredAt
     )
     {
         corrected =
-            skewUs != 0 && (IsPossible(timestampUs - skewUs, receivedAtUs) || !IsPossible(timestampUs, receivedAtUs));
+            skewUs != 0 && (IsInRange(timestampUs - skewUs, receivedAtUs) || !IsInRange(timestampUs, receivedAtUs));
         occurredAtUs = corrected ? timestampUs - skewUs : timestampUs;
-        return IsPossible(occurredAtUs, receivedAtUs);
+        return IsInRange(occurredAtUs, receivedAtUs);
     }
 
     /// <summary>Corrects the timestamp using only the batch's send time.</summary>
@@ -65,5 +67,5 @@ public static class OccurredAt
         out bool corrected
     ) => TryCorrect(timestampUs, SkewUs(sentAtUs, null, receivedAtUs), receivedAtUs, out occurredAtUs, out corrected);
 
-    static bool IsPossible(long us, long receivedAtUs) => us >= Year2000Us && us <= receivedAtUs + FutureToleratedUs;
+    static bool IsInRange(long us, long receivedAtUs) => us >= Year2000Us && us <= receivedAtUs + MaxFutureUs;
 }

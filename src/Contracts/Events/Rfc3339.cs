@@ -23,12 +23,12 @@ public static class Rfc3339
         )
             return false;
         if (
-            !Digits(text[..4], out var year)
-            || !Digits(text[5..7], out var month)
-            || !Digits(text[8..10], out var day)
-            || !Digits(text[11..13], out var hour)
-            || !Digits(text[14..16], out var minute)
-            || !Digits(text[17..19], out var second)
+            !TryParseDigits(text[..4], out var year)
+            || !TryParseDigits(text[5..7], out var month)
+            || !TryParseDigits(text[8..10], out var day)
+            || !TryParseDigits(text[11..13], out var hour)
+            || !TryParseDigits(text[14..16], out var minute)
+            || !TryParseDigits(text[17..19], out var second)
         )
             return false;
         if (
@@ -42,7 +42,7 @@ public static class Rfc3339
         )
             return false;
         var rest = text[19..];
-        if (!TryFraction(ref rest, out var microseconds) || !TryOffset(rest, out var offsetMinutes))
+        if (!TryParseFraction(ref rest, out var microseconds) || !TryParseOffset(rest, out var offsetMinutes))
             return false;
         var days = new DateOnly(year, month, day).DayNumber - UnixEpochDay;
         unixMicroseconds =
@@ -53,7 +53,7 @@ public static class Rfc3339
 
     static readonly int UnixEpochDay = new DateOnly(1970, 1, 1).DayNumber;
 
-    static bool TryFraction(ref ReadOnlySpan<byte> rest, out int microseconds)
+    static bool TryParseFraction(ref ReadOnlySpan<byte> rest, out int microseconds)
     {
         microseconds = 0;
         if (rest.IsEmpty || rest[0] != '.')
@@ -66,7 +66,7 @@ public static class Rfc3339
         return i > 1;
     }
 
-    static bool TryOffset(ReadOnlySpan<byte> text, out int minutes)
+    static bool TryParseOffset(ReadOnlySpan<byte> text, out int minutes)
     {
         minutes = 0;
         if (text.Length == 1)
@@ -75,8 +75,8 @@ public static class Rfc3339
             text.Length != 6
             || text[0] is not ((byte)'+' or (byte)'-')
             || text[3] != ':'
-            || !Digits(text[1..3], out var hours)
-            || !Digits(text[4..6], out minutes)
+            || !TryParseDigits(text[1..3], out var hours)
+            || !TryParseDigits(text[4..6], out minutes)
             || hours > 23
             || minutes > 59
         )
@@ -87,7 +87,7 @@ public static class Rfc3339
         return true;
     }
 
-    static bool Digits(ReadOnlySpan<byte> text, out int value)
+    static bool TryParseDigits(ReadOnlySpan<byte> text, out int value)
     {
         value = 0;
         foreach (var b in text)

@@ -35,7 +35,7 @@ public enum TaskAction : byte
 
 public static class TaskActions
 {
-    static readonly (byte[] Word, TaskAction Action)[] Words =
+    static readonly (byte[] Word, TaskAction Action)[] ActionNames =
     [
         ("create"u8.ToArray(), TaskAction.Create),
         ("assign"u8.ToArray(), TaskAction.Assign),
@@ -65,8 +65,8 @@ public static class TaskActions
             || !JsonStrings.TryDecodeKey(token, body, scratch, out var name)
         )
             return TaskAction.None;
-        foreach (var (word, action) in Words)
-            if (name.SequenceEqual(word))
+        foreach (var (actionName, action) in ActionNames)
+            if (name.SequenceEqual(actionName))
                 return action;
         return TaskAction.None;
     }

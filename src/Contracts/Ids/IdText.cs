@@ -27,6 +27,6 @@ public static class IdText
     {
         if (id.AsSpan().ContainsAny(NoBreakSpaces))
             id = id.Replace(NoBreakSpace, ' ').Replace(FigureSpace, ' ').Replace(NarrowNoBreakSpace, ' ');
-        return CanonicalForm.Compose(id.Trim(' '));
+        return NfcNormalizer.Normalize(id.Trim(' '));
     }
 }

@@ -17,7 +17,7 @@ public static class LabelEvents
                     reader is { TokenType: JsonTokenType.PropertyName, CurrentDepth: 1 }
                     && reader.ValueTextEquals("event_type"u8)
                 )
-                    return reader.Read() && reader.TokenType == JsonTokenType.String && NamesLabel(ref reader);
+                    return reader.Read() && reader.TokenType == JsonTokenType.String && IsLabelType(ref reader);
             return false;
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
@@ -26,7 +26,7 @@ public static class LabelEvents
         }
     }
 
-    static bool NamesLabel(ref Utf8JsonReader reader) =>
+    static bool IsLabelType(ref Utf8JsonReader reader) =>
         EventTypes.Parse(reader.ValueSpan) is not EventType.None and var type
             ? type == EventType.Label
             : EventWords.Types.Find(reader.GetString()!) == EventType.Label.Name();

@@ -35,20 +35,20 @@ public static class LabelReader
     {
         var reader = new Utf8JsonReader(data);
         using var document = JsonDocument.ParseValue(ref reader);
-        JsonElement Field(string name) => document.RootElement.TryGetProperty(name, out var value) ? value : default;
-        string? Optional(string name) => IsAbsent(Field(name)) ? null : ReadId(Field(name), $"data.{name}");
+        JsonElement GetField(string name) => document.RootElement.TryGetProperty(name, out var value) ? value : default;
+        string? ReadOptionalId(string name) => IsAbsent(GetField(name)) ? null : ReadId(GetField(name), $"data.{name}");
 
-        var role = Array.IndexOf(Roles, Optional("role") ?? Roles[0]);
+        var role = Array.IndexOf(Roles, ReadOptionalId("role") ?? Roles[0]);
         if (role < 0)
-            throw Invalid("data.role", $"one of {string.Join(", ", Roles)}", Field("role"));
-        var partial = Field("partial");
+            throw Invalid("data.role", $"one of {string.Join(", ", Roles)}", GetField("role"));
+        var partial = GetField("partial");
         if (!IsAbsent(partial) && partial.ValueKind is not (JsonValueKind.True or JsonValueKind.False))
             throw Invalid("data.partial", "true or false", partial);
-        var label = new Label(ReadId(Field("taskId"), "data.taskId"), ReadAnswers(Field("answers")))
+        var label = new Label(ReadId(GetField("taskId"), "data.taskId"), ReadAnswers(GetField("answers")))
         {
             Role = (LabelRole)role,
-            SubmissionId = Optional("submissionId"),
-            TaskHash = Optional("taskHash"),
+            SubmissionId = ReadOptionalId("submissionId"),
+            TaskHash = ReadOptionalId("taskHash"),
             IsPartial = partial.ValueKind == JsonValueKind.True,
         };
         return label is { TaskId: not Label.AnyTask } or { Role: LabelRole.Withdrawal, SubmissionId: not null }
@@ -80,7 +80,7 @@ public static class LabelReader
         foreach (var field in json.EnumerateObject().Where(f => !f.NameEquals("question") && !IsAbsent(f.Value)))
         {
             var (value, fieldPath) = (field.Value, $"{path}.{field.Name}");
-            LabelAnswer With(AnswerKind kind) =>
+            LabelAnswer WithRegions(AnswerKind kind) =>
                 answer with
                 {
                     Kind = kind,
@@ -93,8 +93,8 @@ public static class LabelReader
                     Kind = AnswerKind.Choices,
                     Choices = ReadList(value, fieldPath, LabelLimits.ItemsMax, ReadClass),
                 },
-                ("spans", AnswerKind.Other) => With(AnswerKind.Spans),
-                ("boxes", AnswerKind.Other) => With(AnswerKind.Boxes),
+                ("spans", AnswerKind.Other) => WithRegions(AnswerKind.Spans),
+                ("boxes", AnswerKind.Other) => WithRegions(AnswerKind.Boxes),
                 ("notCompared", _) => answer with { NotCompared = ReadCount(value, fieldPath) },
                 _ => throw Invalid(path, Expected, json),
             };
@@ -104,21 +104,25 @@ public static class LabelReader
 
     static LabelRegion ReadRegion(JsonElement json, AnswerKind kind, string path)
     {
-        var (numbers, expected) =
+        var (coordinateCount, expected) =
             kind == AnswerKind.Spans ? (2, "[start, end, class]") : (4, "[x, y, width, height, class]");
-        if (json.ValueKind != JsonValueKind.Array || json.GetArrayLength() - numbers is not (0 or 1))
+        if (json.ValueKind != JsonValueKind.Array || json.GetArrayLength() - coordinateCount is not (0 or 1))
             throw Invalid(path, expected, json);
-        double Number(int i) => InRange(json[i].ValueKind == JsonValueKind.Number ? json[i].GetDouble() : double.NaN);
-        double InRange(double number) =>
+        double ReadCoordinate(int i) =>
+            EnsureInRange(json[i].ValueKind == JsonValueKind.Number ? json[i].GetDouble() : double.NaN);
+        double EnsureInRange(double number) =>
             Math.Abs(number) <= LabelLimits.CoordinateMax
                 ? number
                 : throw Invalid(path, $"{expected}, with numbers from -1e12 to 1e12", json);
-        var name = json.GetArrayLength() > numbers ? ReadClass(json[numbers], $"{path}[{numbers}]") : "";
+        var name =
+            json.GetArrayLength() > coordinateCount
+                ? ReadClass(json[coordinateCount], $"{path}[{coordinateCount}]")
+                : "";
         if (kind != AnswerKind.Spans)
-            return new LabelRegion(Number(0), Number(1), Number(2), Number(3), name);
-        var span = LabelRegion.Span(Number(0), Number(1), name);
+            return new LabelRegion(ReadCoordinate(0), ReadCoordinate(1), ReadCoordinate(2), ReadCoordinate(3), name);
+        var span = LabelRegion.Span(ReadCoordinate(0), ReadCoordinate(1), name);
         // This rounded sum is stored as the span's end, so it must also be in range.
-        InRange(span.X + span.Width);
+        EnsureInRange(span.X + span.Width);
         return span;
     }
 
@@ -136,17 +140,17 @@ public static class LabelReader
     static string ReadId(JsonElement json, string path) => ReadText(json, path, 1, EventLimits.KeyCharactersMax);
 
     static string ReadClass(JsonElement json, string path) =>
-        ReadText(json, path, 0, LabelLimits.ClassCharactersMax, normalizes: true);
+        ReadText(json, path, 0, LabelLimits.ClassCharactersMax, normalize: true);
 
-    static string ReadText(JsonElement json, string path, int min, int max, bool normalizes = false)
+    static string ReadText(JsonElement json, string path, int min, int max, bool normalize = false)
     {
         var text = json.ValueKind switch
         {
             // Normalize before checking the length, because normalization can make a string longer.
-            JsonValueKind.String when normalizes => IdText.Normal(json.GetString()!),
+            JsonValueKind.String when normalize => IdText.Normal(json.GetString()!),
             JsonValueKind.String => json.GetString(),
             JsonValueKind.Number when JsonMarshal.GetRawUtf8Value(json) is var raw && raw.ContainsAny(".eE"u8) =>
-                NumberText(raw),
+                FormatNumber(raw),
             JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => json.GetRawText(),
             _ => null,
         };
@@ -163,7 +167,7 @@ public static class LabelReader
     }
 
     /// <summary>Formats 1.0 as 1, because pandas writes integers as floats if a column has missing values.</summary>
-    internal static string? NumberText(ReadOnlySpan<byte> json) =>
+    internal static string? FormatNumber(ReadOnlySpan<byte> json) =>
         JsonNumbers.ToDouble(json) switch
         {
             0 => "0",

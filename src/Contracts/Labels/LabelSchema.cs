@@ -46,7 +46,7 @@ static class LabelSchema
         new("partial", FieldKind.Boolean, false, "Whether the label covers only the questions that it names.", "false"),
     ];
 
-    public static JsonNode Answer() =>
+    public static JsonNode BuildAnswerSchema() =>
         JsonNode.Parse(
             $$"""
             {
@@ -58,21 +58,22 @@ static class LabelSchema
                         "type": "array", "maxItems": {{LabelLimits.ItemsMax}},
                         "items": { "type": "string", "maxLength": {{LabelLimits.ClassCharactersMax}} }
                     },
-                    "spans": {{Regions("[start, end, class]", 2)}},
-                    "boxes": {{Regions("[x, y, width, height, class]", 4)}},
+                    "spans": {{BuildRegionsSchema("[start, end, class]", 2)}},
+                    "boxes": {{BuildRegionsSchema("[x, y, width, height, class]", 4)}},
                     "notCompared": { "type": "integer", "minimum": 0, "maximum": 1000000 }
                 }
             }
             """
         )!;
 
-    static string Regions(string format, int numbers) =>
+    static string BuildRegionsSchema(string format, int coordinateCount) =>
         $$"""
             {
                 "type": "array", "maxItems": {{LabelLimits.ItemsMax}},
                 "items": {
                     "type": "array", "description": "{{format}}. The class is optional.",
-                    "minItems": {{numbers}}, "maxItems": {{numbers + 1}}, "items": { "type": ["number", "string"] }
+                    "minItems": {{coordinateCount}}, "maxItems": {{coordinateCount
+                + 1}}, "items": { "type": ["number", "string"] }
                 }
             }
             """;

@@ -57,16 +57,16 @@ public sealed class Authorities
     /// <exception cref="AuthenticationException">The certificate is invalid. The message gives the reason.</exception>
     public bool Check(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        if (certificate is not X509Certificate2 given || chain is null)
+        if (certificate is not X509Certificate2 serverCertificate || chain is null)
             throw new AuthenticationException("The server has no certificate.");
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
             throw new AuthenticationException(
-                $"The server's certificate was issued for a different host name ({given.Subject})."
+                $"The server's certificate was issued for a different host name ({serverCertificate.Subject})."
             );
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         chain.ChainPolicy.CustomTrustStore.AddRange(_certificates);
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        return chain.Build(given)
+        return chain.Build(serverCertificate)
             ? true
             : throw new AuthenticationException(
                 $"The server's certificate cannot be verified with {_setting}: {string.Join(", ", chain.ChainStatus.Select(s => s.Status).Distinct())}."

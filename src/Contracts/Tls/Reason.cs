@@ -11,13 +11,13 @@ public static class Reason
     /// <summary>
     /// Appears in .NET's message if a library such as Npgsql rejects the certificate in its own callback.
     /// </summary>
-    const string Rejected = "RemoteCertificateValidationCallback";
+    const string CallbackRejectionMarker = "RemoteCertificateValidationCallback";
 
     public static string Of(Exception failure)
     {
         for (var e = failure; e is not null; e = e.InnerException)
             if (e is AuthenticationException)
-                return e.Message.Contains(Rejected, StringComparison.Ordinal)
+                return e.Message.Contains(CallbackRejectionMarker, StringComparison.Ordinal)
                     ? "The server's certificate is not signed by a trusted authority, or was issued for a different host name."
                     : e.Message;
         return failure.Message;

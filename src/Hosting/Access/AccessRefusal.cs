@@ -70,7 +70,7 @@ public sealed record AccessRefusal(int Status, string Code, string Detail)
 }
 
 /// <summary>Writes the error response if authorization fails.</summary>
-sealed class RefusalAnswers : IAuthorizationMiddlewareResultHandler
+sealed class AccessResultHandler : IAuthorizationMiddlewareResultHandler
 {
     public Task HandleAsync(
         RequestDelegate next,

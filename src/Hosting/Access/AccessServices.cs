@@ -9,9 +9,9 @@ public static class AccessServices
     /// <summary>The header that selects a tenant, for callers with access to all tenants.</summary>
     public const string TenantHeader = "X-Tenant";
 
-    const int TenantCharactersMax = 256;
+    const int MaxTenantLength = 256;
 
-    const string EitherScheme = "KeyOrToken";
+    const string KeyOrTokenScheme = "KeyOrToken";
 
     /// <summary>
     /// Returns whether authentication is enabled. An invalid mode is reported later, with the other configuration
@@ -33,7 +33,7 @@ public static class AccessServices
         services.AddSingleton<Exposure>();
         if (!AsksForKeys(builder.Configuration))
             return;
-        var withTokens =
+        var acceptsTokens =
             builder.Configuration[$"{AuthOptions.Section}:{nameof(AuthOptions.JwtIssuer)}"] is { Length: > 0 };
         services.AddSingleton(source).AddSingleton<KnownKeys>().AddSingleton<KeyWatch>();
         services.AddHostedService(p => p.GetRequiredService<KeyWatch>());
@@ -41,16 +41,16 @@ public static class AccessServices
         services.AddHostedService(p => p.GetRequiredService<LoginWatch>());
         services.AddHttpContextAccessor();
         var authentication = AddAuthentication(services)
-            .AddPolicyScheme(EitherScheme, null, o => o.ForwardDefaultSelector = http =>
-                    withTokens
+            .AddPolicyScheme(KeyOrTokenScheme, null, o => o.ForwardDefaultSelector = http =>
+                    acceptsTokens
                     // The key takes precedence, because a proxy may add its own token to the request.
                     && !http.Request.Headers.ContainsKey(KeyAuthentication.Header)
-                    && KeyAuthentication.BearerOf(http.Request) is { } text
+                    && KeyAuthentication.GetBearerToken(http.Request) is { } text
                     && !NewKeyText.IsKey(text)
                         ? JwtBearerDefaults.AuthenticationScheme
                         : KeyAuthentication.SchemeName)
             .AddScheme<AuthenticationSchemeOptions, KeyAuthentication>(KeyAuthentication.SchemeName, null);
-        if (withTokens)
+        if (acceptsTokens)
             authentication.AddTokens();
         // The binder ignores a scalar value for a list. Without the map, any role named "admin" would grant access.
         const string RoleMap = $"{AuthOptions.Section}:{nameof(AuthOptions.JwtRoleMap)}";
@@ -62,7 +62,7 @@ public static class AccessServices
             );
         services
             .AddSingleton<IAuthorizationHandler, EndpointAccess>()
-            .AddSingleton<IAuthorizationMiddlewareResultHandler, RefusalAnswers>()
+            .AddSingleton<IAuthorizationMiddlewareResultHandler, AccessResultHandler>()
             .AddAuthorization(o =>
                 o.FallbackPolicy = new AuthorizationPolicyBuilder().AddRequirements(new EndpointAccess()).Build()
             );
@@ -74,9 +74,9 @@ public static class AccessServices
     /// </summary>
     static AuthenticationBuilder AddAuthentication(IServiceCollection services)
     {
-        services.AddAuthenticationCore(o => o.DefaultScheme = EitherScheme);
+        services.AddAuthenticationCore(o => o.DefaultScheme = KeyOrTokenScheme);
         services.AddWebEncoders();
-        services.AddSingleton<IAuthenticationConfigurationProvider, NoSchemesInSettings>();
+        services.AddSingleton<IAuthenticationConfigurationProvider, EmptySchemeConfiguration>();
         return new AuthenticationBuilder(services);
     }
 
@@ -93,12 +93,14 @@ public static class AccessServices
         app.Use(
             (http, next) =>
             {
-                if (http.Features.Get<AccessRefusal>() is { Status: StatusCodes.Status401Unauthorized } refusal)
+                if (http.Features.Get<AccessRefusal>() is { Status: StatusCodes.Status401Unauthorized } rejection)
                     failures.Add(
-                        new FailedLogin(http.Connection.RemoteIpAddress?.ToString() ?? "unknown", refusal.Code, 1)
+                        new FailedLogin(http.Connection.RemoteIpAddress?.ToString() ?? "unknown", rejection.Code, 1)
                     );
-                http.User = CallerIdentity.Principal(
-                    http.User.Identity is CallerIdentity known ? For(http, known.Caller) : Caller.Stranger
+                http.User = CallerIdentity.CreatePrincipal(
+                    http.User.Identity is CallerIdentity identity
+                        ? ApplyTenantHeader(http, identity.Caller)
+                        : Caller.Stranger
                 );
                 return next(http);
             }
@@ -109,11 +111,11 @@ public static class AccessServices
     /// <summary>
     /// Applies the <c>X-Tenant</c> header. Only a caller with access to all tenants can select a tenant.
     /// </summary>
-    static Caller For(HttpContext http, Caller caller)
+    static Caller ApplyTenantHeader(HttpContext http, Caller caller)
     {
         if (http.Request.Headers[TenantHeader].ToString() is not { Length: > 0 } tenant || tenant == caller.Tenant)
             return caller;
-        if (tenant == "*" || tenant.Length > TenantCharactersMax || tenant.Any(char.IsControl))
+        if (tenant == "*" || tenant.Length > MaxTenantLength || tenant.Any(char.IsControl))
         {
             http.Features.Set(AccessRefusal.NoTenant);
             return caller;
@@ -129,7 +131,7 @@ public static class AccessServices
         return caller;
     }
 
-    sealed class NoSchemesInSettings : IAuthenticationConfigurationProvider
+    sealed class EmptySchemeConfiguration : IAuthenticationConfigurationProvider
     {
         public IConfiguration AuthenticationConfiguration { get; } = new ConfigurationBuilder().Build();
     }

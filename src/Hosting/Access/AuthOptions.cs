@@ -152,7 +152,7 @@ public sealed class AuthOptions : IValidatableObject
                 "JwtKeys must be an HTTPS URL or a file. Over HTTP, an attacker could replace the keys and issue tokens.",
                 [nameof(JwtKeys)]
             );
-        if (JwtTenant is { Length: > 0 } && !TokenClaims.IsId(JwtTenant))
+        if (JwtTenant is { Length: > 0 } && !TokenClaims.IsValidId(JwtTenant))
             yield return new ValidationResult(
                 "JwtTenant must have at most 256 characters, without control characters or surrounding spaces.",
                 [nameof(JwtTenant)]
@@ -174,7 +174,7 @@ public sealed class AuthOptions : IValidatableObject
                 yield return new("ConsoleClientId is required with ConsoleScopes.", [nameof(ConsoleClientId)]);
             yield break;
         }
-        if (!TokenClaims.IsId(ConsoleClientId))
+        if (!TokenClaims.IsValidId(ConsoleClientId))
             yield return new(
                 "ConsoleClientId must have at most 256 characters, without control characters or surrounding spaces.",
                 [nameof(ConsoleClientId)]

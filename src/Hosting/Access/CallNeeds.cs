@@ -30,8 +30,8 @@ public static class CallAccess
     /// Also admits callers with another scope. For <see cref="Scope.Progress"/>, the response must cover only the
     /// request's <c>project_id</c>, or be filtered by <see cref="Caller.SeesProject"/>.
     /// </summary>
-    internal static T AlsoAllows<T>(this T calls, Scope scope)
-        where T : IEndpointConventionBuilder => calls.WithMetadata(new AlternativeScope(scope));
+    internal static T AlsoAllows<T>(this T endpoints, Scope scope)
+        where T : IEndpointConventionBuilder => endpoints.WithMetadata(new AlternativeScope(scope));
 
     /// <inheritdoc cref="CallConfines"/>
     public static T ConfinedBy<T>(this T calls, params string[] parameters)

@@ -57,13 +57,13 @@ sealed class CallerIdentity(Caller caller) : ClaimsIdentity("pipeline")
 {
     public Caller Caller => caller;
 
-    public static ClaimsPrincipal Principal(Caller caller) => new(new CallerIdentity(caller));
+    public static ClaimsPrincipal CreatePrincipal(Caller caller) => new(new CallerIdentity(caller));
 }
 
 public static class CallerOfRequest
 {
     public static Caller Caller(this HttpContext http) =>
-        http.User.Identity is CallerIdentity known ? known.Caller : Access.Caller.Anybody;
+        http.User.Identity is CallerIdentity identity ? identity.Caller : Access.Caller.Anybody;
 
     /// <summary>Returns the tenant whose data the request reads and writes.</summary>
     public static string Tenant(this HttpContext http) => http.Caller().ActsFor;
@@ -74,8 +74,8 @@ public static class CallerOfRequest
     /// </summary>
     public static string AskedTenant(this HttpContext http) =>
         http.User.Identity is not CallerIdentity
-        && http.Request.Headers[AccessServices.TenantHeader].ToString() is { Length: > 0 } asked
-            ? asked
+        && http.Request.Headers[AccessServices.TenantHeader].ToString() is { Length: > 0 } tenant
+            ? tenant
             : http.Tenant();
 
     /// <summary>Returns whether the caller may see the host's health details, which cover all tenants.</summary>

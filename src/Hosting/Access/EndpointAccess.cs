@@ -15,11 +15,11 @@ sealed class EndpointAccess : AuthorizationHandler<EndpointAccess>, IAuthorizati
     {
         var http = (HttpContext)context.Resource!;
         if (
-            Refuse(http, http.Caller()) is { } refusal
-            && !(refusal.Code == "outside_of_key" && await AllowsMergedIdAsync(http))
+            CheckAccess(http, http.Caller()) is { } rejection
+            && !(rejection.Code == "outside_of_key" && await AllowsMergedIdAsync(http))
         )
         {
-            http.Features.Set(refusal);
+            http.Features.Set(rejection);
             context.Fail();
         }
         else
@@ -35,37 +35,37 @@ sealed class EndpointAccess : AuthorizationHandler<EndpointAccess>, IAuthorizati
         )
             return false;
         var ids = await merges.FindAsync(caller.ActsFor, user, http.RequestAborted);
-        return ids.Any(id => Refuse(http, caller with { UserId = id }) is null);
+        return ids.Any(id => CheckAccess(http, caller with { UserId = id }) is null);
     }
 
-    static AccessRefusal? Refuse(HttpContext http, Caller caller)
+    static AccessRefusal? CheckAccess(HttpContext http, Caller caller)
     {
         // For an unknown path or a wrong method, any authenticated caller gets the usual 404 or 405.
-        var needs = http.GetEndpoint() is RouteEndpoint endpoint
+        var requirements = http.GetEndpoint() is RouteEndpoint endpoint
             ? endpoint.Metadata.GetMetadata<CallNeeds>() ?? new CallNeeds(Rights.All)
             : new CallNeeds(Scope.None);
-        if (http.Features.Get<AccessRefusal>() is { } refusal)
-            return refusal;
+        if (http.Features.Get<AccessRefusal>() is { } rejection)
+            return rejection;
         if (caller == Caller.Stranger)
-            return AccessRefusal.NoKey(needs.Scope);
+            return AccessRefusal.NoKey(requirements.Scope);
         var metadata = http.GetEndpoint()?.Metadata;
-        var scope = caller.Scopes.HasFlag(needs.Scope)
-            ? needs.Scope
-            : metadata?.GetMetadata<AlternativeScope>()?.Scope ?? needs.Scope;
+        var scope = caller.Scopes.HasFlag(requirements.Scope)
+            ? requirements.Scope
+            : metadata?.GetMetadata<AlternativeScope>()?.Scope ?? requirements.Scope;
         if (!caller.Scopes.HasFlag(scope))
-            return AccessRefusal.NoScope(needs.Scope & ~caller.Scopes);
+            return AccessRefusal.NoScope(requirements.Scope & ~caller.Scopes);
         if (caller.HidesPay && metadata?.GetMetadata<ShowsOwnPay>() is not null)
             return AccessRefusal.Forbidden(
                 "pay_hidden",
                 "Your key doesn't show pay, because it was issued by someone without the scope pay. Ask your lead for an invitation."
             );
-        if (needs.ForAllTenants && caller.Tenant is not null)
+        if (requirements.ForAllTenants && caller.Tenant is not null)
             return AccessRefusal.Forbidden(
                 "tenant_bound",
                 $"This request covers all tenants, but your key is for tenant '{caller.Tenant}'. Use a key created with --tenant '*'."
             );
         if (scope == Scope.Progress)
             return BoundAccess.CheckClient(http, caller);
-        return BoundAccess.Check(http, caller, needs.Scope);
+        return BoundAccess.Check(http, caller, requirements.Scope);
     }
 }

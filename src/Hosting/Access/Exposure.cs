@@ -16,9 +16,9 @@ public sealed class Exposure(IServer server, AuthOptions options)
     public bool IsOpenToAll =>
         options is { IsOn: false, AllowAnonymous: false }
         && server.Features.Get<IServerAddressesFeature>() is { } listening
-        && listening.Addresses.Any(IsBeyondThisMachine);
+        && listening.Addresses.Any(IsNetworkAddress);
 
-    static bool IsBeyondThisMachine(string address)
+    static bool IsNetworkAddress(string address)
     {
         var binding = BindingAddress.Parse(address);
         return !binding.IsUnixPipe

@@ -12,9 +12,9 @@ public sealed record FailedLogin(string Address, string Reason, long Count);
 public sealed class FailedLogins
 {
     /// <summary>Beyond this limit, new addresses share one counter per reason.</summary>
-    const int AddressesMax = 16;
+    const int MaxCounters = 16;
 
-    const string Others = "further addresses";
+    const string OtherAddresses = "further addresses";
 
     readonly Lock _sync = new();
     readonly Dictionary<(string Address, string Reason), long> _counts = [];
@@ -23,10 +23,10 @@ public sealed class FailedLogins
     {
         lock (_sync)
         {
-            var place = (login.Address, login.Reason);
-            if (!_counts.ContainsKey(place) && _counts.Keys.Count(p => p.Address != Others) >= AddressesMax)
-                place.Address = Others;
-            _counts[place] = _counts.GetValueOrDefault(place) + login.Count;
+            var key = (login.Address, login.Reason);
+            if (!_counts.ContainsKey(key) && _counts.Keys.Count(p => p.Address != OtherAddresses) >= MaxCounters)
+                key.Address = OtherAddresses;
+            _counts[key] = _counts.GetValueOrDefault(key) + login.Count;
         }
     }
 
@@ -35,9 +35,9 @@ public sealed class FailedLogins
     {
         lock (_sync)
         {
-            FailedLogin[] taken = [.. _counts.Select(c => new FailedLogin(c.Key.Address, c.Key.Reason, c.Value))];
+            FailedLogin[] logins = [.. _counts.Select(c => new FailedLogin(c.Key.Address, c.Key.Reason, c.Value))];
             _counts.Clear();
-            return taken;
+            return logins;
         }
     }
 }

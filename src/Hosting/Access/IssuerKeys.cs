@@ -56,19 +56,21 @@ sealed class IssuerKeys(AuthOptions options, TokenLog log, TimeProvider clock)
         try
         {
             if (UsesDiscovery)
-                return Checked(await OpenIdConnectConfigurationRetriever.GetAsync(address, retriever, cancel));
-            var found = new OpenIdConnectConfiguration();
+                return ValidateIssuer(await OpenIdConnectConfigurationRetriever.GetAsync(address, retriever, cancel));
+            var configuration = new OpenIdConnectConfiguration();
             foreach (var key in new JsonWebKeySet(await retriever.GetDocumentAsync(address, cancel)).GetSigningKeys())
-                found.SigningKeys.Add(key);
-            return found;
+                configuration.SigningKeys.Add(key);
+            return configuration;
         }
         catch (Exception e)
         {
             _failure = (clock.GetTimestamp(), e);
-            var why = e.Data[HttpDocumentRetriever.StatusCode] is { } status
+            var reason = e.Data[HttpDocumentRetriever.StatusCode] is { } status
                 ? $"HTTP status {status:D}."
                 : e.GetBaseException().Message;
-            log.Rejected(new($"The issuer's keys can't be read from {Passwords.Hide(address)}.", Passwords.Hide(why)));
+            log.LogRejection(
+                new($"The issuer's keys can't be read from {Passwords.Hide(address)}.", Passwords.Hide(reason))
+            );
             throw;
         }
     }
@@ -76,7 +78,7 @@ sealed class IssuerKeys(AuthOptions options, TokenLog log, TimeProvider clock)
     /// <summary>
     /// Checks the discovery document's issuer, because the library would trust any issuer that it names.
     /// </summary>
-    OpenIdConnectConfiguration Checked(OpenIdConnectConfiguration discovered) =>
+    OpenIdConnectConfiguration ValidateIssuer(OpenIdConnectConfiguration discovered) =>
         discovered.Issuer == options.JwtIssuer
             ? discovered
             : throw new InvalidDataException(

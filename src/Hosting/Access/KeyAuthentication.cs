@@ -10,53 +10,55 @@ namespace Pipeline.Hosting.Access;
 /// </summary>
 sealed class KeyAuthentication(
     IOptionsMonitor<AuthenticationSchemeOptions> options,
-    ILoggerFactory logs,
+    ILoggerFactory loggerFactory,
     UrlEncoder encoder,
     KnownKeys keys,
-    KeyWatch watch
-) : AuthenticationHandler<AuthenticationSchemeOptions>(options, logs, encoder)
+    KeyWatch keyWatch
+) : AuthenticationHandler<AuthenticationSchemeOptions>(options, loggerFactory, encoder)
 {
     public const string SchemeName = "Key",
         Header = "X-API-Key";
 
-    const string QueryName = "api_key",
-        Bearer = "Bearer ";
+    const string QueryParameter = "api_key",
+        BearerPrefix = "Bearer ";
 
     protected override async Task<AuthenticateResult> HandleAuthenticateAsync()
     {
-        var header =
-            Request.Headers[Header].ToString() is { Length: > 0 } own ? own
+        var headerKey =
+            Request.Headers[Header].ToString() is { Length: > 0 } apiKey ? apiKey
             // Ignore other credentials in the Authorization header, such as a password for a proxy.
-            : BearerOf(Request) is { } text && NewKeyText.IsKey(text) ? text
+            : GetBearerToken(Request) is { } text && NewKeyText.IsKey(text) ? text
             : null;
         // navigator.sendBeacon can't set headers, so the key may be in the query string.
-        var given = header ?? Request.Query[QueryName].ToString();
-        if (given.Length == 0)
+        var keyText = headerKey ?? Request.Query[QueryParameter].ToString();
+        if (keyText.Length == 0)
             return AuthenticateResult.NoResult();
         // An unknown key may have just been created on another host, so reload the keys.
-        var isKnown =
-            keys.Find(given) is not null
-            || NewKeyText.IdOf(given) is not { } id
-            || await watch.LoadAsync(id, Context.RequestAborted);
-        if (!isKnown || !keys.AreRead)
-            return Refuse(AccessRefusal.KeysNotRead);
-        if (keys.Find(given) is not { } key)
-            return Refuse(AccessRefusal.WrongKey);
-        return header is null && key.Caller.Scopes != Scope.Events
-            ? Refuse(AccessRefusal.InQuery)
-            : AuthenticateResult.Success(new AuthenticationTicket(CallerIdentity.Principal(key.Caller), SchemeName));
+        var lookupSucceeded =
+            keys.Find(keyText) is not null
+            || NewKeyText.IdOf(keyText) is not { } id
+            || await keyWatch.LoadAsync(id, Context.RequestAborted);
+        if (!lookupSucceeded || !keys.AreRead)
+            return Reject(AccessRefusal.KeysNotRead);
+        if (keys.Find(keyText) is not { } key)
+            return Reject(AccessRefusal.WrongKey);
+        return headerKey is null && key.Caller.Scopes != Scope.Events
+            ? Reject(AccessRefusal.InQuery)
+            : AuthenticateResult.Success(
+                new AuthenticationTicket(CallerIdentity.CreatePrincipal(key.Caller), SchemeName)
+            );
     }
 
-    AuthenticateResult Refuse(AccessRefusal refusal)
+    AuthenticateResult Reject(AccessRefusal rejection)
     {
-        Context.Features.Set(refusal);
-        return AuthenticateResult.Fail(refusal.Detail);
+        Context.Features.Set(rejection);
+        return AuthenticateResult.Fail(rejection.Detail);
     }
 
     /// <returns>Null if the request has no bearer token.</returns>
-    public static string? BearerOf(HttpRequest request) =>
-        request.Headers.Authorization.ToString() is var given
-        && given.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase)
-            ? given[Bearer.Length..].Trim()
+    public static string? GetBearerToken(HttpRequest request) =>
+        request.Headers.Authorization.ToString() is var authorization
+        && authorization.StartsWith(BearerPrefix, StringComparison.OrdinalIgnoreCase)
+            ? authorization[BearerPrefix.Length..].Trim()
             : null;
 }

@@ -21,28 +21,28 @@ public sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider cloc
 {
     static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
-    static readonly TimeSpan SoonAgain = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan MinReloadInterval = TimeSpan.FromSeconds(1);
 
-    const int NotedEvery = 12;
+    const int ReadsPerUsageUpdate = 12;
 
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 
     readonly Lock _sync = new();
-    Task<bool> _soon = Task.FromResult(true);
-    long _readSoon,
-        _begun,
-        _kept;
+    Task<bool> _reload = Task.FromResult(true);
+    long _reloadStartedAt,
+        _lastStartedRead,
+        _lastAppliedRead;
 
     public async Task ReadAsync(CancellationToken stop)
     {
-        var turn = Interlocked.Increment(ref _begun);
-        var read = await source.Read(stop);
+        var readNumber = Interlocked.Increment(ref _lastStartedRead);
+        var loadedKeys = await source.Read(stop);
         // Reads can finish out of order. An older result must not restore a revoked key.
         lock (_sync)
-            if (turn > _kept)
+            if (readNumber > _lastAppliedRead)
             {
-                keys.Replace(read);
-                Volatile.Write(ref _kept, turn);
+                keys.Replace(loadedKeys);
+                Volatile.Write(ref _lastAppliedRead, readNumber);
             }
     }
 
@@ -54,8 +54,8 @@ public sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider cloc
     {
         try
         {
-            using var patience = new CancellationTokenSource(Patience, clock);
-            await ReadAsync(patience.Token);
+            using var deadline = new CancellationTokenSource(ReadTimeout, clock);
+            await ReadAsync(deadline.Token);
             return true;
         }
         catch (Exception)
@@ -72,7 +72,7 @@ public sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider cloc
     public Task<bool> ReadSoonAsync(CancellationToken stop)
     {
         lock (_sync)
-            return (_soon.IsCompleted ? _soon = ReadAgainAsync() : _soon).WaitAsync(stop);
+            return (_reload.IsCompleted ? _reload = ReloadThrottledAsync() : _reload).WaitAsync(stop);
     }
 
     /// <summary>
@@ -82,18 +82,18 @@ public sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider cloc
     /// <returns>False if the keys can't be read.</returns>
     internal async Task<bool> LoadAsync(string id, CancellationToken cancellationToken)
     {
-        var lastStarted = Volatile.Read(ref _begun);
-        while (!keys.Has(id) && Volatile.Read(ref _kept) <= lastStarted)
+        var lastStarted = Volatile.Read(ref _lastStartedRead);
+        while (!keys.Has(id) && Volatile.Read(ref _lastAppliedRead) <= lastStarted)
             if (!await ReadSoonAsync(cancellationToken))
                 return false;
         return true;
     }
 
-    async Task<bool> ReadAgainAsync()
+    async Task<bool> ReloadThrottledAsync()
     {
-        if (_readSoon != 0 && SoonAgain - clock.GetElapsedTime(_readSoon) is { Ticks: > 0 } pause)
+        if (_reloadStartedAt != 0 && MinReloadInterval - clock.GetElapsedTime(_reloadStartedAt) is { Ticks: > 0 } pause)
             await Task.Delay(pause, clock);
-        _readSoon = clock.GetTimestamp();
+        _reloadStartedAt = clock.GetTimestamp();
         return await TryReadAsync();
     }
 
@@ -106,22 +106,22 @@ public sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider cloc
         async Task RefreshAsync(CancellationToken cancellationToken)
         {
             await ReadAsync(cancellationToken);
-            if (++reads % NotedEvery == 0)
-                await NoteUseAsync(cancellationToken);
+            if (++reads % ReadsPerUsageUpdate == 0)
+                await RecordUsageAsync(cancellationToken);
         }
     }
 
-    async Task NoteUseAsync(CancellationToken stop)
+    async Task RecordUsageAsync(CancellationToken cancellationToken)
     {
-        if (keys.TakeUsed() is not { Count: > 0 } used)
+        if (keys.TakeUsed() is not { Count: > 0 } lastUsed)
             return;
         try
         {
-            await source.NoteUse(used, stop);
+            await source.NoteUse(lastUsed, cancellationToken);
         }
         catch
         {
-            keys.PutBack(used);
+            keys.PutBack(lastUsed);
             throw;
         }
     }

@@ -9,9 +9,9 @@ namespace Pipeline.Hosting.Access;
 /// </summary>
 public sealed class KnownKeys(TimeProvider clock)
 {
-    static readonly byte[] Nobody = new byte[SHA256.HashSizeInBytes];
+    static readonly byte[] DummyHash = new byte[SHA256.HashSizeInBytes];
 
-    readonly ConcurrentDictionary<string, DateTime> _used = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<string, DateTime> _lastUsed = new(StringComparer.Ordinal);
     volatile FrozenDictionary<string, AccessKey>? _keys;
 
     /// <summary>
@@ -30,11 +30,11 @@ public sealed class KnownKeys(TimeProvider clock)
     {
         var key = NewKeyText.IdOf(text) is { } id ? _keys?.GetValueOrDefault(id) : null;
         // Compare even if the id is unknown, so that the check takes the same time.
-        var isRight = CryptographicOperations.FixedTimeEquals(NewKeyText.HashOf(text), key?.Hash ?? Nobody);
+        var hashMatches = CryptographicOperations.FixedTimeEquals(NewKeyText.HashOf(text), key?.Hash ?? DummyHash);
         var now = clock.GetUtcNow().UtcDateTime;
-        if (key is null || !isRight || key.ExpiresAt <= now)
+        if (key is null || !hashMatches || key.ExpiresAt <= now)
             return null;
-        _used[key.Id] = now;
+        _lastUsed[key.Id] = now;
         return key;
     }
 
@@ -42,8 +42,8 @@ public sealed class KnownKeys(TimeProvider clock)
     public IReadOnlyDictionary<string, DateTime> TakeUsed()
     {
         var used = new Dictionary<string, DateTime>(StringComparer.Ordinal);
-        foreach (var id in _used.Keys)
-            if (_used.TryRemove(id, out var at))
+        foreach (var id in _lastUsed.Keys)
+            if (_lastUsed.TryRemove(id, out var at))
                 used[id] = at;
         return used;
     }
@@ -52,6 +52,6 @@ public sealed class KnownKeys(TimeProvider clock)
     public void PutBack(IReadOnlyDictionary<string, DateTime> used)
     {
         foreach (var (id, at) in used)
-            _used.TryAdd(id, at);
+            _lastUsed.TryAdd(id, at);
     }
 }

@@ -8,18 +8,18 @@ public sealed class LoginWatch(KeySource source, FailedLogins logins, TimeProvid
         IUpkeep
 {
     static readonly TimeSpan Interval = TimeSpan.FromMinutes(1),
-        Patience = TimeSpan.FromSeconds(2);
+        ShutdownTimeout = TimeSpan.FromSeconds(2);
 
     bool _isFailing;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         const string Failure = "Failed logins could not be written to the audit log.";
-        await new PeriodicLoop(Interval, Failure, _ => EnterWithinAsync(Interval), clock, log).RunAsync(stoppingToken);
-        await EnterWithinAsync(Patience);
+        await new PeriodicLoop(Interval, Failure, _ => FlushAsync(Interval), clock, log).RunAsync(stoppingToken);
+        await FlushAsync(ShutdownTimeout);
     }
 
-    async Task EnterWithinAsync(TimeSpan timeout)
+    async Task FlushAsync(TimeSpan timeout)
     {
         using var deadline = new CancellationTokenSource(timeout, clock);
         await EnterAsync(deadline.Token);
@@ -30,19 +30,19 @@ public sealed class LoginWatch(KeySource source, FailedLogins logins, TimeProvid
     /// </summary>
     public async Task EnterAsync(CancellationToken stop)
     {
-        var waiting = new Queue<FailedLogin>(logins.Take());
+        var pending = new Queue<FailedLogin>(logins.Take());
         try
         {
-            for (; waiting.TryPeek(out var login); waiting.Dequeue())
+            for (; pending.TryPeek(out var login); pending.Dequeue())
                 await source.EnterFailure(login, stop);
             _isFailing = false;
         }
         catch (Exception e)
         {
-            foreach (var login in waiting)
+            foreach (var login in pending)
                 logins.Add(login);
             if (!_isFailing)
-                log.LoginsNotEntered(e.Message);
+                log.LoginAuditFailed(e.Message);
             _isFailing = true;
         }
     }

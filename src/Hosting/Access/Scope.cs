@@ -37,10 +37,10 @@ public enum Scope
 /// <summary>Defines the roles, which are named sets of scopes.</summary>
 public static class Rights
 {
-    public const Scope All = Original | Scope.Team | Scope.Pay | Scope.Progress;
+    public const Scope All = OriginalScopes | Scope.Team | Scope.Pay | Scope.Progress;
 
     /// <summary>The scopes of the first release.</summary>
-    internal const Scope Original =
+    internal const Scope OriginalScopes =
         Scope.Events | Scope.Figures | Scope.Analyses | Scope.Metrics | Scope.Operations | Scope.Keys;
 
     public static readonly IReadOnlyDictionary<string, Scope> Roles = new Dictionary<string, Scope>(
@@ -66,18 +66,18 @@ public static class Rights
     {
         scopes = Scope.None;
         foreach (var word in text.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries))
-            if (Roles.TryGetValue(word, out var some) || Scopes.TryGetValue(word, out some))
-                scopes |= some;
+            if (Roles.TryGetValue(word, out var granted) || Scopes.TryGetValue(word, out granted))
+                scopes |= granted;
             else
                 return false;
-        scopes = Complete(scopes);
+        scopes = ExpandAdminScopes(scopes);
         return scopes != Scope.None;
     }
 
     /// <summary>
     /// Treats a key or token that has all original scopes as an admin, and grants it the newer scopes too.
     /// </summary>
-    internal static Scope Complete(Scope scopes) => scopes.HasFlag(Original) ? All : scopes;
+    internal static Scope ExpandAdminScopes(Scope scopes) => scopes.HasFlag(OriginalScopes) ? All : scopes;
 
     /// <summary>Formats scopes with the lowercase names that are used to create keys.</summary>
     public static string Names(Scope scopes) => scopes.ToString().ToLowerInvariant();

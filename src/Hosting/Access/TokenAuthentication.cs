@@ -27,13 +27,13 @@ static class TokenAuthentication
         SecurityAlgorithms.EcdsaSha512,
     ];
 
-    static readonly AccessRefusal WrongToken = new(
+    static readonly AccessRefusal InvalidToken = new(
         StatusCodes.Status401Unauthorized,
         "wrong_token",
         "The token has expired, or its issuer, audience, signature or claims are not accepted. The server log has the reason."
     );
 
-    static readonly AccessRefusal IssuerAway = new(
+    static readonly AccessRefusal IssuerUnavailable = new(
         StatusCodes.Status503ServiceUnavailable,
         "issuer_unavailable",
         "The token issuer's keys can't be read. The server log has the reason."
@@ -69,20 +69,20 @@ static class TokenAuthentication
                 var encoded = ((JsonWebToken)token.SecurityToken).EncodedPayload;
                 using var payload = JsonDocument.Parse(Base64Url.DecodeFromChars(encoded));
                 if (claims.Read(payload.RootElement, out var problem) is { } caller)
-                    token.Principal = CallerIdentity.Principal(caller);
+                    token.Principal = CallerIdentity.CreatePrincipal(caller);
                 else
-                    Refuse(token, WrongToken);
+                    Reject(token, InvalidToken);
                 if (problem is not null)
-                    log.Rejected(problem);
+                    log.LogRejection(problem);
                 return Task.CompletedTask;
             },
             OnAuthenticationFailed = async failure =>
             {
-                var isIssuerAway = await IsIssuerAwayAsync(failure);
-                Refuse(failure, isIssuerAway ? IssuerAway : WrongToken);
+                var isIssuerUnavailable = await IsIssuerUnavailableAsync(failure);
+                Reject(failure, isIssuerUnavailable ? IssuerUnavailable : InvalidToken);
                 // IssuerKeys logs its own failures.
-                if (!isIssuerAway)
-                    log.Rejected(Describe(failure, options));
+                if (!isIssuerUnavailable)
+                    log.LogRejection(Describe(failure, options));
             },
         };
     }
@@ -98,7 +98,7 @@ static class TokenAuthentication
             // The library leaves the audience out of its exception.
             SecurityTokenInvalidAudienceException => new(
                 $"Its audience is not '{options.JwtAudience}' (Pipeline:Auth:JwtAudience).",
-                string.Join(", ", new JsonWebToken(KeyAuthentication.BearerOf(failure.Request)).Audiences)
+                string.Join(", ", new JsonWebToken(KeyAuthentication.GetBearerToken(failure.Request)).Audiences)
             ),
             SecurityTokenInvalidIssuerException e => new(
                 $"Its issuer is not '{options.JwtIssuer}' (Pipeline:Auth:JwtIssuer).",
@@ -117,7 +117,7 @@ static class TokenAuthentication
     /// Distinguishes an issuer outage from an invalid token. If the issuer's keys can't be read, every token appears to
     /// have an unknown signing key.
     /// </summary>
-    static async Task<bool> IsIssuerAwayAsync(AuthenticationFailedContext failure)
+    static async Task<bool> IsIssuerUnavailableAsync(AuthenticationFailedContext failure)
     {
         if (failure.Exception is SecurityTokenException and not SecurityTokenSignatureKeyNotFoundException)
             return false;
@@ -132,9 +132,9 @@ static class TokenAuthentication
         }
     }
 
-    static void Refuse(ResultContext<JwtBearerOptions> context, AccessRefusal refusal)
+    static void Reject(ResultContext<JwtBearerOptions> context, AccessRefusal rejection)
     {
-        context.HttpContext.Features.Set(refusal);
-        context.Fail(refusal.Detail);
+        context.HttpContext.Features.Set(rejection);
+        context.Fail(rejection.Detail);
     }
 }

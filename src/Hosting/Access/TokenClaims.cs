@@ -17,26 +17,26 @@ sealed class TokenClaims(AuthOptions options)
     {
         var tenant = options.JwtTenant is { Length: > 0 } fixedTenant
             ? fixedTenant
-            : Id(Find(payload, options.JwtTenantClaim));
+            : ReadId(Find(payload, options.JwtTenantClaim));
         if (tenant is null)
         {
-            problem = NoId(options.JwtTenantClaim, "JwtTenantClaim, or set JwtTenant");
+            problem = InvalidIdProblem(options.JwtTenantClaim, "JwtTenantClaim, or set JwtTenant");
             return null;
         }
         var roles = Find(payload, options.JwtRoleClaim);
         var isUnbound = _roles.IsUnbound(roles);
         // Reject a token that lacks a configured user or project claim, because it would be unrestricted.
-        if (!TryBound(payload, isUnbound ? null : options.JwtUserClaim, out var user))
+        if (!TryReadBoundId(payload, isUnbound ? null : options.JwtUserClaim, out var user))
         {
-            problem = NoId(options.JwtUserClaim, "JwtUserClaim");
+            problem = InvalidIdProblem(options.JwtUserClaim, "JwtUserClaim");
             return null;
         }
-        if (!TryBound(payload, isUnbound ? null : options.JwtProjectClaim, out var project))
+        if (!TryReadBoundId(payload, isUnbound ? null : options.JwtProjectClaim, out var project))
         {
-            problem = NoId(options.JwtProjectClaim, "JwtProjectClaim");
+            problem = InvalidIdProblem(options.JwtProjectClaim, "JwtProjectClaim");
             return null;
         }
-        var scopes = _roles.ScopesOf(roles);
+        var scopes = _roles.GetScopes(roles);
         problem =
             scopes != Scope.None ? null
             : roles.ValueKind == JsonValueKind.Undefined
@@ -45,7 +45,9 @@ sealed class TokenClaims(AuthOptions options)
                 $"Its claim '{options.JwtRoleClaim}' grants no role. Check Pipeline:Auth:JwtRoleMap.",
                 roles.GetRawText()
             );
-        var name = Id(Find(payload, options.JwtNameClaim)) ?? Id(Find(payload, "sub")) ?? "a token without a subject";
+        var name = ReadId(Find(payload, options.JwtNameClaim))
+            ?? ReadId(Find(payload, "sub"))
+            ?? "a token without a subject";
         return new Caller(name, scopes, tenant == "*" ? null : tenant, user, project);
     }
 
@@ -53,24 +55,24 @@ sealed class TokenClaims(AuthOptions options)
     /// Validates an id. Surrounding spaces are invalid, because engines receive the tenant in an HTTP header, which
     /// would drop them.
     /// </summary>
-    public static bool IsId(string text) =>
+    public static bool IsValidId(string text) =>
         text.Length is > 0 and <= 256 && text == text.Trim() && !text.Any(char.IsControl);
 
-    static TokenProblem NoId(string? claim, string setting) =>
+    static TokenProblem InvalidIdProblem(string? claim, string setting) =>
         new($"Its claim '{claim}' is missing or doesn't hold exactly one valid id. Check Pipeline:Auth:{setting}.");
 
-    static bool TryBound(JsonElement payload, string? claim, out string? id)
+    static bool TryReadBoundId(JsonElement payload, string? claim, out string? id)
     {
-        id = claim is not null && Id(Find(payload, claim)) is { } text ? IdText.Normal(text) : null;
+        id = claim is not null && ReadId(Find(payload, claim)) is { } text ? IdText.Normal(text) : null;
         return claim is null || id is not null;
     }
 
-    static string? Id(JsonElement claim) =>
+    static string? ReadId(JsonElement claim) =>
         claim.ValueKind switch
         {
-            JsonValueKind.String when claim.GetString() is { } text && IsId(text) => text,
+            JsonValueKind.String when claim.GetString() is { } text && IsValidId(text) => text,
             JsonValueKind.Number => claim.GetRawText(),
-            JsonValueKind.Array when claim.GetArrayLength() == 1 => Id(claim[0]),
+            JsonValueKind.Array when claim.GetArrayLength() == 1 => ReadId(claim[0]),
             _ => null,
         };
 

@@ -10,15 +10,15 @@ sealed record TokenProblem(string Reason, string? Found = null);
 /// </summary>
 sealed class TokenLog(ILogger<TokenLog> log, TimeProvider clock)
 {
-    public const int ValuesPerReasonMax = 5;
+    public const int MaxValuesPerReason = 5;
 
-    const int CharactersMax = 300;
+    const int MaxValueLength = 300;
 
     readonly Lock _sync = new();
     readonly HashSet<TokenProblem> _logged = [];
     long _minuteStart = clock.GetTimestamp();
 
-    public void Rejected(TokenProblem problem)
+    public void LogRejection(TokenProblem problem)
     {
         lock (_sync)
         {
@@ -27,10 +27,10 @@ sealed class TokenLog(ILogger<TokenLog> log, TimeProvider clock)
                 _minuteStart = clock.GetTimestamp();
                 _logged.Clear();
             }
-            if (_logged.Count(p => p.Reason == problem.Reason) >= ValuesPerReasonMax || !_logged.Add(problem))
+            if (_logged.Count(p => p.Reason == problem.Reason) >= MaxValuesPerReason || !_logged.Add(problem))
                 return;
         }
-        var found = string.Concat((problem.Found ?? "").Take(CharactersMax).Select(c => char.IsControl(c) ? ' ' : c));
+        var found = string.Concat((problem.Found ?? "").Take(MaxValueLength).Select(c => char.IsControl(c) ? ' ' : c));
         log.TokenRejected(found.Length == 0 ? problem.Reason : $"{problem.Reason} Found: {found}");
     }
 }

@@ -20,15 +20,16 @@ sealed class TokenRoles(AuthOptions options)
 
     /// <summary>Parses <c>VALUE=ROLE</c>. The value can contain <c>=</c>, as LDAP group names do.</summary>
     public static (string Value, Scope Scopes)? ParseMapping(string? entry) =>
-        entry?.LastIndexOf('=') is int at and > 0 && Rights.TryRead(entry[(at + 1)..], out var scopes)
-            ? (entry[..at], scopes)
+        entry?.LastIndexOf('=') is int separator and > 0 && Rights.TryRead(entry[(separator + 1)..], out var scopes)
+            ? (entry[..separator], scopes)
             : null;
 
-    public Scope ScopesOf(JsonElement claim) => Rights.Complete(Union(RolesIn(claim).Select(ScopesOfRole)));
+    public Scope GetScopes(JsonElement claim) =>
+        Rights.ExpandAdminScopes(Union(ReadRoles(claim).Select(GetRoleScopes)));
 
-    public bool IsUnbound(JsonElement claim) => RolesIn(claim).Any(options.JwtUnboundRoles.Contains);
+    public bool IsUnbound(JsonElement claim) => ReadRoles(claim).Any(options.JwtUnboundRoles.Contains);
 
-    IEnumerable<string> RolesIn(JsonElement claim) =>
+    IEnumerable<string> ReadRoles(JsonElement claim) =>
         claim.ValueKind switch
         {
             JsonValueKind.Array => claim
@@ -40,20 +41,21 @@ sealed class TokenRoles(AuthOptions options)
         };
 
     string[] Split(string text) =>
-        _map.Count == 0 && IsListOfOwnRoles(text) ? text.Split([',', ' '])
+        _map.Count == 0 && IsListOfBuiltInRoles(text) ? text.Split([',', ' '])
         // OAuth separates scopes with spaces (RFC 6749, section 3.3).
         : options.JwtRoleClaim is "scope" or "scp" ? text.Split(' ')
         : [text];
 
-    static bool IsListOfOwnRoles(string text) =>
-        text.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries).All(word => ScopesOfOwnRole(word) != Scope.None)
-        && !text.Split(',', StringSplitOptions.TrimEntries).Any(IsTitle);
+    static bool IsListOfBuiltInRoles(string text) =>
+        text.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries)
+            .All(word => GetBuiltInRoleScopes(word) != Scope.None)
+        && !text.Split(',', StringSplitOptions.TrimEntries).Any(IsMultiWordName);
 
     /// <summary>
     /// Detects a single name such as "Operations Admin", whose words happen to be built-in scopes and roles. In
     /// contrast, "Reader Analyst" is a list of two roles.
     /// </summary>
-    static bool IsTitle(string text) =>
+    static bool IsMultiWordName(string text) =>
         text.Contains(' ')
         && text.Any(char.IsUpper)
         && !text.Split(' ', StringSplitOptions.RemoveEmptyEntries).All(OriginalRoles.Contains);
@@ -61,13 +63,13 @@ sealed class TokenRoles(AuthOptions options)
     /// <summary>
     /// A role map disables the built-in names, because the issuer's "admin" may belong to another application.
     /// </summary>
-    Scope ScopesOfRole(string role) => _map.Count > 0 ? Union(_map[role]) : ScopesOfOwnRole(role);
+    Scope GetRoleScopes(string role) => _map.Count > 0 ? Union(_map[role]) : GetBuiltInRoleScopes(role);
 
-    static Scope ScopesOfOwnRole(string role) =>
+    static Scope GetBuiltInRoleScopes(string role) =>
         !role.AsSpan().ContainsAny(',', ' ')
         && (OriginalRoles.Contains(role) || !Rights.Roles.ContainsKey(role))
         && Rights.TryRead(role, out var scopes)
-            ? scopes & Rights.Original
+            ? scopes & Rights.OriginalScopes
             : Scope.None;
 
     static Scope Union(IEnumerable<Scope> all) => all.Aggregate(Scope.None, (union, scopes) => union | scopes);

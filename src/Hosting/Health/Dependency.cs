@@ -15,7 +15,7 @@ public sealed class Dependency(string name, TimeProvider clock, Func<Cancellatio
     public static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(2.5);
 
     readonly double?[] _recentMs = new double?[10];
-    uint _probes;
+    uint _probeCount;
 
     public string Name => name;
 
@@ -53,7 +53,7 @@ public sealed class Dependency(string name, TimeProvider clock, Func<Cancellatio
                 clock.GetUtcNow()
             );
         }
-        _recentMs[_probes++ % _recentMs.Length] = State.Healthy ? State.LatencyMs : null;
+        _recentMs[_probeCount++ % _recentMs.Length] = State.Healthy ? State.LatencyMs : null;
     }
 }
 

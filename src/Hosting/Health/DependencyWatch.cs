@@ -27,12 +27,12 @@ public sealed class DependencyWatch : BackgroundService
         var meter = meters?.Create(MeterName);
         meter?.CreateObservableGauge(
             "pipeline_dependency_up",
-            () => Known.Select(d => new Measurement<int>(d.State!.Healthy ? 1 : 0, Label(d))),
+            () => ProbedDependencies.Select(d => new Measurement<int>(d.State!.Healthy ? 1 : 0, Label(d))),
             description: "1 while the dependency's health probe succeeds."
         );
         meter?.CreateObservableGauge(
             "pipeline_dependency_latency_seconds",
-            () => Known.Select(d => new Measurement<double>(d.State!.LatencyMs / 1000, Label(d))),
+            () => ProbedDependencies.Select(d => new Measurement<double>(d.State!.LatencyMs / 1000, Label(d))),
             "s",
             "Duration of the last health probe, whether or not it succeeded."
         );
@@ -52,31 +52,31 @@ public sealed class DependencyWatch : BackgroundService
     public bool IsHealthy(string name) => Dependencies.Any(d => d.Name == name && d.State is { Healthy: true });
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(Dependencies.Select(d => WatchAsync(d, stoppingToken)));
+        Task.WhenAll(Dependencies.Select(d => MonitorAsync(d, stoppingToken)));
 
-    Task WatchAsync(Dependency dependency, CancellationToken stop)
+    Task MonitorAsync(Dependency dependency, CancellationToken cancellationToken)
     {
-        var told = "";
+        var previousError = "";
         return new PeriodicLoop(Interval, $"Probing {dependency.Name} failed.", ProbeAsync, _clock, _log).RunAsync(
-            stop
+            cancellationToken
         );
 
         async Task ProbeAsync(CancellationToken cancellationToken)
         {
             await dependency.AskAsync(cancellationToken);
             var error = dependency.State is { Healthy: false, LastError: { } last } ? last : "";
-            if (error.Length == 0 && told.Length > 0)
+            if (error.Length == 0 && previousError.Length > 0)
                 _log.DependencyIsReady(dependency.Name);
-            else if (WithoutNumbers(error) != WithoutNumbers(told))
+            else if (RemoveDigits(error) != RemoveDigits(previousError))
                 _log.DependencyIsNotReady(dependency.Name, error);
-            told = error;
+            previousError = error;
         }
     }
 
     /// <summary>Removes digits, so that errors that differ only in a count or duration are logged once.</summary>
-    static string WithoutNumbers(string error) => string.Concat(error.Where(c => !char.IsAsciiDigit(c)));
+    static string RemoveDigits(string error) => string.Concat(error.Where(c => !char.IsAsciiDigit(c)));
 
-    IEnumerable<Dependency> Known => Dependencies.Where(d => d.State is not null);
+    IEnumerable<Dependency> ProbedDependencies => Dependencies.Where(d => d.State is not null);
 
     static KeyValuePair<string, object?> Label(Dependency dependency) => new("dependency", dependency.Name);
 }

@@ -11,5 +11,8 @@ public static class HealthServices
         this IServiceCollection services,
         string name,
         Func<IServiceProvider, Func<CancellationToken, Task>> ask
-    ) => services.AddSingleton(p => new Dependency(name, p.GetRequiredService<TimeProvider>(), stop => ask(p)(stop)));
+    ) =>
+        services.AddSingleton(p => new Dependency(name, p.GetRequiredService<TimeProvider>(), cancellationToken =>
+            ask(p)(cancellationToken)
+        ));
 }

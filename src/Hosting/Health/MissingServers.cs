@@ -37,11 +37,11 @@ public static class MissingServers
                 $"{server} is not configured: {without} To add it, install it (apt-get install {package}) and set {variable}. ./dev up sets it for you."
             )
         );
-        services.AddHostedService<Said>();
+        services.AddHostedService<StartupLogger>();
     }
 
     /// <summary>Logs the missing servers when the host starts.</summary>
-    sealed class Said(IEnumerable<MissingServer> servers, ILogger<MissingServer> log) : IHostedService
+    sealed class StartupLogger(IEnumerable<MissingServer> servers, ILogger<MissingServer> log) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken)
         {

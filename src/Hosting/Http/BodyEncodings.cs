@@ -70,7 +70,7 @@ static class BodyEncodings
     }
 
     /// <summary>Returns the encoding warning for the batch response.</summary>
-    public static (string Code, string Sent, string ReadAs) Note(string code) =>
+    public static (string Code, string Sent, string ReadAs) GetWarning(string code) =>
         code switch
         {
             NoteCodes.Gzip => (code, "gzip without Content-Encoding", "gzip"),

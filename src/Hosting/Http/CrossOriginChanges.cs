@@ -53,7 +53,7 @@ static class CrossOriginChanges
     static bool NeedsPreflight(HttpRequest request) =>
         !HttpMethods.IsPost(request.Method)
         || HeadersWithPreflight.Any(request.Headers.ContainsKey)
-        || KeyAuthentication.BearerOf(request) is not null
+        || KeyAuthentication.GetBearerToken(request) is not null
         || request.ContentType is { Length: > 0 } type
             && !TypesWithoutPreflight.Any(simple => type.Contains(simple, StringComparison.OrdinalIgnoreCase));
 }

@@ -11,7 +11,7 @@ readonly record struct CsvRow(int Number, string[] Cells);
 static class CsvText
 {
     /// <summary>The maximum length of a cell in spreadsheet programs.</summary>
-    public const int CellCharactersMax = 32_767;
+    public const int MaxCellLength = 32_767;
 
     const int HeadCharacters = 64 * 1024,
         HeadLines = 30;
@@ -20,10 +20,10 @@ static class CsvText
 
     /// <summary>Returns all rows that aren't empty.</summary>
     /// <exception cref="InvalidDataException">A row is malformed. The message says which one and why.</exception>
-    public static IEnumerable<CsvRow> Rows(TextReader text)
+    public static IEnumerable<CsvRow> ReadRows(TextReader text)
     {
-        using var csv = Read(new LineLimitReader(text), CellCharactersMax);
-        for (var line = 1; Next(csv); line = csv.RawRow + 1)
+        using var csv = Read(new LineLimitReader(text), MaxCellLength);
+        for (var line = 1; ReadNextRow(csv); line = csv.RawRow + 1)
         {
             if (HasOpenQuote(csv))
                 throw new InvalidDataException(
@@ -42,7 +42,7 @@ static class CsvText
     public static bool HasOpenQuote(CsvParser rows) =>
         rows.Record!.Any(cell => cell.AsSpan().ContainsAny('\n', '\r')) && rows.RawRecord.Count(c => c == '"') % 2 == 1;
 
-    static bool Next(CsvParser csv)
+    static bool ReadNextRow(CsvParser csv)
     {
         try
         {
@@ -51,7 +51,7 @@ static class CsvText
         catch (MaxFieldSizeException)
         {
             throw new InvalidDataException(
-                $"Row {csv.Row} has a cell of more than {CellCharactersMax} characters. The usual cause is a "
+                $"Row {csv.Row} has a cell of more than {MaxCellLength} characters. The usual cause is a "
                     + "quote (\") that is never closed."
             );
         }
@@ -66,8 +66,8 @@ static class CsvText
             : cell;
 
     /// <param name="text">Must be positioned at its start.</param>
-    /// <param name="cellCharactersMax">A longer cell causes an exception. 0 means no limit.</param>
-    public static CsvParser Read(TextReader text, int cellCharactersMax = 0)
+    /// <param name="maxCellLength">A longer cell causes an exception. 0 means no limit.</param>
+    public static CsvParser Read(TextReader text, int maxCellLength = 0)
     {
         var buffer = new char[HeadCharacters];
         var head = new string(buffer, 0, text.ReadBlock(buffer, 0, buffer.Length)).TrimStart('\uFEFF');
@@ -80,7 +80,7 @@ static class CsvText
                 Delimiter = separator.ToString(),
                 TrimOptions = TrimOptions.Trim,
                 BadDataFound = null,
-                MaxFieldSize = cellCharactersMax,
+                MaxFieldSize = maxCellLength,
             }
         );
     }
@@ -105,13 +105,13 @@ static class CsvText
     /// </summary>
     static char DetectSeparator(string head)
     {
-        var lines = Counts(head).Where(l => l.Any(n => n > 0)).Take(HeadLines).ToList();
+        var lines = CountSeparators(head).Where(l => l.Any(n => n > 0)).Take(HeadLines).ToList();
         return Separators
             .Select(
                 (s, i) =>
                     (
                         Separator: s,
-                        Usual: lines
+                        MostCommon: lines
                             .Where(l => l[i] > 0)
                             .CountBy(l => l[i])
                             .Select(n => (Lines: n.Value, PerLine: n.Key))
@@ -119,30 +119,30 @@ static class CsvText
                             .Max()
                     )
             )
-            .MaxBy(s => s.Usual)
+            .MaxBy(s => s.MostCommon)
             .Separator;
     }
 
     /// <summary>Counts each separator in each line, outside quotes.</summary>
-    static IEnumerable<int[]> Counts(string head)
+    static IEnumerable<int[]> CountSeparators(string head)
     {
-        var (counts, isQuoted, isStart) = (new int[Separators.Length], false, true);
+        var (counts, isQuoted, isCellStart) = (new int[Separators.Length], false, true);
         for (var i = 0; i < head.Length; i++)
         {
             var c = head[i];
             if (isQuoted)
                 isQuoted = c != '"';
-            else if (c == '"' && (isStart || (i > 0 && head[i - 1] == '"')))
+            else if (c == '"' && (isCellStart || (i > 0 && head[i - 1] == '"')))
                 isQuoted = true;
             else if (c is '\n' or '\r')
             {
                 yield return counts;
-                (counts, isStart) = (new int[Separators.Length], true);
+                (counts, isCellStart) = (new int[Separators.Length], true);
             }
             else if (Array.IndexOf(Separators, c) is >= 0 and var separator)
-                (counts[separator], isStart) = (counts[separator] + 1, true);
+                (counts[separator], isCellStart) = (counts[separator] + 1, true);
             else if (c != ' ')
-                isStart = false;
+                isCellStart = false;
         }
         yield return counts;
     }
@@ -173,7 +173,7 @@ static class CsvText
 /// <summary>Throws if a line is too long to hold in memory. A file without line breaks isn't a table.</summary>
 sealed class LineLimitReader(TextReader text) : TextReader
 {
-    public const int CharactersMax = 1024 * 1024;
+    public const int MaxLineLength = 1024 * 1024;
 
     int _length,
         _line = 1;
@@ -200,9 +200,9 @@ sealed class LineLimitReader(TextReader text) : TextReader
     {
         if (c is '\n' or '\r')
             (_length, _line) = (0, c == '\n' ? _line + 1 : _line);
-        else if (++_length > CharactersMax)
+        else if (++_length > MaxLineLength)
             throw new InvalidDataException(
-                $"Line {_line} has more than {CharactersMax} characters. Check that the file is a table with "
+                $"Line {_line} has more than {MaxLineLength} characters. Check that the file is a table with "
                     + "one row per line."
             );
     }

@@ -61,7 +61,7 @@ sealed class IngestOptions : IValidatableObject
     public bool? AllowCredentials { get; set; }
 
     /// <summary>The effective value of <c>AllowCredentials</c>.</summary>
-    public bool AnswersCredentials => AllowCredentials ?? !AllowedOrigins.Contains("*");
+    public bool EffectiveAllowCredentials => AllowCredentials ?? !AllowedOrigins.Contains("*");
 
     /// <summary>
     /// Whether to serve <c>/demo</c>, a page where you can annotate and watch the events that it sends. Default false.

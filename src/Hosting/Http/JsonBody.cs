@@ -22,8 +22,8 @@ static class JsonBody
     /// <summary>Reads the body, and rejects duplicate properties and missing properties that have no default.</summary>
     /// <param name="example">A valid body, for the error message.</param>
     /// <returns>The value, which is valid only if there is no problem.</returns>
-    public static Task<(T Value, Problem? Problem)> ReadAsync<T>(HttpContext http, string example, int bytesMax = 4096)
-        where T : class => ReadAsync<T>(http, Strict, $"Send an object such as {example}.", bytesMax);
+    public static Task<(T Value, Problem? Problem)> ReadAsync<T>(HttpContext http, string example, int maxBytes = 4096)
+        where T : class => ReadAsync<T>(http, Strict, $"Send an object such as {example}.", maxBytes);
 
     /// <summary>Reads the body for a handler that reports missing properties itself.</summary>
     /// <param name="fields">The expected properties, for the error message.</param>
@@ -33,24 +33,24 @@ static class JsonBody
     static async Task<(T, Problem?)> ReadAsync<T>(
         HttpContext http,
         JsonSerializerOptions options,
-        string advice,
-        int bytesMax
+        string hint,
+        int maxBytes
     )
         where T : class
     {
-        using var body = new RequestBody(http.RequestServices.GetRequiredService<InFlightBytes>(), bytesMax);
-        if (await body.ReadTextAsync(http.Request, http.RequestAborted) is { } unreadable)
-            return (null!, unreadable);
+        using var body = new RequestBody(http.RequestServices.GetRequiredService<InFlightBytes>(), maxBytes);
+        if (await body.ReadTextAsync(http.Request, http.RequestAborted) is { } problem)
+            return (null!, problem);
         try
         {
             return (JsonSerializer.Deserialize<T>(body.Span, options) ?? throw new JsonException(), null);
         }
         catch (Exception e) when (e is JsonException or IndexOutOfRangeException)
         {
-            var fault = e is JsonException { Path: { Length: > 1 } path }
+            var error = e is JsonException { Path: { Length: > 1 } path }
                 ? $"The body is invalid at {NearNames.Shown(path)}."
                 : "The body is not a JSON object with all required properties.";
-            return (null!, new Problem(400, "malformed_json", $"{fault} {advice}"));
+            return (null!, new Problem(400, "malformed_json", $"{error} {hint}"));
         }
     }
 }

@@ -9,7 +9,7 @@ sealed class OriginPolicy(IEnumerable<string> allowed)
     const string AnyPort = ":*";
 
     /// <summary>Limits how many origins are logged, once each, so that arbitrary sites can't flood the log.</summary>
-    const int WarningsMax = 20;
+    const int MaxWarnings = 20;
 
     readonly string[] _allowed = [.. allowed.Select(o => o.TrimEnd('/'))];
 
@@ -60,7 +60,7 @@ sealed class OriginPolicy(IEnumerable<string> allowed)
                     HttpMethods.IsPost(http.Request.Method)
                     && Addresses.TryRead(origin, out var page)
                     && origins.IsForeign(http.Request)
-                    && warned.Count < WarningsMax
+                    && warned.Count < MaxWarnings
                     && warned.TryAdd(origin, true)
                 )
                     app.Logger.OriginNotAllowed(page.GetLeftPart(UriPartial.Authority));

@@ -43,7 +43,7 @@ sealed record Problem(int Status, string Code, string Detail) : IResult
     /// Creates the problem for a status that no handler produced, such as for an unknown path, a wrong method or a
     /// malformed request.
     /// </summary>
-    public static Problem OfStatus(int status) =>
+    public static Problem FromStatus(int status) =>
         new(
             status,
             status switch
@@ -88,7 +88,7 @@ sealed record Problem(int Status, string Code, string Detail) : IResult
                 }
                 catch (BadHttpRequestException e) when (!http.Response.HasStarted)
                 {
-                    await (OfStatus(e.StatusCode) with { Detail = e.Message }).WriteAsync(http);
+                    await (FromStatus(e.StatusCode) with { Detail = e.Message }).WriteAsync(http);
                     return;
                 }
                 catch (Exception e)
@@ -105,7 +105,7 @@ sealed record Problem(int Status, string Code, string Detail) : IResult
                     && http.Response.ContentLength is null
                     && http.Response.ContentType is null
                 )
-                    await OfStatus(http.Response.StatusCode).WriteAsync(http);
+                    await FromStatus(http.Response.StatusCode).WriteAsync(http);
             }
         );
 }

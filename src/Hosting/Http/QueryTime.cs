@@ -12,40 +12,44 @@ static class QueryTime
         CalendarEndUs = 253_402_300_800_000_000;
 
     public static bool TryRead(string text, out long unixUs) =>
-        TimeForms.TryParse(Encoding.UTF8.GetBytes(WithPlus(text)), out unixUs)
+        TimeForms.TryParse(Encoding.UTF8.GetBytes(RestorePlusSign(text)), out unixUs)
         && unixUs is >= CalendarStartUs and < CalendarEndUs;
 
     /// <summary>
     /// Restores the plus sign of an offset, which arrives as a space if the client didn't URL-encode it.
     /// </summary>
-    public static string WithPlus(string text)
+    public static string RestorePlusSign(string text)
     {
-        var at = text.LastIndexOf(' ');
-        return at > 0 && at + 1 < text.Length && char.IsAsciiDigit(text[at + 1]) && text.AsSpan(0, at).Contains(':')
-            ? $"{text[..at]}+{text[(at + 1)..]}"
+        var space = text.LastIndexOf(' ');
+        return
+            space > 0
+            && space + 1 < text.Length
+            && char.IsAsciiDigit(text[space + 1])
+            && text.AsSpan(0, space).Contains(':')
+            ? $"{text[..space]}+{text[(space + 1)..]}"
             : text;
     }
 
-    public static DateTime OfUnix(long us) => DateTime.UnixEpoch.AddTicks(us * 10);
+    public static DateTime FromUnixUs(long us) => DateTime.UnixEpoch.AddTicks(us * 10);
 
-    public static string Text(DateTime utc) =>
+    public static string Format(DateTime utc) =>
         utc.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFF'Z'", CultureInfo.InvariantCulture);
 
-    /// <param name="orDate">Whether the endpoint also accepts a date without a time.</param>
-    public static Problem Invalid(string name, bool orDate = false) =>
+    /// <param name="acceptsDate">Whether the endpoint also accepts a date without a time.</param>
+    public static Problem Invalid(string name, bool acceptsDate = false) =>
         new(
             400,
             "invalid_time",
             $"{name} must be an RFC 3339 time such as "
-                + $"2024-01-01T00:00:00Z{(orDate ? ", or a date such as 2024-01-01" : "")}."
+                + $"2024-01-01T00:00:00Z{(acceptsDate ? ", or a date such as 2024-01-01" : "")}."
         )
         {
             Parameter = name,
         };
 
     /// <summary>The message shows both values, because the usual cause is that they were swapped.</summary>
-    public static Problem Reversed(string code, DateTime from, DateTime to) =>
-        new(400, code, $"from must be earlier than to, but from is {Text(from)} and to is {Text(to)}.")
+    public static Problem ReversedRange(string code, DateTime from, DateTime to) =>
+        new(400, code, $"from must be earlier than to, but from is {Format(from)} and to is {Format(to)}.")
         {
             Parameter = "from",
         };

@@ -8,12 +8,12 @@ static class RawPath
     /// Reads an id that contains a slash from the raw path. Kestrel leaves %2F in a route value undecoded, where it
     /// cannot be distinguished from %252F. Returns null if the path has no such slash.
     /// </summary>
-    /// <param name="behind">The number of path segments after the id.</param>
-    public static string? LastSegment(this HttpContext http, int behind = 0)
+    /// <param name="fromEnd">The number of path segments after the id.</param>
+    public static string? GetRawSegment(this HttpContext http, int fromEnd = 0)
     {
         var target = http.Features.Get<IHttpRequestFeature>()?.RawTarget.Split('?')[0].TrimEnd('/');
         return target?.Contains("%2F", StringComparison.OrdinalIgnoreCase) == true
-            ? Uri.UnescapeDataString(target.Split('/')[^(1 + behind)])
+            ? Uri.UnescapeDataString(target.Split('/')[^(1 + fromEnd)])
             : null;
     }
 }

@@ -10,9 +10,9 @@ namespace Pipeline.Hosting.Http;
 /// produced, because the batch's id, tool and send time may come after the events. A single array also means that no
 /// JSON token is split across segments.
 /// </summary>
-sealed class RequestBody(InFlightBytes budget, int bytesMax) : IDisposable
+sealed class RequestBody(InFlightBytes budget, int maxBytes) : IDisposable
 {
-    const int FirstBytes = 16 * 1024;
+    const int InitialCapacity = 16 * 1024;
 
     byte[] _bytes = [];
     long _reserved;
@@ -30,7 +30,7 @@ sealed class RequestBody(InFlightBytes budget, int bytesMax) : IDisposable
     public Span<byte> Writable => _bytes.AsSpan(0, Length);
 
     /// <summary>Warning codes for each way in which the body differed from plain UTF-8.</summary>
-    public List<string> EncodingNotes { get; } = [];
+    public List<string> EncodingWarnings { get; } = [];
 
     /// <summary>Copies in a body that Ingest created itself.</summary>
     /// <returns>Null on success, or a 503 problem if the in-flight budget is exhausted.</returns>
@@ -46,7 +46,7 @@ sealed class RequestBody(InFlightBytes budget, int bytesMax) : IDisposable
     /// <returns>Null on success, or the problem to respond with.</returns>
     public async Task<Problem?> ReadAsync(HttpRequest request, CancellationToken cancellationToken)
     {
-        if (request.ContentLength > bytesMax)
+        if (request.ContentLength > maxBytes)
             return TooLarge();
         var encoding = request.Headers.ContentEncoding.ToString();
         await using var decoder = BodyEncodings.Decompress(request);
@@ -57,8 +57,9 @@ sealed class RequestBody(InFlightBytes budget, int bytesMax) : IDisposable
         }
         try
         {
-            var expected = encoding.Length == 0 && request.ContentLength is { } length ? (int)length + 1 : FirstBytes;
-            return await FillAsync(decoder, Math.Min(expected, bytesMax + 1), cancellationToken);
+            var expected =
+                encoding.Length == 0 && request.ContentLength is { } length ? (int)length + 1 : InitialCapacity;
+            return await FillAsync(decoder, Math.Min(expected, maxBytes + 1), cancellationToken);
         }
         catch (Exception e)
             when (e is InvalidDataException or InvalidOperationException && !ReferenceEquals(decoder, request.Body))
@@ -78,7 +79,7 @@ sealed class RequestBody(InFlightBytes budget, int bytesMax) : IDisposable
     {
         if (!BodyEncodings.IsGzip(Span))
             return null;
-        EncodingNotes.Add(NoteCodes.Gzip);
+        EncodingWarnings.Add(NoteCodes.Gzip);
         var compressedBytes = Length;
         if (!budget.TryReserve(compressedBytes))
             return Overloaded();
@@ -101,13 +102,13 @@ sealed class RequestBody(InFlightBytes budget, int bytesMax) : IDisposable
     Problem? Decode()
     {
         if (BodyEncodings.BlankOutBom(Writable))
-            EncodingNotes.Add(NoteCodes.ByteOrderMark);
+            EncodingWarnings.Add(NoteCodes.ByteOrderMark);
         if (BodyEncodings.DetectUtf16(Span) is not { } utf16)
             return null;
-        EncodingNotes.Add(NoteCodes.Utf16);
+        EncodingWarnings.Add(NoteCodes.Utf16);
         if (BodyEncodings.Transcode(utf16, Span) is not { } text)
             return new Problem(400, "invalid_utf16", BodyEncodings.InvalidUtf16Message);
-        if (text.Length > bytesMax)
+        if (text.Length > maxBytes)
             return TooLarge();
         Length = 0;
         if (text.Length > _bytes.Length && !TryGrow(text.Length))
@@ -117,20 +118,20 @@ sealed class RequestBody(InFlightBytes budget, int bytesMax) : IDisposable
         return null;
     }
 
-    async Task<Problem?> FillAsync(Stream source, int firstBytes, CancellationToken cancellationToken) =>
-        TryGrow(firstBytes) ? await ReadAllAsync(source, cancellationToken) : Overloaded();
+    async Task<Problem?> FillAsync(Stream source, int initialCapacity, CancellationToken cancellationToken) =>
+        TryGrow(initialCapacity) ? await ReadAllAsync(source, cancellationToken) : Overloaded();
 
     async Task<Problem?> ReadAllAsync(Stream source, CancellationToken cancellationToken)
     {
         while (true)
         {
-            if (Length == _bytes.Length && !TryGrow((int)Math.Min(_bytes.Length * 2L, bytesMax + 1L)))
+            if (Length == _bytes.Length && !TryGrow((int)Math.Min(_bytes.Length * 2L, maxBytes + 1L)))
                 return Overloaded();
             var read = await source.ReadAsync(_bytes.AsMemory(Length), cancellationToken);
             if (read == 0)
                 return null;
             Length += read;
-            if (Length > bytesMax)
+            if (Length > maxBytes)
                 return TooLarge();
         }
     }
@@ -143,20 +144,20 @@ sealed class RequestBody(InFlightBytes budget, int bytesMax) : IDisposable
         _reserved = bytes;
         var larger = ArrayPool<byte>.Shared.Rent(bytes);
         _bytes.AsSpan(0, Length).CopyTo(larger);
-        Return();
+        ReturnBuffer();
         _bytes = larger;
         return true;
     }
 
     Problem TooLarge() =>
-        new(413, "body_too_large", $"The body is larger than {bytesMax} bytes (counted after decompression).");
+        new(413, "body_too_large", $"The body is larger than {maxBytes} bytes (counted after decompression).");
 
     public const string OverloadedCode = "overloaded";
 
     public static Problem Overloaded() =>
         new(503, OverloadedCode, "Ingest has too much data in flight. Send the same batch again later.");
 
-    void Return()
+    void ReturnBuffer()
     {
         if (_bytes.Length > 0)
             ArrayPool<byte>.Shared.Return(_bytes);
@@ -164,7 +165,7 @@ sealed class RequestBody(InFlightBytes budget, int bytesMax) : IDisposable
 
     public void Dispose()
     {
-        Return();
+        ReturnBuffer();
         _bytes = [];
         Length = 0;
         budget.Release(_reserved);

@@ -16,87 +16,87 @@ sealed class CertificateFile(IConfigurationSection settings, string folder, Time
     /// How often the files' contents are compared. Modification times are unreliable, because the symbolic links that
     /// Kubernetes creates keep their old times.
     /// </summary>
-    static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
-    readonly Lock _reading = new();
+    readonly Lock _sync = new();
     readonly string _path = Path.Combine(folder, settings["Path"]!);
     readonly string? _keyPath = settings["KeyPath"] is { Length: > 0 } key ? Path.Combine(folder, key) : null;
-    byte[] _seen = [];
-    long? _looked;
+    byte[] _lastHash = [];
+    long? _checkedAt;
     SslStreamCertificateContext? _current;
-    string? _problem;
+    string? _lastError;
 
     /// <summary>Returns the last certificate that loaded successfully, or null if none has.</summary>
-    public SslStreamCertificateContext? Current()
+    public SslStreamCertificateContext? GetCurrent()
     {
-        lock (_reading)
+        lock (_sync)
         {
-            if (_looked is { } at && clock.GetElapsedTime(at) < LookInterval)
+            if (_checkedAt is { } checkedAt && clock.GetElapsedTime(checkedAt) < CheckInterval)
                 return _current;
-            _looked = clock.GetTimestamp();
+            _checkedAt = clock.GetTimestamp();
             try
             {
-                var bytes = SHA256.HashData([
+                var hash = SHA256.HashData([
                     .. File.ReadAllBytes(_path),
                     .. _keyPath is null ? [] : File.ReadAllBytes(_keyPath),
                 ]);
-                if (bytes.AsSpan().SequenceEqual(_seen))
+                if (hash.AsSpan().SequenceEqual(_lastHash))
                     return _current;
-                _seen = bytes;
-                var replaces = _current is not null;
-                _current = Read();
-                _problem = null;
-                if (replaces)
+                _lastHash = hash;
+                var isReplacement = _current is not null;
+                _current = Load();
+                _lastError = null;
+                if (isReplacement)
                     log.CertificateReplaced(_path, _current.TargetCertificate.NotAfter);
             }
-            catch (Exception e) when (IsUnreadable(e))
+            catch (Exception e) when (IsLoadError(e))
             {
                 // Keep the previous certificate. The new key file may be written a moment after the certificate.
-                if (_problem != e.Message)
-                    log.CertificateNotRead(settings.Path, _problem = e.Message);
+                if (_lastError != e.Message)
+                    log.CertificateLoadFailed(settings.Path, _lastError = e.Message);
             }
             return _current;
         }
     }
 
     /// <summary>Returns an error message if the certificate can't be loaded, or null if it can.</summary>
-    public string? Error()
+    public string? Validate()
     {
         try
         {
-            Read();
+            Load();
             return null;
         }
-        catch (Exception e) when (IsUnreadable(e))
+        catch (Exception e) when (IsLoadError(e))
         {
             return $"{settings.Path}: {e.Message}";
         }
     }
 
     /// <summary>An <see cref="ArgumentException"/> means that the key belongs to another certificate.</summary>
-    static bool IsUnreadable(Exception e) =>
+    static bool IsLoadError(Exception e) =>
         e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException;
 
-    SslStreamCertificateContext Read()
+    SslStreamCertificateContext Load()
     {
         var chain = new X509Certificate2Collection();
-        X509Certificate2 own;
+        X509Certificate2 certificate;
         if (X509Certificate2.GetCertContentType(File.ReadAllBytes(_path)) == X509ContentType.Pkcs12)
         {
             chain = X509CertificateLoader.LoadPkcs12CollectionFromFile(_path, settings["Password"]);
-            own = chain.FirstOrDefault(c => c.HasPrivateKey)
+            certificate = chain.FirstOrDefault(c => c.HasPrivateKey)
                 ?? throw new CryptographicException("The certificate has no private key.");
         }
         else
         {
             chain.ImportFromPemFile(_path);
-            own = settings["Password"] is { Length: > 0 } password
+            certificate = settings["Password"] is { Length: > 0 } password
                 ? X509Certificate2.CreateFromEncryptedPemFile(_path, password, _keyPath)
                 : X509Certificate2.CreateFromPemFile(_path, _keyPath);
             // TLS on Windows doesn't support ephemeral (in-memory) keys.
             if (OperatingSystem.IsWindows())
-                own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
+                certificate = X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null);
         }
-        return SslStreamCertificateContext.Create(own, chain, offline: true);
+        return SslStreamCertificateContext.Create(certificate, chain, offline: true);
     }
 }

@@ -8,15 +8,15 @@ namespace Pipeline.Hosting.Https;
 /// <summary>Adds TLS defaults, certificate reloading and HSTS to Kestrel's HTTPS settings.</summary>
 static class HttpsServices
 {
-    const string Endpoints = "Kestrel:Endpoints",
-        Default = "Kestrel:Certificates:Default",
-        Certificate = "Certificate";
+    const string EndpointsSection = "Kestrel:Endpoints",
+        DefaultCertificateSection = "Kestrel:Certificates:Default",
+        CertificateSection = "Certificate";
 
     /// <summary>
     /// Disables Kestrel's own certificate reloading, which closes the listener for up to five seconds and drops
     /// connections. It also misses a key file that is written later, and a symbolic link whose target changes.
     /// </summary>
-    const string OwnWatch = "Microsoft.AspNetCore.Server.Kestrel.DisableCertificateFileWatching";
+    const string DisableFileWatchingSwitch = "Microsoft.AspNetCore.Server.Kestrel.DisableCertificateFileWatching";
 
     /// <summary>
     /// Enables certificate reloading, and TLS 1.2 and 1.3 unless the settings specify other versions.
@@ -24,50 +24,54 @@ static class HttpsServices
     public static void AddHttps(this WebApplicationBuilder builder)
     {
         var (settings, folder) = (builder.Configuration, builder.Environment.ContentRootPath);
-        var own = settings.GetSection(Endpoints).GetChildren().ToList();
+        var endpoints = settings.GetSection(EndpointsSection).GetChildren().ToList();
         // With SNI or HTTP/3, Kestrel reloads the certificates itself.
-        var speaksHttp3 = own.Append(settings.GetSection("Kestrel:EndpointDefaults"))
+        var usesHttp3 = endpoints
+            .Append(settings.GetSection("Kestrel:EndpointDefaults"))
             .Any(e => e["Protocols"]?.Contains("Http3", StringComparison.OrdinalIgnoreCase) == true);
-        AppContext.SetSwitch(OwnWatch, !speaksHttp3 && !own.Exists(e => e.GetSection("Sni").Exists()));
+        AppContext.SetSwitch(
+            DisableFileWatchingSwitch,
+            !usesHttp3 && !endpoints.Exists(e => e.GetSection("Sni").Exists())
+        );
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             var (clock, log) = (
                 kestrel.ApplicationServices.GetRequiredService<TimeProvider>(),
                 kestrel.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("Pipeline.Hosting.Https")
             );
-            void Follow(HttpsConnectionAdapterOptions https, IConfigurationSection certificate)
+            void EnableReload(HttpsConnectionAdapterOptions https, IConfigurationSection certificate)
             {
                 // Clear the default certificate's callback, so that it can't override a certificate from the system
                 // store.
                 https.OnAuthenticate = null;
-                if (speaksHttp3 || !IsFile(certificate))
+                if (usesHttp3 || !IsFile(certificate))
                     return;
                 var file = new CertificateFile(certificate, folder, clock, log);
                 https.OnAuthenticate = (_, tls) =>
-                    tls.ServerCertificateContext = file.Current() ?? tls.ServerCertificateContext;
+                    tls.ServerCertificateContext = file.GetCurrent() ?? tls.ServerCertificateContext;
             }
             kestrel.ConfigureHttpsDefaults(https =>
             {
                 if (https.SslProtocols == SslProtocols.None)
                     https.SslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13;
-                Follow(https, settings.GetSection(Default));
+                EnableReload(https, settings.GetSection(DefaultCertificateSection));
             });
-            foreach (var endpoint in own.Where(e => e.GetSection(Certificate).Exists()))
+            foreach (var endpoint in endpoints.Where(e => e.GetSection(CertificateSection).Exists()))
                 kestrel.ConfigurationLoader?.Endpoint(endpoint.Key, configured =>
-                    Follow(configured.HttpsOptions, endpoint.GetSection(Certificate))
+                    EnableReload(configured.HttpsOptions, endpoint.GetSection(CertificateSection))
                 );
         });
     }
 
     /// <summary>Returns an error message for each certificate that can't be loaded.</summary>
-    public static IEnumerable<string> Errors(IConfiguration settings, string folder) =>
+    public static IEnumerable<string> GetErrors(IConfiguration settings, string folder) =>
         settings
-            .GetSection(Endpoints)
+            .GetSection(EndpointsSection)
             .GetChildren()
-            .Select(e => e.GetSection(Certificate))
-            .Append(settings.GetSection(Default))
+            .Select(e => e.GetSection(CertificateSection))
+            .Append(settings.GetSection(DefaultCertificateSection))
             .Where(IsFile)
-            .Select(c => new CertificateFile(c, folder, TimeProvider.System, NullLogger.Instance).Error())
+            .Select(c => new CertificateFile(c, folder, TimeProvider.System, NullLogger.Instance).Validate())
             .OfType<string>();
 
     static bool IsFile(IConfigurationSection certificate) => certificate["Path"] is { Length: > 0 };
@@ -76,6 +80,6 @@ static class HttpsServices
     /// Sends the HSTS header, but only on port 443 and never for loopback names. Browsers apply HSTS to every port of a
     /// host name, and a host on a custom port often shares its name with plain HTTP services, such as a dashboard.
     /// </summary>
-    public static void UseHttpsOnly(this WebApplication app) =>
-        app.UseWhen(http => http.Request.Host.Port is null or 443, usual => usual.UseHsts());
+    public static void UseHstsOnDefaultPort(this WebApplication app) =>
+        app.UseWhen(http => http.Request.Host.Port is null or 443, branch => branch.UseHsts());
 }

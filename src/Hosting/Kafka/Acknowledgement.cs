@@ -5,7 +5,7 @@ namespace Pipeline.Hosting.Kafka;
 /// <summary>Verifies that the broker really acknowledged a record.</summary>
 public static class Acknowledgement
 {
-    static readonly Error Concluded = new(
+    static readonly Error NotAcknowledged = new(
         ErrorCode.Local_MsgTimedOut,
         "The broker acknowledged a later record, but not this one."
     );
@@ -19,5 +19,5 @@ public static class Acknowledgement
     /// therefore never written. Only a record that the broker acknowledged has an offset.
     /// </remarks>
     public static Error ErrorOf<TKey, TValue>(DeliveryReport<TKey, TValue> report) =>
-        report.Error.IsError || report.Offset.Value >= 0 ? report.Error : Concluded;
+        report.Error.IsError || report.Offset.Value >= 0 ? report.Error : NotAcknowledged;
 }

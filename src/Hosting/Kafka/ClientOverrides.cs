@@ -40,7 +40,7 @@ static class ClientOverrides
         ["request.required.acks"] = "acks",
     };
 
-    static readonly Dictionary<string, string> OwnSettings = new()
+    static readonly Dictionary<string, string> PipelineSettings = new()
     {
         ["bootstrap.servers"] = "Pipeline:Kafka:BootstrapServers",
         ["group.id"] = "Pipeline:Kafka:GroupPrefix",
@@ -48,20 +48,24 @@ static class ClientOverrides
         ["queue.buffering.max.kbytes"] = "Pipeline:Ingest:InFlightBytesMax",
     };
 
-    public static T TunedBy<T>(this T config, Dictionary<string, string> client)
+    public static T WithOverrides<T>(this T config, Dictionary<string, string> overrides)
         where T : ClientConfig
     {
-        foreach (var (name, value) in Given(client).Where(s => Tunable.Contains(s.Name)))
+        foreach (var (name, value) in ResolveAliases(overrides).Where(s => Tunable.Contains(s.Name)))
             config.Set(name, value);
         return config;
     }
 
     /// <param name="configs">The final configurations of the host's clients.</param>
-    public static IEnumerable<string> Errors(Dictionary<string, string> client, params ClientConfig[] configs) =>
-        from given in Given(client)
-        where configs.Any(c => c.Get(given.Name) is { } used && Normalize(used) != Normalize(given.Value))
-        select $"{given.Name} is set by Pipeline and cannot be changed here. "
-            + (OwnSettings.TryGetValue(given.Name, out var own) ? $"Use {own} instead." : "Remove it.");
+    public static IEnumerable<string> GetErrors(Dictionary<string, string> overrides, params ClientConfig[] configs) =>
+        from setting in ResolveAliases(overrides)
+        where configs.Any(c => c.Get(setting.Name) is { } effective && Normalize(effective) != Normalize(setting.Value))
+        select $"{setting.Name} is set by Pipeline and cannot be changed here. "
+            + (
+                PipelineSettings.TryGetValue(setting.Name, out var pipelineSetting)
+                    ? $"Use {pipelineSetting} instead."
+                    : "Remove it."
+            );
 
     /// <summary>librdkafka accepts several spellings of these values.</summary>
     static string Normalize(string value) =>
@@ -73,6 +77,6 @@ static class ClientOverrides
             var other => other,
         };
 
-    static IEnumerable<(string Name, string Value)> Given(Dictionary<string, string> client) =>
-        ClientSettings.Named(client).Select(s => (Aliases.GetValueOrDefault(s.Key, s.Key), s.Value));
+    static IEnumerable<(string Name, string Value)> ResolveAliases(Dictionary<string, string> overrides) =>
+        ClientSettings.Named(overrides).Select(s => (Aliases.GetValueOrDefault(s.Key, s.Key), s.Value));
 }

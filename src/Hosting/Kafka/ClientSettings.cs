@@ -12,10 +12,10 @@ public static class ClientSettings
     /// </summary>
     public static Dictionary<string, string> Named(IEnumerable<KeyValuePair<string, string>> given)
     {
-        var named = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (name, value) in given.Where(s => !SecretFiles.IsFile(s.Key)))
-            named[name.Replace('_', '.')] = value;
-        return named;
+        var properties = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (name, value) in given.Where(s => !SecretFiles.IsFileSetting(s.Key)))
+            properties[name.Replace('_', '.')] = value;
+        return properties;
     }
 
     /// <summary>
@@ -24,9 +24,9 @@ public static class ClientSettings
     /// </summary>
     public static Dictionary<string, string> Asking(IEnumerable<KeyValuePair<string, string>> given)
     {
-        var named = Named(given);
-        named.Remove("enable.gapless.guarantee");
-        return named;
+        var properties = Named(given);
+        properties.Remove("enable.gapless.guarantee");
+        return properties;
     }
 
     /// <summary>Validates settings by building a client without brokers, which opens no connection.</summary>

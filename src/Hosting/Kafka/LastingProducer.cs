@@ -17,11 +17,11 @@ public sealed class LastingProducer<TKey, TValue>(
 ) : IDisposable
 {
     /// <summary>One flush is enough, unless the process was suspended during it.</summary>
-    const int FlushesMax = 3;
+    const int MaxFlushes = 3;
 
     readonly Lock _sync = new();
     volatile Instance? _current;
-    IDisposable? _watch;
+    IDisposable? _watchdogRegistration;
     bool _isDisposed;
 
     /// <summary>The current client. Null before the first use, and between a replacement and the next use.</summary>
@@ -43,9 +43,9 @@ public sealed class LastingProducer<TKey, TValue>(
     /// Registers the producer with the watchdog. Call this before the first use, and configure the client with
     /// <see cref="ProducerProgress.WithStatistics"/>.
     /// </summary>
-    internal LastingProducer<TKey, TValue> WatchedBy(ClientWatchdog? watchdog, string name)
+    internal LastingProducer<TKey, TValue> WithWatchdog(ClientWatchdog? watchdog, string name)
     {
-        _watch = watchdog?.Watch(name, () => _current?.Progress.GetWaits() ?? [], Reconfigure);
+        _watchdogRegistration = watchdog?.Watch(name, () => _current?.Progress.GetWaits() ?? [], Reconfigure);
         return this;
     }
 
@@ -87,7 +87,7 @@ public sealed class LastingProducer<TKey, TValue>(
     {
         var progress = new ProducerProgress();
         var builder = build().SetErrorHandler(OnError).SetLogHandler((_, _) => { });
-        if (_watch is not null)
+        if (_watchdogRegistration is not null)
             builder.SetStatisticsHandler((_, statistics) => progress.Update(statistics));
         return new Instance(builder.Build(), progress);
     }
@@ -116,7 +116,7 @@ public sealed class LastingProducer<TKey, TValue>(
     /// <summary>Disposing drops outstanding reports, so this waits until each record is delivered or has timed out.</summary>
     void Close(IProducer<TKey, TValue> client)
     {
-        for (var i = 0; i < FlushesMax; i++)
+        for (var i = 0; i < MaxFlushes; i++)
             if (client.Flush(reports) == 0)
                 break;
         client.Dispose();
@@ -124,7 +124,7 @@ public sealed class LastingProducer<TKey, TValue>(
 
     public void Dispose()
     {
-        _watch?.Dispose();
+        _watchdogRegistration?.Dispose();
         lock (_sync)
             _isDisposed = true;
         _current?.Owner.Dispose();

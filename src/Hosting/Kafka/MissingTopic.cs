@@ -11,7 +11,7 @@ sealed record MissingTopic(string Name, string Setting, ErrorCode Code)
 
     const string Prefix = "the Kafka topic ";
 
-    public static bool IsCause(Error error) =>
+    public static bool MatchesError(Error error) =>
         error.Code
             is ErrorCode.UnknownTopicOrPart
                 or ErrorCode.Local_UnknownTopic
@@ -19,7 +19,7 @@ sealed record MissingTopic(string Name, string Setting, ErrorCode Code)
                 or ErrorCode.TopicAuthorizationFailed;
 
     /// <summary>Recognizes <see cref="Message"/> in a dependency's last error.</summary>
-    public static bool IsMessage(string? error) => error?.StartsWith(Prefix, StringComparison.Ordinal) == true;
+    public static bool MatchesMessage(string? error) => error?.StartsWith(Prefix, StringComparison.Ordinal) == true;
 
     public string Message =>
         $"{Prefix}{Name} (Pipeline:Kafka:{Setting}) "

@@ -70,7 +70,10 @@ static class MockCluster
                 pending.Remove(record.TopicPartition);
             else if (record.Message.Timestamp.UnixTimestampMs >= fromMs && pending.Remove(record.TopicPartition))
                 found.Add(
-                    new TimedOffset(record.Offset.Value, RecordTime.Of(record.Message.Timestamp.UnixTimestampMs))
+                    new TimedOffset(
+                        record.Offset.Value,
+                        RecordTime.FromUnixMs(record.Message.Timestamp.UnixTimestampMs)
+                    )
                 );
         }
         return found;

@@ -12,27 +12,27 @@ sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
     /// The smallest batch size. A topic with a lower limit is misconfigured, so records below this size are retried
     /// instead of rejected.
     /// </summary>
-    public const int BytesMin = 1024;
+    public const int MinBytes = 1024;
 
     const int LibraryDefault = 1_000_000;
 
     /// <summary>After this time, the full size is tried again, because the limit may have been raised.</summary>
-    static readonly TimeSpan ShrinkTime = TimeSpan.FromHours(1);
+    static readonly TimeSpan ShrinkDuration = TimeSpan.FromHours(1);
 
     readonly Lock _sync = new();
-    readonly int _configured = config.BatchSize ?? LibraryDefault;
-    volatile int _inUse = config.BatchSize ?? LibraryDefault;
-    int _shrunk = int.MaxValue;
+    readonly int _configuredBytes = config.BatchSize ?? LibraryDefault;
+    volatile int _currentBytes = config.BatchSize ?? LibraryDefault;
+    int _shrunkBytes = int.MaxValue;
     long _shrunkAt;
 
     /// <summary>The settings for the next client.</summary>
-    public ProducerConfig Config => new(config.ToDictionary()) { BatchSize = _inUse };
+    public ProducerConfig Config => new(config.ToDictionary()) { BatchSize = _currentBytes };
 
     public static bool IsExceeded(Error? error) =>
         error?.Code is ErrorCode.MsgSizeTooLarge or ErrorCode.RecordListTooLarge;
 
     /// <summary>A record that fills a batch is sent alone, so a rejection is about that record.</summary>
-    public static bool WasAlone(int recordBytes, int batchBytes) => recordBytes >= Math.Max(batchBytes, BytesMin);
+    public static bool WasSentAlone(int recordBytes, int batchBytes) => recordBytes >= Math.Max(batchBytes, MinBytes);
 
     public static int SizeOf(Message<byte[], byte[]> message) =>
         (message.Key?.Length ?? 0)
@@ -51,16 +51,16 @@ sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
     {
         lock (_sync)
         {
-            if (clock.GetElapsedTime(_shrunkAt) > ShrinkTime)
-                _shrunk = int.MaxValue;
-            var limit = (int)Math.Min(_shrunk, topicLimit ?? int.MaxValue);
-            var wanted = Math.Min(_configured, Math.Max(BytesMin, limit));
-            if (wanted != _inUse)
+            if (clock.GetElapsedTime(_shrunkAt) > ShrinkDuration)
+                _shrunkBytes = int.MaxValue;
+            var limit = (int)Math.Min(_shrunkBytes, topicLimit ?? int.MaxValue);
+            var targetBytes = Math.Min(_configuredBytes, Math.Max(MinBytes, limit));
+            if (targetBytes != _currentBytes)
             {
-                _inUse = wanted;
+                _currentBytes = targetBytes;
                 producer.Reconfigure();
             }
-            return new(producer.Rent(), wanted);
+            return new(producer.Rent(), targetBytes);
         }
     }
 
@@ -69,8 +69,8 @@ sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
     public bool TryShrink(int batchBytes)
     {
         lock (_sync)
-            (_shrunk, _shrunkAt) = (Math.Min(_shrunk, batchBytes / 4), clock.GetTimestamp());
-        return batchBytes > BytesMin;
+            (_shrunkBytes, _shrunkAt) = (Math.Min(_shrunkBytes, batchBytes / 4), clock.GetTimestamp());
+        return batchBytes > MinBytes;
     }
 }
 

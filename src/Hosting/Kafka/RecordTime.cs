@@ -7,8 +7,8 @@ namespace Pipeline.Hosting.Kafka;
 static class RecordTime
 {
     /// <summary>The year 9000, so that adding a duration can't overflow.</summary>
-    const long UnixMsMax = 221_845_392_000_000;
+    const long MaxUnixMs = 221_845_392_000_000;
 
-    public static DateTime Of(long unixMs) =>
-        DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(unixMs, 0, UnixMsMax)).UtcDateTime;
+    public static DateTime FromUnixMs(long unixMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(unixMs, 0, MaxUnixMs)).UtcDateTime;
 }

@@ -31,7 +31,7 @@ sealed class SharedClient<TClient>(TClient client) : IDisposable
         lock (_sync)
         {
             ObjectDisposedException.ThrowIf(_current is null, this);
-            return _current.AddUser();
+            return _current.AddReference();
         }
     }
 
@@ -63,14 +63,14 @@ sealed class SharedClient<TClient>(TClient client) : IDisposable
     /// <summary>A reference count for one client. The owner holds a reference until it retires the client.</summary>
     public sealed class Rental(TClient client) : IDisposable
     {
-        int _users = 1;
+        int _references = 1;
         Action<TClient>? _close;
 
         public TClient Client => client;
 
-        internal Rental AddUser()
+        internal Rental AddReference()
         {
-            Interlocked.Increment(ref _users);
+            Interlocked.Increment(ref _references);
             return this;
         }
 
@@ -82,7 +82,7 @@ sealed class SharedClient<TClient>(TClient client) : IDisposable
 
         public void Dispose()
         {
-            if (Interlocked.Decrement(ref _users) == 0)
+            if (Interlocked.Decrement(ref _references) == 0)
                 _close!(client);
         }
     }

@@ -8,14 +8,14 @@ sealed record TopicConfig(IReadOnlyDictionary<string, string> Values, string? Er
 {
     public static readonly TopicConfig Empty = new(new Dictionary<string, string>());
 
-    public bool IsCompacted => Text("cleanup.policy").Contains("compact", StringComparison.Ordinal);
+    public bool IsCompacted => GetText("cleanup.policy").Contains("compact", StringComparison.Ordinal);
 
     /// <summary>The size of the largest record batch that the topic accepts, after compression.</summary>
-    public long? BatchBytesMax => new[] { Limit("max.message.bytes"), Limit("segment.bytes") }.Min();
+    public long? MaxBatchBytes => new[] { GetLimit("max.message.bytes"), GetLimit("segment.bytes") }.Min();
 
-    public string Text(string name) => Values.GetValueOrDefault(name) ?? "";
+    public string GetText(string name) => Values.GetValueOrDefault(name) ?? "";
 
     /// <returns>Null if the setting is unknown or unlimited.</returns>
-    public long? Limit(string name) =>
-        long.TryParse(Text(name), CultureInfo.InvariantCulture, out var limit) && limit >= 0 ? limit : null;
+    public long? GetLimit(string name) =>
+        long.TryParse(GetText(name), CultureInfo.InvariantCulture, out var limit) && limit >= 0 ? limit : null;
 }

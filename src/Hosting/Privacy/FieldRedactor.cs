@@ -24,7 +24,7 @@ sealed class FieldRedactor(IEnumerable<string> names)
 
     readonly byte[][] _names = [.. names.Select(Encoding.UTF8.GetBytes)];
 
-    public bool Any => _names.Length > 0;
+    public bool HasRules => _names.Length > 0;
 
     /// <returns>An error message, or null if the field can be removed.</returns>
     public static string? Validate(string name) =>

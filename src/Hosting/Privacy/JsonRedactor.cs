@@ -12,9 +12,9 @@ namespace Pipeline.Hosting.Privacy;
 /// other bytes except whitespace are kept, so that equal events stay equal.
 /// </summary>
 /// <param name="tenant">Pseudonyms differ by tenant.</param>
-/// <param name="people">The fields that hold user ids and names.</param>
+/// <param name="personFields">The fields that hold user ids and names.</param>
 /// <param name="rules">The redaction rules, or null if there are none.</param>
-sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields people, RedactionRules? rules = null)
+sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields personFields, RedactionRules? rules = null)
 {
     static readonly byte[][] LabelFields =
     [
@@ -22,38 +22,38 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields peo
     ];
 
     readonly JsonPath _path = new();
-    readonly ArrayBufferWriter<byte> _written = new();
+    readonly ArrayBufferWriter<byte> _output = new();
     bool _needsComma,
         _isLabel;
 
     public RedactionCounts Removed;
 
     /// <summary>Whether an id that is already a pseudonym stays as it is.</summary>
-    public bool KeepsPseudonyms { get; init; } = people == PersonFields.InAnalysisJobs;
+    public bool KeepsPseudonyms { get; init; } = personFields == PersonFields.InAnalysisJobs;
 
-    public string PseudonymOf(string id) =>
-        KeepsPseudonyms ? pseudonyms.ForLookup(tenant, id) : pseudonyms.Of(tenant, id);
+    public string GetPseudonym(string id) =>
+        KeepsPseudonyms ? pseudonyms.ForLookup(tenant, id) : pseudonyms.Pseudonymize(tenant, id);
 
     /// <param name="json">Must be valid JSON. It may have any depth.</param>
     public byte[] Write(ReadOnlySpan<byte> json)
     {
-        _written.ResetWrittenCount();
+        _output.ResetWrittenCount();
         _needsComma = false;
-        _isLabel = rules is { Any: true } && LabelEvents.IsLabel(json);
+        _isLabel = rules is { HasRules: true } && LabelEvents.IsLabel(json);
         var reader = new Utf8JsonReader(json, EventParser.ReaderOptions);
         while (reader.Read())
             if (reader.TokenType != JsonTokenType.PropertyName)
                 WriteValue(ref reader);
             else
                 WriteField(ref reader);
-        return _written.WrittenSpan.ToArray();
+        return _output.WrittenSpan.ToArray();
     }
 
     void WriteField(ref Utf8JsonReader reader)
     {
         _path.Enter(ref reader);
         var name = reader.ValueSpan;
-        var isName = pseudonyms.IsOn && IsOneOf(people.Names);
+        var isName = pseudonyms.IsEnabled && PathMatchesAny(personFields.Names);
         if (isName || (rules?.Fields.Matches(_path) == true && !IsInLabel()))
         {
             reader.Read();
@@ -61,9 +61,9 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields peo
             (isName ? ref Removed.Names : ref Removed.Fields)++;
             return;
         }
-        Separate();
-        Quote(name);
-        _written.Write(":"u8);
+        WriteSeparator();
+        WriteQuoted(name);
+        _output.Write(":"u8);
         _needsComma = false;
         reader.Read();
         WriteValue(ref reader);
@@ -74,44 +74,45 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields peo
         switch (reader.TokenType)
         {
             // An object in place of an id may identify a person, and nothing reads it.
-            case JsonTokenType.StartObject when pseudonyms.IsOn && IsOneOf(people.Ids):
-                Separate();
+            case JsonTokenType.StartObject when pseudonyms.IsEnabled && PathMatchesAny(personFields.Ids):
+                WriteSeparator();
                 reader.Skip();
-                _written.Write("{}"u8);
+                _output.Write("{}"u8);
                 Removed.Names++;
                 break;
             case JsonTokenType.StartObject or JsonTokenType.StartArray:
-                Separate();
-                _written.Write(reader.ValueSpan);
+                WriteSeparator();
+                _output.Write(reader.ValueSpan);
                 _path.Open();
                 _needsComma = false;
                 return;
             case JsonTokenType.EndObject or JsonTokenType.EndArray:
-                _written.Write(reader.ValueSpan);
+                _output.Write(reader.ValueSpan);
                 _path.Close();
                 break;
-            case JsonTokenType.String or JsonTokenType.Number when pseudonyms.IsOn && IsOneOf(people.Ids):
-                Separate();
-                WriteText(PseudonymOf(TextOf(ref reader)));
+            case JsonTokenType.String
+            or JsonTokenType.Number when pseudonyms.IsEnabled && PathMatchesAny(personFields.Ids):
+                WriteSeparator();
+                WriteText(GetPseudonym(ReadIdText(ref reader)));
                 break;
             case JsonTokenType.String
-                when rules is { Texts.Any: true } && !PatternRedactor.IsExempt(_path) && !IsInLabel():
-                Separate();
-                WriteRedacted(ref reader, rules.Texts);
+                when rules is { Patterns.HasRules: true } && !PatternRedactor.IsExempt(_path) && !IsInLabel():
+                WriteSeparator();
+                WriteRedacted(ref reader, rules.Patterns);
                 break;
             case JsonTokenType.String:
-                Separate();
-                Quote(reader.ValueSpan);
+                WriteSeparator();
+                WriteQuoted(reader.ValueSpan);
                 break;
             default:
-                Separate();
-                _written.Write(reader.ValueSpan);
+                WriteSeparator();
+                _output.Write(reader.ValueSpan);
                 break;
         }
         _needsComma = true;
     }
 
-    void WriteRedacted(ref Utf8JsonReader reader, PatternRedactor texts)
+    void WriteRedacted(ref Utf8JsonReader reader, PatternRedactor patterns)
     {
         if (!JsonStrings.HasOnlyScalarEscapes(reader.ValueSpan))
         {
@@ -119,14 +120,14 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields peo
             WriteText(PatternRedactor.Placeholder);
             Removed.Patterns++;
         }
-        else if (texts.Redact(reader.GetString()!, ref Removed.Patterns) is { } redacted)
+        else if (patterns.Redact(reader.GetString()!, ref Removed.Patterns) is { } redacted)
             WriteText(redacted);
         else
-            Quote(reader.ValueSpan);
+            WriteQuoted(reader.ValueSpan);
     }
 
     /// <summary>A numeric id is read as its digits. A string that can't be decoded is read with its escapes.</summary>
-    static string TextOf(ref Utf8JsonReader reader) =>
+    static string ReadIdText(ref Utf8JsonReader reader) =>
         reader.TokenType == JsonTokenType.Number || !JsonStrings.HasOnlyScalarEscapes(reader.ValueSpan)
             ? Encoding.UTF8.GetString(reader.ValueSpan)
             : reader.GetString()!;
@@ -137,7 +138,7 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields peo
     /// </summary>
     bool IsInLabel() => _isLabel && Array.Exists(LabelFields, field => _path.StartsWith(field));
 
-    bool IsOneOf(byte[][] fields)
+    bool PathMatchesAny(byte[][] fields)
     {
         foreach (var field in fields)
             if (_path.EndsWith(field))
@@ -145,21 +146,21 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields peo
         return false;
     }
 
-    void Separate()
+    void WriteSeparator()
     {
         if (_needsComma)
-            _written.Write(","u8);
+            _output.Write(","u8);
     }
 
     void WriteText(string text) =>
-        Quote(JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping).EncodedUtf8Bytes);
+        WriteQuoted(JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping).EncodedUtf8Bytes);
 
     /// <param name="text">Must already be escaped.</param>
-    void Quote(ReadOnlySpan<byte> text)
+    void WriteQuoted(ReadOnlySpan<byte> text)
     {
-        _written.Write("\""u8);
-        _written.Write(text);
-        _written.Write("\""u8);
+        _output.Write("\""u8);
+        _output.Write(text);
+        _output.Write("\""u8);
     }
 }
 
@@ -177,9 +178,9 @@ sealed record PersonFields(byte[][] Ids, byte[][] Names)
 }
 
 /// <summary>The rules that apply regardless of the user.</summary>
-sealed record RedactionRules(FieldRedactor Fields, PatternRedactor Texts)
+sealed record RedactionRules(FieldRedactor Fields, PatternRedactor Patterns)
 {
-    public bool Any => Fields.Any || Texts.Any;
+    public bool HasRules => Fields.HasRules || Patterns.HasRules;
 }
 
 /// <summary>The number of removed values of each kind.</summary>

@@ -36,7 +36,7 @@ sealed class PatternRedactor(IEnumerable<string> patterns)
 
     readonly Regex[] _patterns = [.. patterns.Select(Compile)];
 
-    public bool Any => _patterns.Length > 0;
+    public bool HasRules => _patterns.Length > 0;
 
     /// <returns>An error message, or null if the pattern is valid.</returns>
     public static string? Validate(string pattern)

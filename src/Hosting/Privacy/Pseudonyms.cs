@@ -29,13 +29,13 @@ sealed class Pseudonyms
         _key = key;
     }
 
-    public bool IsOn => _key is not null;
+    public bool IsEnabled => _key is not null;
 
     /// <summary>
     /// Returns the pseudonym of the normalized id. An id that already looks like a pseudonym is hashed too, because it
     /// is external input. The system user's id is returned unchanged.
     /// </summary>
-    public string Of(string tenant, string id)
+    public string Pseudonymize(string tenant, string id)
     {
         var normalized = IdText.Normal(id);
         if (_key is null || normalized.Length == 0 || SourceIds.IsNobody(normalized))
@@ -46,8 +46,8 @@ sealed class Pseudonyms
         Prefix.CopyTo(pseudonym);
         for (var i = 0; i < Length; i++)
         {
-            var (at, shift) = Math.DivRem(i * BitsPerDigit, 8);
-            var bits = ((hash[at] << 8) | hash[at + 1]) >> (16 - BitsPerDigit - shift);
+            var (byteIndex, shift) = Math.DivRem(i * BitsPerDigit, 8);
+            var bits = ((hash[byteIndex] << 8) | hash[byteIndex + 1]) >> (16 - BitsPerDigit - shift);
             pseudonym[Prefix.Length + i] = Digits[bits & ((1 << BitsPerDigit) - 1)];
         }
         return new string(pseudonym);
@@ -61,18 +61,18 @@ sealed class Pseudonyms
         && id.StartsWith(Prefix, StringComparison.Ordinal)
         && id.AsSpan(Prefix.Length).IndexOfAnyExcept(Digits) < 0
             ? id
-            : Of(tenant, id);
+            : Pseudonymize(tenant, id);
 
     /// <summary>
     /// Returns the pseudonym under which a user is also stored, or null if it equals the id. Only events from before
     /// pseudonyms were enabled have the original id.
     /// </summary>
     public string? AlternateId(string tenant, string? id) =>
-        id is not null && Of(tenant, id) is var pseudonym && pseudonym != id ? pseudonym : null;
+        id is not null && Pseudonymize(tenant, id) is var pseudonym && pseudonym != id ? pseudonym : null;
 
     /// <summary>Returns every id under which a user's records may be stored.</summary>
     public string[] StoredIds(string tenant, string id) =>
-        [.. new[] { id, IdText.Normal(id), Of(tenant, id) }.Distinct()];
+        [.. new[] { id, IdText.Normal(id), Pseudonymize(tenant, id) }.Distinct()];
 
     /// <summary>Replaces the id of the user whose events the analysis jobs read.</summary>
     /// <returns>

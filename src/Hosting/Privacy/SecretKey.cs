@@ -5,7 +5,7 @@ namespace Pipeline.Hosting.Privacy;
 /// <summary>Reads a key in base64 or hexadecimal from a setting or a file.</summary>
 static class SecretKey
 {
-    public const int BytesMin = 32;
+    public const int MinBytes = 32;
 
     /// <returns>Null on success, or an error message to append to the key's name. It never contains the key.</returns>
     public static string? Read(string? text, string? file, out byte[] key)
@@ -29,8 +29,8 @@ static class SecretKey
             key = Convert.FromBase64String(digits);
         else
             return "must be base64 or hexadecimal digits.";
-        return key.Length >= BytesMin
+        return key.Length >= MinBytes
             ? null
-            : $"must have at least {BytesMin} bytes. Generate one with: openssl rand -base64 {BytesMin}";
+            : $"must have at least {MinBytes} bytes. Generate one with: openssl rand -base64 {MinBytes}";
     }
 }

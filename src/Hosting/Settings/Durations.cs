@@ -45,7 +45,7 @@ static partial class Durations
     /// Warns about values such as <c>30</c> and <c>48:00:00</c>, whose first number .NET reads as days.
     /// </summary>
     /// <returns>Null if the text is unambiguous.</returns>
-    public static string? Warning(string text) =>
+    public static string? GetWarning(string text) =>
         WithoutDayPart().Match(text) is { Success: true } match && Parse(text) is { Days: > 0 and var days } duration
             ? $"{text.Trim()} is read as {days} days. Write {Format(duration)} to keep that, or "
                 + (match.Groups["time"].Success ? $"{days}h for hours." : $"{days}s for seconds.")

@@ -20,28 +20,29 @@ static partial class NearMisses
 
     static readonly string[] Flags = ["--urls", "--roles", "--processors-urls"];
 
-    public static IEnumerable<string> Warnings(IConfiguration configuration) =>
-        from given in configuration.AsEnumerable()
-        where !string.IsNullOrEmpty(given.Value)
-        where !given.Key.StartsWith($"{Root}:", StringComparison.OrdinalIgnoreCase)
-        let meant = Meant(given.Key)
+    public static IEnumerable<string> GetWarnings(IConfiguration configuration) =>
+        from entry in configuration.AsEnumerable()
+        where !string.IsNullOrEmpty(entry.Value)
+        where !entry.Key.StartsWith($"{Root}:", StringComparison.OrdinalIgnoreCase)
+        let suggestion = SuggestSetting(entry.Key)
         // Scripts such as ./dev copy their own variables into the settings.
-        where meant is not null && configuration[meant] != given.Value
-        orderby given.Key
-        select $"{given.Key} is not a setting and has no effect. "
-            + $"Write {meant.Replace(":", "__", StringComparison.Ordinal)} in the environment, or {meant} elsewhere.";
+        where suggestion is not null && configuration[suggestion] != entry.Value
+        orderby entry.Key
+        select $"{entry.Key} is not a setting and has no effect. "
+            + $"Write {suggestion.Replace(":", "__", StringComparison.Ordinal)} in the environment, or {suggestion} elsewhere.";
 
-    public static IEnumerable<string> FlagWarnings(string[] args) =>
-        from given in args.Select(a => a.Split('=')[0])
+    public static IEnumerable<string> GetFlagWarnings(string[] args) =>
+        from argument in args.Select(a => a.Split('=')[0])
         from flag in Flags
         where
-            given.StartsWith("--", StringComparison.Ordinal) && NearNames.Distance(given.ToLowerInvariant(), flag) == 1
-        select $"{given} is not an option and has no effect. Write {flag}.";
+            argument.StartsWith("--", StringComparison.Ordinal)
+            && NearNames.Distance(argument.ToLowerInvariant(), flag) == 1
+        select $"{argument} is not an option and has no effect. Write {flag}.";
 
     /// <returns>The setting that the name resembles, or null.</returns>
-    public static string? Meant(string name)
+    public static string? SuggestSetting(string name)
     {
-        var setting = SecretFiles.SettingOf(name);
+        var setting = SecretFiles.GetSettingName(name);
         // librdkafka's property names, which are copied into the result, must be lowercase.
         var words = Separators()
             .Split(setting.Any(char.IsLower) ? setting : setting.ToLowerInvariant())
@@ -53,19 +54,19 @@ static partial class NearMisses
         // Influx__Token is a .NET setting.
         else if (!name.Contains(':') && !name.StartsWith(Root, StringComparison.OrdinalIgnoreCase))
             return null;
-        var given = Compact(words);
+        var compactName = Compact(words);
         // The prefix may have no separator, as in PipelineAuthMode.
-        if (given.StartsWith(Root, StringComparison.OrdinalIgnoreCase))
-            given = given[Root.Length..];
-        var typosMax = given.Length / CharactersPerTypo;
+        if (compactName.StartsWith(Root, StringComparison.OrdinalIgnoreCase))
+            compactName = compactName[Root.Length..];
+        var maxTypos = compactName.Length / CharactersPerTypo;
         return (
             from known in KnownSettings.All
-            let candidate = WithItem(known, words)
-            let compact = Compact(candidate[1..])
-            where Math.Abs(compact.Length - given.Length) <= typosMax
-            let typos = NearNames.Distance(compact, given)
+            let candidate = FillWildcard(known, words)
+            let compactCandidate = Compact(candidate[1..])
+            where Math.Abs(compactCandidate.Length - compactName.Length) <= maxTypos
+            let typos = NearNames.Distance(compactCandidate, compactName)
             // An index or key that was copied from the name must not raise the number of allowed typos.
-            where typos <= Math.Min(typosMax, Compact(known[1..]).Length / CharactersPerTypo)
+            where typos <= Math.Min(maxTypos, Compact(known[1..]).Length / CharactersPerTypo)
             orderby typos
             select string.Join(':', candidate) + name[setting.Length..]
         ).FirstOrDefault();
@@ -74,7 +75,7 @@ static partial class NearMisses
     /// <summary>
     /// Replaces the <c>*</c> in a known name with the list index or dictionary key of the given name.
     /// </summary>
-    static string[] WithItem(string[] known, string[] words)
+    static string[] FillWildcard(string[] known, string[] words)
     {
         var item =
             known[^1] == "*"

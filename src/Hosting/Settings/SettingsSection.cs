@@ -7,7 +7,7 @@ namespace Pipeline.Hosting.Settings;
 /// Binds a configuration section to its options class. Values are checked first, because .NET's binder stops at the
 /// first invalid value, silently drops invalid list items, and can't parse durations with units.
 /// </summary>
-sealed class SettingsSection(string path, Type options)
+sealed class SettingsSection(string path, Type optionsType)
 {
     public string Path => path;
 
@@ -17,7 +17,7 @@ sealed class SettingsSection(string path, Type options)
     public void Bind(IConfiguration configuration, object target) =>
         new ConfigurationBuilder()
             .AddInMemoryCollection(
-                from value in Values(configuration)
+                from value in GetValues(configuration)
                 where value.Type is null || IsValid(value.Type, value.Text!)
                 let duration = IsDuration(value.Type) ? Durations.Parse(value.Text!) : null
                 select KeyValuePair.Create(value.Name, duration?.ToString() ?? value.Text)
@@ -25,32 +25,32 @@ sealed class SettingsSection(string path, Type options)
             .Build()
             .Bind(target);
 
-    public IEnumerable<(string Name, string Message)> Errors(IConfiguration configuration) =>
-        from value in Values(configuration)
+    public IEnumerable<(string Name, string Message)> GetErrors(IConfiguration configuration) =>
+        from value in GetValues(configuration)
         where value.Type is not null && !IsValid(value.Type, value.Text!)
         // A URL may contain a password.
         let shown = value.Type == typeof(Uri) ? "The value" : $"'{Contracts.NearNames.Shown(value.Text!)}'"
-        select (value.Name, $"{shown} is not valid. Expected {Expected(value.Type!)}.");
+        select (value.Name, $"{shown} is not valid. Expected {DescribeExpected(value.Type!)}.");
 
-    public IEnumerable<string> Warnings(IConfiguration configuration) =>
-        from value in Values(configuration)
-        let warning = IsDuration(value.Type) ? Durations.Warning(value.Text!) : null
+    public IEnumerable<string> GetWarnings(IConfiguration configuration) =>
+        from value in GetValues(configuration)
+        let warning = IsDuration(value.Type) ? Durations.GetWarning(value.Text!) : null
         where warning is not null
         select $"{path}:{value.Name}: {warning}";
 
     /// <summary>Returns the section's entries. The type is null for strings, subsections and unknown names.</summary>
-    IEnumerable<(string Name, string? Text, Type? Type)> Values(IConfiguration configuration) =>
+    IEnumerable<(string Name, string? Text, Type? Type)> GetValues(IConfiguration configuration) =>
         from setting in configuration.GetSection(path).AsEnumerable(makePathsRelative: true)
-        let type = setting.Value is null ? null : setting.Key.Split(':').Aggregate((Type?)options, Child)
+        let type = setting.Value is null ? null : setting.Key.Split(':').Aggregate((Type?)optionsType, GetChildType)
         orderby setting.Key
         select (setting.Key, setting.Value, type is { IsValueType: true } || type == typeof(Uri) ? type : null);
 
-    static Type? Child(Type? parent, string name) =>
+    static Type? GetChildType(Type? parent, string name) =>
         parent switch
         {
             null or { IsValueType: true } => null,
             // A list or a dictionary.
-            { IsGenericType: true } => SecretFiles.IsFile(name) ? null : parent.GenericTypeArguments[^1],
+            { IsGenericType: true } => SecretFiles.IsFileSetting(name) ? null : parent.GenericTypeArguments[^1],
             _ => parent
                 .GetProperty(name, BindingFlags.Public | BindingFlags.Instance | BindingFlags.IgnoreCase)
                 ?.PropertyType,
@@ -75,10 +75,10 @@ sealed class SettingsSection(string path, Type options)
         }
     }
 
-    static string Expected(Type type) =>
+    static string DescribeExpected(Type type) =>
         (Nullable.GetUnderlyingType(type) ?? type) switch
         {
-            { IsEnum: true } choice => $"one of {string.Join(", ", Enum.GetNames(choice))}",
+            { IsEnum: true } enumType => $"one of {string.Join(", ", Enum.GetNames(enumType))}",
             var t when t == typeof(TimeSpan) => Durations.Expected,
             var t when t == typeof(bool) => "true or false",
             var t when t == typeof(Uri) => "a URL such as http://127.0.0.1:8086",

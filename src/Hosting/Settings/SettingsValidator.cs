@@ -13,10 +13,10 @@ sealed class SettingsValidator<T>(SettingsSection section, IConfiguration config
 {
     public ValidateOptionsResult Validate(string? name, T options)
     {
-        var errors = section.Errors(configuration).ToList();
-        AddForOtherSettings(errors, AttributeErrors(options));
+        var errors = section.GetErrors(configuration).ToList();
+        AddNewErrors(errors, GetAttributeErrors(options));
         if (options is IValidatableObject rules)
-            AddForOtherSettings(
+            AddNewErrors(
                 errors,
                 rules
                     .Validate(new ValidationContext(options))
@@ -30,12 +30,12 @@ sealed class SettingsValidator<T>(SettingsSection section, IConfiguration config
     /// <summary>
     /// Skips settings that already have an error, because a second error would only follow from the first.
     /// </summary>
-    static void AddForOtherSettings(List<(string Name, string)> errors, IEnumerable<(string Name, string)> more) =>
+    static void AddNewErrors(List<(string Name, string)> errors, IEnumerable<(string Name, string)> candidates) =>
         errors.AddRange([
-            .. more.Where(m => !errors.Exists(e => e.Name.Equals(m.Name, StringComparison.OrdinalIgnoreCase))),
+            .. candidates.Where(m => !errors.Exists(e => e.Name.Equals(m.Name, StringComparison.OrdinalIgnoreCase))),
         ]);
 
-    static IEnumerable<(string, string)> AttributeErrors(T options) =>
+    static IEnumerable<(string, string)> GetAttributeErrors(T options) =>
         from property in typeof(T).GetProperties()
         from rule in property.GetCustomAttributes<ValidationAttribute>()
         let value = property.GetValue(options)
@@ -46,9 +46,9 @@ sealed class SettingsValidator<T>(SettingsSection section, IConfiguration config
             {
                 RequiredAttribute => "This setting is required.",
                 RangeAttribute { Maximum: double and >= long.MaxValue } range =>
-                    $"{Shown(value)} is out of range. Expected at least {Shown(range.Minimum)}.",
+                    $"{Format(value)} is out of range. Expected at least {Format(range.Minimum)}.",
                 RangeAttribute range =>
-                    $"{Shown(value)} is out of range. Expected {Shown(range.Minimum)} to {Shown(range.Maximum)}.",
+                    $"{Format(value)} is out of range. Expected {Format(range.Minimum)} to {Format(range.Maximum)}.",
                 _ => rule.FormatErrorMessage(property.Name),
             }
         );
@@ -66,7 +66,7 @@ sealed class SettingsValidator<T>(SettingsSection section, IConfiguration config
         }
     }
 
-    static string Shown(object? value) =>
+    static string Format(object? value) =>
         value switch
         {
             TimeSpan duration => Durations.Format(duration),

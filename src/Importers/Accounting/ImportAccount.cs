@@ -145,7 +145,7 @@ sealed class ImportAccount(string systemUser)
     /// <returns>The part of a measured duration that is neither an outlier nor an overlap.</returns>
     double Measure(ImportedEvent e, double ms)
     {
-        var limit = LongestDuration ?? TimeSpan.FromMilliseconds(CountingRules.DurationMsDefault);
+        var limit = LongestDuration ?? TimeSpan.FromMilliseconds(CountingRules.DefaultLimitMs);
         if (Math.Round(ms, 3) > limit.TotalMilliseconds)
         {
             _open?.Lose(LeftOutReason.Outlier(limit), new(0, ms, 0));

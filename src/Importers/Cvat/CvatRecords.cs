@@ -56,7 +56,7 @@ static class CvatRecords
         bool isArray,
         ImportSession session,
         CvatRecordHandler handle,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         var (count, isCvat, first) = (0, false, "");
@@ -67,7 +67,7 @@ static class CvatRecords
                 var item in JsonSerializer.DeserializeAsyncEnumerable<JsonElement>(
                     body,
                     topLevelValues: !isArray,
-                    cancellationToken: stop
+                    cancellationToken: cancellationToken
                 )
             )
             {

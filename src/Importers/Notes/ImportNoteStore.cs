@@ -83,7 +83,9 @@ sealed record ImportNoteStore(NpgsqlDataSource Database, Pseudonyms Pseudonyms, 
                 notes.Select(n => n.At.UtcDateTime).ToArray(),
                 notes.Select(n => n.Kind).ToArray(),
                 notes.Select(n => n.ProjectId).ToArray(),
-                notes.Select(n => n.UserId is null ? null : Pseudonyms.Of(session.Tenant, n.UserId)).ToArray(),
+                notes
+                    .Select(n => n.UserId is null ? null : Pseudonyms.Pseudonymize(session.Tenant, n.UserId))
+                    .ToArray(),
                 notes.Select(n => EventIdentity.OfSource(session.Source, n.SourceKey ?? "")).ToArray()
             )
             .RunAsync(cancellationToken);

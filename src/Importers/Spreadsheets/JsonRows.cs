@@ -115,14 +115,14 @@ static class JsonRows
     static async IAsyncEnumerable<JsonRow> ReadArrayAsync(
         ImportFile file,
         bool keepsLists,
-        [EnumeratorCancellation] CancellationToken stop
+        [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         await using var text = file.Open();
         await using var body = new ItemLimitStream(text);
         await using var items = JsonSerializer
-            .DeserializeAsyncEnumerable<JsonElement>(body, cancellationToken: stop)
-            .GetAsyncEnumerator(stop);
+            .DeserializeAsyncEnumerable<JsonElement>(body, cancellationToken: cancellationToken)
+            .GetAsyncEnumerator(cancellationToken);
         for (var number = 1; await NextAsync(items, number); number++)
         {
             body.StartNextItem();

@@ -57,7 +57,7 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
             return Create(names, null) with { ArrayField = arrayField, KeepsLists = keepsLists };
         }
         using var text = new StreamReader(file.Open());
-        var head = CsvText.Rows(text).Take(HeadRows).ToList();
+        var head = CsvText.ReadRows(text).Take(HeadRows).ToList();
         var header = head.DefaultIfEmpty(new CsvRow(0, [])).MaxBy(r => fieldsIn(CheckCount(r.Cells)));
         var rows = Create(header.Cells, header.Number);
         return rows with { Head = [.. head.Select(row => rows.Clean(row, file))] };
@@ -88,7 +88,7 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
     IEnumerable<TableRow> ReadCsv(ImportFile file, int header, CancellationToken cancellationToken)
     {
         using var text = new StreamReader(file.Open());
-        foreach (var row in CsvText.Rows(text))
+        foreach (var row in CsvText.ReadRows(text))
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (row.Number > header)

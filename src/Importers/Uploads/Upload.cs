@@ -79,7 +79,7 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
     /// <summary>A manual entry may name its person by a pseudonym that was copied from a list.</summary>
     public string StoredId(string userId) =>
         request.Reason is null
-            ? pseudonyms.Of(request.Tenant, IdText.Normal(userId))
+            ? pseudonyms.Pseudonymize(request.Tenant, IdText.Normal(userId))
             : pseudonyms.ForLookup(request.Tenant, userId);
 
     /// <summary>Lists the upload. Call it before any other effect.</summary>
@@ -88,7 +88,7 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
     {
         var id = Guid.NewGuid();
         // A file is often named after a person.
-        var file = pseudonyms.IsOn ? null : request.File;
+        var file = pseudonyms.IsEnabled ? null : request.File;
         var at = await UndoneEvents.NextReceivedAtAsync(database, now, cancellationToken);
         while (
             await database

@@ -10,17 +10,17 @@ sealed class BacklogFilter(TopicBacklog backlog, IngestMetrics metrics, IOptions
 {
     public const string Code = "backlog_full";
 
-    public const string Why =
+    public const string Detail =
         "The backlog is full: new events would make Kafka delete events that are not in PostgreSQL yet.";
 
-    public static Problem Problem(IngestOptions options) =>
-        new(503, Code, $"{Why} No event was accepted. Resend the batch later.") { RetryAfter = options.RetryAfter };
+    public static Problem CreateProblem(IngestOptions options) =>
+        new(503, Code, $"{Detail} No event was accepted. Resend the batch later.") { RetryAfter = options.RetryAfter };
 
     public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {
-        if (backlog.Room is not { IsFull: true })
+        if (backlog.Capacity is not { IsFull: true })
             return next(context);
-        metrics.Refused(context.HttpContext.Tenant(), Code);
-        return new(Problem(options.Value));
+        metrics.RecordRejectedBatch(context.HttpContext.Tenant(), Code);
+        return new(CreateProblem(options.Value));
     }
 }

@@ -7,7 +7,7 @@ static class BacklogServices
     public static void AddBacklog(this IServiceCollection services) =>
         services
             .AddSingleton<TopicBacklog>()
-            .AddSingleton<BacklogLook>()
+            .AddSingleton<BacklogProbe>()
             .AddSingleton<StoredOffsetReader>()
-            .AddHostedService<BacklogWatch>();
+            .AddHostedService<BacklogMonitor>();
 }

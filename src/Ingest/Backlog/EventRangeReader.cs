@@ -11,7 +11,7 @@ static class EventRangeReader
     /// <exception cref="TimeoutException">Not all records were read in time.</exception>
     public static IEnumerable<Message<byte[], TValue>> Read<TValue>(
         KafkaOptions options,
-        IReadOnlyDictionary<int, HeldOffsets> ranges,
+        IReadOnlyDictionary<int, OffsetRange> ranges,
         TimeSpan timeout,
         TimeProvider clock,
         CancellationToken cancellationToken
@@ -45,7 +45,7 @@ static class EventRangeReader
     }
 
     /// <returns>Null if the record has no valid ingest header.</returns>
-    public static string? TenantOf(MessageMetadata message) =>
+    public static string? ReadTenant(MessageMetadata message) =>
         message.Headers.TryGetLastBytes(Topics.IngestHeaderName, out var bytes)
         && IngestHeader.TryParse(bytes, out var header)
             ? header!.Tenant

@@ -4,13 +4,13 @@ namespace Pipeline.Ingest.Backlog;
 
 /// <summary>
 /// The latest measurements of the events topic's retention and of its backlog, the events that are not in PostgreSQL
-/// yet. They decide whether new events can be accepted safely. Only <see cref="BacklogWatch"/> updates them.
+/// yet. They decide whether new events can be accepted safely. Only <see cref="BacklogMonitor"/> updates them.
 /// </summary>
 sealed class TopicBacklog
 {
-    readonly TaskCompletionSource _looked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    readonly TaskCompletionSource _firstProbe = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly TimeProvider _clock;
-    volatile TopicRoom? _room;
+    volatile TopicCapacity? _capacity;
 
     public TopicBacklog(IMeterFactory meters, TimeProvider clock)
     {
@@ -18,19 +18,19 @@ sealed class TopicBacklog
         var meter = meters.Create(IngestMetrics.MeterName);
         meter.CreateObservableGauge(
             "pipeline_ingest_backlog_bytes",
-            () => Measure(r => r.UnreadBytes),
+            () => Measure(c => c.BacklogBytes),
             "By",
             "Bytes not stored in PostgreSQL yet, in the partition with the largest backlog. Reported only for a topic with a size limit."
         );
         meter.CreateObservableGauge(
             "pipeline_ingest_backlog_limit_bytes",
-            () => Measure(r => r.KeptBytes),
+            () => Measure(c => c.RetentionBytes),
             "By",
             "The minimum number of bytes that each partition retains."
         );
         meter.CreateObservableGauge(
             "pipeline_ingest_backlog_closed_partitions",
-            () => Measure(r => r.ClosedPartitions),
+            () => Measure(c => c.ClosedPartitions),
             description: "Partitions for which Ingest rejects events until events-postgres catches up."
         );
         meter.CreateObservableGauge(
@@ -53,68 +53,69 @@ sealed class TopicBacklog
     /// <summary>Kafka's id of the topic, as last seen. Null until a broker has responded.</summary>
     public string? TopicId { get; set; }
 
-    public Unstored? Unstored { get; set; }
+    public UnstoredSummary? Unstored { get; set; }
 
     public IReadOnlyList<OpenTransaction> OpenTransactions { get; set; } = [];
 
     /// <summary>Records appended per second, over about 10 seconds. Null until it is measured.</summary>
-    public double? RatePerS { get; set; }
+    public double? RecordsPerSecond { get; set; }
 
     /// <summary>The last known offsets of each partition. Null until a broker has responded.</summary>
-    public SeenLogs? Logs { get; set; }
+    public SeenLogs? Offsets { get; set; }
 
     /// <summary>The topic's retention settings. Null until a broker has responded.</summary>
-    public LogBound? Bound { get; set; }
+    public RetentionLimits? Retention { get; set; }
 
     /// <summary>
     /// The capacity that producers must reserve for each record. Null if the topic has no size limit.
     /// </summary>
-    public TopicRoom? Room
+    public TopicCapacity? Capacity
     {
-        get => _room;
-        set => _room = value;
+        get => _capacity;
+        set => _capacity = value;
     }
 
     /// <summary>
     /// The time by which events-postgres must resume so that no event expires. Null if there is no backlog or the topic
     /// has no time limit.
     /// </summary>
-    public DateTimeOffset? StoreBy { get; set; }
+    public DateTimeOffset? StoreDeadline { get; set; }
 
     /// <summary>The summary that <c>/health</c> shows. Null until the retention settings have been read.</summary>
     public BacklogState? State =>
-        Bound is not { } bound
+        Retention is not { } retention
             ? null
             : new(
-                _room?.KeptBytes,
-                _room?.UnreadBytes,
-                _room?.ClosedPartitions ?? 0,
-                StoreBy,
-                bound.InMemory ? "in memory, until the embedded broker exits" : "on the broker's disks",
-                bound.Warning,
+                _capacity?.RetentionBytes,
+                _capacity?.BacklogBytes,
+                _capacity?.ClosedPartitions ?? 0,
+                StoreDeadline,
+                retention.InMemory ? "in memory, until the embedded broker exits" : "on the broker's disks",
+                retention.Warning,
                 OpenTransactions
             );
 
     /// <summary>Whether the first probe has finished, successfully or not.</summary>
-    public bool IsLookedAt => _looked.Task.IsCompleted;
+    public bool HasBeenProbed => _firstProbe.Task.IsCompleted;
 
-    public void NoteLook() => _looked.TrySetResult();
+    public void MarkProbed() => _firstProbe.TrySetResult();
 
     /// <summary>
-    /// Waits for the first probe, before which <see cref="Room"/> is unknown. Only the first requests after startup
+    /// Waits for the first probe, before which <see cref="Capacity"/> is unknown. Only the first requests after startup
     /// have to wait.
     /// </summary>
     /// <returns>False if the wait timed out.</returns>
-    public ValueTask<bool> IsKnownAsync(TimeSpan within) => _looked.Task.IsCompleted ? new(true) : WaitAsync(within);
+    public ValueTask<bool> WaitForFirstProbeAsync(TimeSpan timeout) =>
+        _firstProbe.Task.IsCompleted ? new(true) : WaitAsync(timeout);
 
-    async ValueTask<bool> WaitAsync(TimeSpan within)
+    async ValueTask<bool> WaitAsync(TimeSpan timeout)
     {
-        await _looked.Task.WaitAsync(within, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return _looked.Task.IsCompleted;
+        await _firstProbe.Task.WaitAsync(timeout, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return _firstProbe.Task.IsCompleted;
     }
 
-    IEnumerable<Measurement<long>> Measure(Func<TopicRoom, long> value) =>
-        _room is { } room ? [new Measurement<long>(value(room))] : [];
+    IEnumerable<Measurement<long>> Measure(Func<TopicCapacity, long> value) =>
+        _capacity is { } capacity ? [new Measurement<long>(value(capacity))] : [];
 }
 
 /// <summary>The offsets and the lag of each partition of a topic.</summary>
@@ -129,7 +130,7 @@ sealed record SeenLogs(string Topic, DateTimeOffset At, IReadOnlyList<SeenLog> P
 sealed record SeenLog(int Partition, long Start, long? Stored, long End, long Lag);
 
 /// <param name="Oldest">The time of the oldest unstored event. Null if none predates the previous measurement.</param>
-sealed record Unstored(long Events, DateTimeOffset? Oldest);
+sealed record UnstoredSummary(long Events, DateTimeOffset? Oldest);
 
 /// <param name="KeptBytes">The retention size of a partition, or null without a size limit.</param>
 /// <param name="UnreadBytes">The largest backlog of any partition, or null without a size limit.</param>

@@ -52,7 +52,7 @@ static class ApiSections
     )
     {
         document.Info.Title = "Pipeline API";
-        var paths = document.Paths.ToLookup(path => SectionOf(path.Key));
+        var paths = document.Paths.ToLookup(path => FindSection(path.Key));
         document.Tags = Sections
             .Where(paths.Contains)
             .Select(section => new OpenApiTag { Name = section.Name, Description = section.Description })
@@ -68,7 +68,7 @@ static class ApiSections
         return Task.CompletedTask;
     }
 
-    static Section SectionOf(string path) =>
+    static Section FindSection(string path) =>
         (
             from section in Sections
             from prefix in section.Prefixes

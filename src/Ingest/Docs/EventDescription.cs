@@ -15,7 +15,7 @@ static class EventDescription
     public static Task WriteAsync(
         OpenApiDocument document,
         OpenApiDocumentTransformerContext context,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         if (

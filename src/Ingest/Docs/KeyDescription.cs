@@ -12,7 +12,7 @@ static class KeyDescription
     public static Task WriteAsync(
         OpenApiDocument document,
         OpenApiDocumentTransformerContext context,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         if (!AccessServices.AsksForKeys(context.ApplicationServices.GetRequiredService<IConfiguration>()))

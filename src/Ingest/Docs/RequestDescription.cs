@@ -14,14 +14,14 @@ namespace Pipeline.Ingest.Docs;
 static class RequestDescription
 {
     const string Json = "application/json",
-        Lines = "application/x-ndjson";
+        Ndjson = "application/x-ndjson";
 
-    const string Analysis = """{"algorithm":"summary","input":{"values":[3,1,4,1,5,9,2,6]}}""";
+    const string AnalysisExample = """{"algorithm":"summary","input":{"values":[3,1,4,1,5,9,2,6]}}""";
 
     public static async Task WriteAsync(
         OpenApiOperation operation,
         OpenApiOperationTransformerContext context,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         switch (operation.OperationId)
@@ -29,10 +29,10 @@ static class RequestDescription
             case "PostEventBatch":
                 var body = operation.RequestBody!.Content!;
                 foreach (var (type, content) in body)
-                    content.Example = type == Lines ? JsonValue.Create(EventLines()) : EventBatch();
+                    content.Example = type == Ndjson ? JsonValue.Create(CreateNdjsonExample()) : CreateBatchExample();
                 break;
             case "Analyze" or "Compute":
-                await DescribeAsync(typeof(AnalyzeRequest), Analysis);
+                await DescribeAsync(typeof(AnalyzeRequest), AnalysisExample);
                 break;
             case "RedriveDeadLetters":
                 await DescribeAsync(
@@ -44,7 +44,7 @@ static class RequestDescription
                 await DescribeAsync(typeof(DiscardRequest), """{"dry_run":true}""");
                 break;
             case "AnalyzeBatch":
-                await DescribeAsync(typeof(AnalyzeBatchRequest), $$"""{"requests":[{{Analysis}}]}""");
+                await DescribeAsync(typeof(AnalyzeBatchRequest), $$"""{"requests":[{{AnalysisExample}}]}""");
                 break;
         }
 
@@ -56,17 +56,17 @@ static class RequestDescription
                 {
                     [Json] = new()
                     {
-                        Schema = await context.GetOrCreateSchemaAsync(type, cancellationToken: stop),
+                        Schema = await context.GetOrCreateSchemaAsync(type, cancellationToken: cancellationToken),
                         Example = JsonNode.Parse(example),
                     },
                 },
             };
     }
 
-    static JsonObject EventBatch() =>
+    static JsonObject CreateBatchExample() =>
         new() { ["batch_id"] = "batch-1", ["events"] = new JsonArray(EventSchema.Example(EventType.Annotation)) };
 
-    static string EventLines() =>
+    static string CreateNdjsonExample() =>
         $"{EventSchema.Example(EventType.Annotation).ToJsonString()}\n{EventSchema.Example(EventType.TaskStatus).ToJsonString()}\n";
 }
 

@@ -50,7 +50,7 @@ sealed class AcceptedOffsets(
 ) : PeriodicWorker(clock, log)
 {
     static readonly TimeSpan SaveTimeout = TimeSpan.FromSeconds(5),
-        LastSaveTimeout = TimeSpan.FromSeconds(1.5);
+        ShutdownSaveTimeout = TimeSpan.FromSeconds(1.5);
 
     readonly Lock _sync = new();
     TopicOffsets _current = new(null);
@@ -85,7 +85,8 @@ sealed class AcceptedOffsets(
     /// start, the loss is reported as a note instead of an incident.
     /// </summary>
     protected override async Task FinishAsync() =>
-        await SaveAsync(LastSaveTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await SaveAsync(ShutdownSaveTimeout, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     async Task SaveAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
@@ -94,14 +95,14 @@ sealed class AcceptedOffsets(
         if (ranges.Count == 0 || (_saved.TopicId == offsets.TopicId && _saved.Ranges.SequenceEqual(ranges)))
             return;
         using var deadline = new CancellationTokenSource(timeout, Clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         // Delivery reports don't include the topic id, so check that the topic wasn't recreated in the meantime.
-        using var topic = new TopicLog(kafka, Clock, admin);
-        var topicId = (await topic.DescribeAsync().WaitAsync(either.Token)).Id;
+        using var topic = new TopicInspector(kafka, Clock, admin);
+        var topicId = (await topic.DescribeAsync().WaitAsync(linked.Token)).Id;
         if (topicId == (offsets.TopicId ?? topicId))
             await PartitionBounds
-                .RecordAcceptedAsync(database, topic.Topic, topicId, ranges, either.Token)
-                .WaitAsync(either.Token);
+                .RecordAcceptedAsync(database, topic.Topic, topicId, ranges, linked.Token)
+                .WaitAsync(linked.Token);
         _saved = (offsets.TopicId, ranges);
     }
 }

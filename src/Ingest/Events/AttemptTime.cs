@@ -15,12 +15,12 @@ static class AttemptTime
     public static void Read(HttpRequest request, EventBatch batch)
     {
         if (request.Headers.TryGetValue(HeaderName, out var header))
-            batch.AttemptSentAtUs = EnvelopeText.Time(header.ToString(), HeaderName, batch.Notes);
+            batch.AttemptSentAtUs = BatchFields.ParseTimeUs(header.ToString(), HeaderName, batch.Warnings);
         else if (request.Query.TryGetValue(ParameterName, out var parameter))
-            batch.AttemptSentAtUs = EnvelopeText.Time(
-                QueryTime.WithPlus(parameter.ToString()),
+            batch.AttemptSentAtUs = BatchFields.ParseTimeUs(
+                QueryTime.RestorePlusSign(parameter.ToString()),
                 ParameterName,
-                batch.Notes
+                batch.Warnings
             );
     }
 }

@@ -37,22 +37,22 @@ sealed record BatchAnswer(
 )
 {
     /// <summary>Events without an id are deduplicated only if they are resent in the same batch.</summary>
-    const string DerivedIds = ". Some have no event_id; they count once if the same body is sent again";
+    const string DerivedIdsHint = ". Some have no event_id; they count once if the same body is sent again";
 
-    internal static BatchAnswer Of(EventBatch batch, DateTimeOffset now, string? deliveryError)
+    internal static BatchAnswer Create(EventBatch batch, DateTimeOffset now, string? deliveryError)
     {
-        var accepted = batch.CountOf(Verdict.Accepted);
-        var all = accepted == batch.Count;
-        var message = all ? $"{accepted} events accepted" : $"{accepted} of {batch.Count} events accepted";
+        var accepted = batch.CountWithVerdict(Verdict.Accepted);
+        var allAccepted = accepted == batch.Count;
+        var message = allAccepted ? $"{accepted} events accepted" : $"{accepted} of {batch.Count} events accepted";
         return new BatchAnswer(
-            all ? "success" : "partial",
-            HasDerivedIds(batch) ? message + DerivedIds : message,
+            allAccepted ? "success" : "partial",
+            HasDerivedIds(batch) ? message + DerivedIdsHint : message,
             batch.BatchId,
             now.UtcDateTime,
             accepted,
             batch.Count,
-            all ? [] : Verdicts(batch, deliveryError),
-            batch.Notes.Warnings
+            allAccepted ? [] : ListUnaccepted(batch, deliveryError),
+            batch.Warnings.Items
         );
     }
 
@@ -64,7 +64,7 @@ sealed record BatchAnswer(
         return false;
     }
 
-    static List<EventVerdict> Verdicts(EventBatch batch, string? deliveryError)
+    static List<EventVerdict> ListUnaccepted(EventBatch batch, string? deliveryError)
     {
         var verdicts = new List<EventVerdict>();
         for (var i = 0; i < batch.Count; i++)
@@ -76,23 +76,35 @@ sealed record BatchAnswer(
                 slot.Fault.Exists
                     ? new EventVerdict(
                         i,
-                        IdOf(slot, batch, i),
+                        GetEventId(slot, batch, i),
                         "rejected",
                         slot.Fault.Code,
                         slot.ExceededTopicLimit
-                            ? $"The event has {batch.Outgoing(i).Length} bytes and exceeds {batch.TopicLimit}."
-                            : FaultDetail.Of(slot.Fault, batch.Bytes(i)),
+                            ? $"The event has {batch.GetRecordValue(i).Length} bytes and exceeds {batch.TopicLimitDescription}."
+                            : FaultDetail.Of(slot.Fault, batch.GetOriginalBytes(i)),
                         slot.Fault.Field
                     )
-                : slot.Verdict == Verdict.NoRoom
-                    ? new EventVerdict(i, IdOf(slot, batch, i), "retry", BacklogFilter.Code, BacklogFilter.Why)
-                : slot.Verdict == Verdict.OverLimit
-                    ? new EventVerdict(i, IdOf(slot, batch, i), "retry", KeyLimits.Code, KeyLimits.Why)
-                : slot.Verdict == Verdict.AfterWork
-                    ? new EventVerdict(i, IdOf(slot, batch, i), "retry", TenantShares.Code, TenantShares.Why)
+                : slot.Verdict == Verdict.BacklogFull
+                    ? new EventVerdict(i, GetEventId(slot, batch, i), "retry", BacklogFilter.Code, BacklogFilter.Detail)
+                : slot.Verdict == Verdict.RateLimited
+                    ? new EventVerdict(
+                        i,
+                        GetEventId(slot, batch, i),
+                        "retry",
+                        KeyRateLimiter.Code,
+                        KeyRateLimiter.Detail
+                    )
+                : slot.Verdict == Verdict.Overloaded
+                    ? new EventVerdict(
+                        i,
+                        GetEventId(slot, batch, i),
+                        "retry",
+                        TenantByteLimiter.Code,
+                        TenantByteLimiter.Detail
+                    )
                 : new EventVerdict(
                     i,
-                    IdOf(slot, batch, i),
+                    GetEventId(slot, batch, i),
                     "retry",
                     "not_acknowledged",
                     deliveryError ?? "The broker did not acknowledge the event."
@@ -102,8 +114,8 @@ sealed record BatchAnswer(
         return verdicts;
     }
 
-    static Guid? IdOf(in EventSlot slot, EventBatch batch, int index) =>
+    static Guid? GetEventId(in EventSlot slot, EventBatch batch, int index) =>
         slot.EventId != Guid.Empty ? slot.EventId
         : slot.Fault.Exists || batch.BatchId is null ? null
-        : EventIdentity.FromBatch(batch.BatchId, index, batch.Outgoing(index));
+        : EventIdentity.FromBatch(batch.BatchId, index, batch.GetRecordValue(index));
 }

@@ -11,11 +11,16 @@ sealed record BatchHeaders(IngestHeader.Template Ingest, byte[]? Attempt, byte[]
 
 /// <summary>
 /// Collects the Kafka delivery reports of one batch. The request body must not be disposed before
-/// <see cref="Produced"/> is called.
+/// <see cref="CompleteProducing"/> is called.
 /// </summary>
-sealed class BatchDelivery(EventBatch batch, BatchHeaders headers, BatchRoom? room, TopicOffsets accepted)
+sealed class BatchDelivery(
+    EventBatch batch,
+    BatchHeaders headers,
+    BatchReservations? reservations,
+    TopicOffsets acceptedOffsets
+)
 {
-    readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly Headers?[] _headers = new Headers?[5];
     readonly byte[]?[] _headerBytes = new byte[]?[5];
 
@@ -27,7 +32,7 @@ sealed class BatchDelivery(EventBatch batch, BatchHeaders headers, BatchRoom? ro
 
     public EventBatch Batch => batch;
 
-    public Task Done => _done.Task;
+    public Task Completion => _completion.Task;
 
     public string? LastError { get; private set; }
 
@@ -35,7 +40,7 @@ sealed class BatchDelivery(EventBatch batch, BatchHeaders headers, BatchRoom? ro
     /// Returns the Kafka headers for the event at this position. Positions with the same number of digits reuse one
     /// buffer, which is safe because <c>Produce</c> copies it.
     /// </summary>
-    public Headers HeaderAt(int position)
+    public Headers GetHeaders(int position)
     {
         var digits =
             position < 10 ? 1
@@ -44,41 +49,41 @@ sealed class BatchDelivery(EventBatch batch, BatchHeaders headers, BatchRoom? ro
             : 4;
         var bytes = _headerBytes[digits] ??= new byte[headers.Ingest.Length(position)];
         headers.Ingest.Write(position, bytes);
-        return _headers[digits] ??= NewHeaders(bytes);
+        return _headers[digits] ??= CreateHeaders(bytes);
     }
 
-    Headers NewHeaders(byte[] ingest)
+    Headers CreateHeaders(byte[] ingest)
     {
-        var made = new Headers { { Topics.IngestHeaderName, ingest } };
+        var result = new Headers { { Topics.IngestHeaderName, ingest } };
         if (headers.Attempt is not null)
-            made.Add(Topics.AttemptHeaderName, headers.Attempt);
+            result.Add(Topics.AttemptHeaderName, headers.Attempt);
         if (headers.Trace is not null)
-            made.Add(Topics.TraceHeaderName, headers.Trace);
-        return made;
+            result.Add(Topics.TraceHeaderName, headers.Trace);
+        return result;
     }
 
-    public void Expect() => Interlocked.Increment(ref _pending);
+    public void ExpectReport() => Interlocked.Increment(ref _pending);
 
     /// <summary>Sets an event's verdict from its delivery report.</summary>
     /// <param name="partition">The record's partition, or -1 if none was assigned.</param>
     /// <param name="offset">The record's offset. Negative if its delivery is not confirmed.</param>
-    public void Report(int index, Error error, int partition = -1, long offset = -1)
+    public void HandleReport(int index, Error error, int partition = -1, long offset = -1)
     {
-        room?.Settle(index, partition, offset);
+        reservations?.Complete(index, partition, offset);
         batch[index].Verdict = error.IsError ? Verdict.Retry : Verdict.Accepted;
         if (error.IsError)
             (LastError, batch[index].ExceededTopicLimit) = (error.Reason, ProducerBatchSize.IsExceeded(error));
         else if (offset >= 0)
-            accepted.Add(partition, offset);
+            acceptedOffsets.Add(partition, offset);
         CountDown();
     }
 
     /// <summary>Signals that no more events will be produced for this batch.</summary>
-    public void Produced() => CountDown();
+    public void CompleteProducing() => CountDown();
 
     void CountDown()
     {
         if (Interlocked.Decrement(ref _pending) == 0)
-            _done.SetResult();
+            _completion.SetResult();
     }
 }

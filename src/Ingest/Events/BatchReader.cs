@@ -16,22 +16,22 @@ static class BatchReader
     public static Problem? Read(EventBatch batch)
     {
         if (batch.Body.IsEmpty)
-            return Unreadable("empty_body", "The body is empty.");
+            return BadRequest("empty_body", "The body is empty.");
         var problem = ReadJson(batch, []);
-        if (problem?.Code != Malformed)
+        if (problem?.Code != MalformedJsonCode)
             return problem;
         // The cause may be NaN or Infinity, which JSON doesn't allow. Mask them and parse again, so that only the
         // events that contain them are rejected. Then restore the original text for the error messages.
-        var places = NonFinite.Replace(batch.Writable);
-        if (places.Count == 0)
+        var nonFinite = NonFinite.Replace(batch.WritableBody);
+        if (nonFinite.Count == 0)
             return problem;
-        batch.Restart();
-        var again = ReadJson(batch, places);
-        NonFinite.Restore(batch.Writable, places);
-        return again;
+        batch.Reset();
+        var remainingProblem = ReadJson(batch, nonFinite);
+        NonFinite.Restore(batch.WritableBody, nonFinite);
+        return remainingProblem;
     }
 
-    const string Malformed = "malformed_json";
+    const string MalformedJsonCode = "malformed_json";
 
     /// <param name="nonFinite">The positions of masked NaN and Infinity values.</param>
     static Problem? ReadJson(EventBatch batch, List<NonFinitePlace> nonFinite)
@@ -42,29 +42,29 @@ static class BatchReader
             var reader = new Utf8JsonReader(body, EventParser.ReaderOptions);
             reader.Read();
             if (reader.TokenType != JsonTokenType.StartObject)
-                return Unreadable("not_an_object", "The body must be a JSON object with batch_id and events.");
-            var seen = Envelope.None;
-            var utf8 = Utf8.IsValid(body);
+                return BadRequest("not_an_object", "The body must be a JSON object with batch_id and events.");
+            var seen = EnvelopeField.None;
+            var isBodyUtf8 = Utf8.IsValid(body);
             while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
-                if (ReadProperty(ref reader, batch, utf8, ref seen) is { } problem)
+                if (ReadProperty(ref reader, batch, isBodyUtf8, ref seen) is { } problem)
                     return problem;
             reader.Read();
-            batch.Refuse(nonFinite);
-            return utf8 || IsEnvelopeUtf8(batch, body)
-                ? Missing(seen, batch)
-                : Unreadable("invalid_utf8", "The body is not valid UTF-8.");
+            batch.RejectNonFinite(nonFinite);
+            return isBodyUtf8 || IsEnvelopeUtf8(batch, body)
+                ? CompleteBatch(seen, batch)
+                : BadRequest("invalid_utf8", "The body is not valid UTF-8.");
         }
         catch (JsonException e)
         {
-            return Unreadable(
-                Malformed,
+            return BadRequest(
+                MalformedJsonCode,
                 $"The body is not valid JSON: line {e.LineNumber + 1}, byte {e.BytePositionInLine}."
             );
         }
     }
 
     [Flags]
-    enum Envelope
+    enum EnvelopeField
     {
         None = 0,
         BatchId = 1,
@@ -73,34 +73,34 @@ static class BatchReader
         SentAt = 8,
     }
 
-    static Problem? ReadProperty(ref Utf8JsonReader reader, EventBatch batch, bool utf8, ref Envelope seen)
+    static Problem? ReadProperty(ref Utf8JsonReader reader, EventBatch batch, bool isBodyUtf8, ref EnvelopeField seen)
     {
         var field =
-            JsonStrings.IsNamed(ref reader, "events"u8) ? Envelope.Events
-            : JsonStrings.IsNamed(ref reader, "batch_id"u8) ? Envelope.BatchId
-            : JsonStrings.IsNamed(ref reader, "metadata"u8) ? Envelope.Metadata
-            : JsonStrings.IsNamed(ref reader, "sent_at"u8) ? Envelope.SentAt
-            : Envelope.None;
+            JsonStrings.IsNamed(ref reader, "events"u8) ? EnvelopeField.Events
+            : JsonStrings.IsNamed(ref reader, "batch_id"u8) ? EnvelopeField.BatchId
+            : JsonStrings.IsNamed(ref reader, "metadata"u8) ? EnvelopeField.Metadata
+            : JsonStrings.IsNamed(ref reader, "sent_at"u8) ? EnvelopeField.SentAt
+            : EnvelopeField.None;
         reader.Read();
         if ((seen & field) != 0)
-            return Unreadable("duplicate_field", "A top-level field of the batch appears twice. Send each field once.");
+            return BadRequest("duplicate_field", "A top-level field of the batch appears twice. Send each field once.");
         seen |= field;
         switch (field)
         {
-            case Envelope.Events:
-                return ReadEvents(ref reader, batch, utf8);
-            case Envelope.Metadata:
+            case EnvelopeField.Events:
+                return ReadEvents(ref reader, batch, isBodyUtf8);
+            case EnvelopeField.Metadata:
                 ReadMetadata(ref reader, batch);
                 return null;
-            case Envelope.BatchId:
+            case EnvelopeField.BatchId:
                 var isAbsent =
                     reader.TokenType == JsonTokenType.Null
                     || (reader.TokenType == JsonTokenType.String && reader.ValueSpan.IsEmpty);
-                batch.BatchId = EnvelopeText.Read(ref reader, batch.Body);
+                batch.BatchId = BatchFields.ReadIdentifier(ref reader, batch.Body);
                 return isAbsent || batch.BatchId is not null
                     ? null
-                    : Unreadable("invalid_batch_id", EnvelopeText.WantedBatchId);
-            case Envelope.SentAt:
+                    : BadRequest("invalid_batch_id", BatchFields.InvalidBatchIdDetail);
+            case EnvelopeField.SentAt:
                 ReadSentAt(ref reader, batch);
                 return null;
             default:
@@ -112,15 +112,19 @@ static class BatchReader
     static void ReadSentAt(ref Utf8JsonReader reader, EventBatch batch)
     {
         if (reader.TokenType is JsonTokenType.Number)
-            batch.SentAtUs = EnvelopeText.Time(Encoding.ASCII.GetString(reader.ValueSpan), "sent_at", batch.Notes);
-        else if (EnvelopeText.ReadOptional(ref reader, batch, "sent_at") is { } text)
-            batch.SentAtUs = EnvelopeText.Time(text, "sent_at", batch.Notes);
+            batch.SentAtUs = BatchFields.ParseTimeUs(
+                Encoding.ASCII.GetString(reader.ValueSpan),
+                "sent_at",
+                batch.Warnings
+            );
+        else if (BatchFields.ReadOptional(ref reader, batch, "sent_at") is { } text)
+            batch.SentAtUs = BatchFields.ParseTimeUs(text, "sent_at", batch.Warnings);
     }
 
-    static Problem? ReadEvents(ref Utf8JsonReader reader, EventBatch batch, bool utf8)
+    static Problem? ReadEvents(ref Utf8JsonReader reader, EventBatch batch, bool isBodyUtf8)
     {
         if (reader.TokenType != JsonTokenType.StartArray)
-            return Unreadable("invalid_events", "events must be an array.");
+            return BadRequest("invalid_events", "events must be an array.");
         var parsed = default(ParsedEvent);
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
         {
@@ -131,9 +135,9 @@ static class BatchReader
                     $"A batch can contain at most {EventLimits.BatchEventsMax} events. Split it into smaller batches."
                 );
             var fault =
-                utf8 || IsNextUtf8(reader, batch.Body)
+                isBodyUtf8 || IsEventUtf8(reader, batch.Body)
                     ? EventParser.ReadEvent(ref reader, batch.Body, ref parsed)
-                    : PassOver(ref reader, ref parsed);
+                    : SkipInvalidUtf8Event(ref reader, ref parsed);
             batch.Add(parsed, fault);
         }
         return null;
@@ -144,26 +148,26 @@ static class BatchReader
     {
         if (reader.TokenType != JsonTokenType.StartObject)
         {
-            EnvelopeText.LeaveOut(ref reader, batch, "metadata");
+            BatchFields.SkipWithWarning(ref reader, batch, "metadata");
             return;
         }
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
-            bool tool = JsonStrings.IsNamed(ref reader, "tool"u8),
-                version = JsonStrings.IsNamed(ref reader, "version"u8);
-            var dropped = JsonStrings.IsNamed(ref reader, "dropped"u8);
+            bool isTool = JsonStrings.IsNamed(ref reader, "tool"u8),
+                isVersion = JsonStrings.IsNamed(ref reader, "version"u8);
+            var isDropped = JsonStrings.IsNamed(ref reader, "dropped"u8);
             reader.Read();
-            if (dropped)
+            if (isDropped)
                 batch.ClientDropped =
                     reader.TokenType == JsonTokenType.Number
-                    && reader.TryGetInt64(out var n)
-                    && n is >= 0 and <= EventBatch.ClientDroppedMax
-                        ? n
+                    && reader.TryGetInt64(out var count)
+                    && count is >= 0 and <= EventBatch.MaxClientDropped
+                        ? count
                         : 0;
-            if (tool)
-                batch.Tool = EnvelopeText.ReadOptional(ref reader, batch, "metadata.tool");
-            else if (version)
-                batch.Version = EnvelopeText.ReadOptional(ref reader, batch, "metadata.version");
+            if (isTool)
+                batch.Tool = BatchFields.ReadOptional(ref reader, batch, "metadata.tool");
+            else if (isVersion)
+                batch.Version = BatchFields.ReadOptional(ref reader, batch, "metadata.version");
             else
                 reader.Skip();
         }
@@ -173,14 +177,14 @@ static class BatchReader
     /// Checks whether the event at the reader's position is valid UTF-8, which the parser requires. Checking each event
     /// separately rejects only those that contain invalid bytes.
     /// </summary>
-    static bool IsNextUtf8(Utf8JsonReader reader, ReadOnlySpan<byte> body)
+    static bool IsEventUtf8(Utf8JsonReader reader, ReadOnlySpan<byte> body)
     {
         var start = (int)reader.TokenStartIndex;
         reader.Skip();
         return Utf8.IsValid(body[start..(int)reader.BytesConsumed]);
     }
 
-    static EventFault PassOver(ref Utf8JsonReader reader, ref ParsedEvent parsed)
+    static EventFault SkipInvalidUtf8Event(ref Utf8JsonReader reader, ref ParsedEvent parsed)
     {
         parsed = default;
         parsed.Start = (int)reader.TokenStartIndex;
@@ -202,10 +206,10 @@ static class BatchReader
     }
 
     /// <summary>Checks that the batch has events, and derives its id if the client sent none.</summary>
-    static Problem? Missing(Envelope seen, EventBatch batch)
+    static Problem? CompleteBatch(EnvelopeField seen, EventBatch batch)
     {
-        if ((seen & Envelope.Events) == 0)
-            return Unreadable("missing_events", "events is required.");
+        if ((seen & EnvelopeField.Events) == 0)
+            return BadRequest("missing_events", "events is required.");
         if (batch.BatchId is null)
             batch.DeriveId();
         return batch.Count == 0
@@ -213,5 +217,5 @@ static class BatchReader
             : null;
     }
 
-    static Problem Unreadable(string code, string detail) => new(400, code, detail);
+    static Problem BadRequest(string code, string detail) => new(400, code, detail);
 }

@@ -17,13 +17,13 @@ enum Verdict : byte
     Retry,
 
     /// <summary>The client must retry, because producing the event would make Kafka delete unstored events.</summary>
-    NoRoom,
+    BacklogFull,
 
     /// <summary>The client must retry, because its API key exceeded its rate limit.</summary>
-    OverLimit,
+    RateLimited,
 
     /// <summary>The client must retry, because Ingest is overloaded and sheds performance samples first.</summary>
-    AfterWork,
+    Overloaded,
 }
 
 /// <summary>The position of one event in the request body, its parsed fields and its verdict.</summary>
@@ -37,11 +37,11 @@ struct EventSlot
     /// The event's normalized JSON, or null if the parser converted nothing. If it is set, <see cref="UserId"/> points
     /// into it instead of the body.
     /// </summary>
-    public byte[]? Rewritten;
+    public byte[]? Normalized;
 
     /// <summary>The record's value and key after privacy rules. Null if the original bytes are produced.</summary>
-    public byte[]? Outgoing,
-        OutgoingKey;
+    public byte[]? RedactedValue,
+        RedactedKey;
     public Guid EventId;
     public long TimestampUs;
     public EventType Type;
@@ -50,7 +50,7 @@ struct EventSlot
 
     /// <summary>Whether the broker rejected the Kafka record batch that held this event as too large.</summary>
     public bool ExceededTopicLimit;
-    public RoomTicket Room;
+    public CapacityReservation Reservation;
 }
 
 /// <summary>
@@ -60,7 +60,7 @@ struct EventSlot
 sealed class EventBatch(RequestBody body) : IDisposable
 {
     /// <summary>Larger counts are ignored as implausible, because a few of them could overflow the totals.</summary>
-    public const long ClientDroppedMax = 1_000_000_000;
+    public const long MaxClientDropped = 1_000_000_000;
 
     EventSlot[] _slots = ArrayPool<EventSlot>.Shared.Rent(128);
 
@@ -84,34 +84,34 @@ sealed class EventBatch(RequestBody body) : IDisposable
     public long? AttemptSentAtUs { get; set; }
 
     /// <summary>The warnings about values that were converted or ignored during parsing.</summary>
-    public BatchNotes Notes { get; private set; } = new();
+    public BatchWarningCollector Warnings { get; private set; } = new();
 
     /// <summary>A description of the topic's message size limit. Set only if an event exceeded it.</summary>
-    public string? TopicLimit { get; set; }
+    public string? TopicLimitDescription { get; set; }
 
     public ReadOnlySpan<byte> Body => body.Span;
 
     /// <inheritdoc cref="RequestBody.Reserved"/>
-    public long Reserved => body.Reserved;
+    public long ReservedBytes => body.Reserved;
 
     /// <inheritdoc cref="RequestBody.Writable"/>
-    public Span<byte> Writable => body.Writable;
+    public Span<byte> WritableBody => body.Writable;
 
     /// <summary>Clears the events and warnings, so that the body can be parsed again.</summary>
-    public void Restart()
+    public void Reset()
     {
         Array.Clear(_slots, 0, Count);
-        (Count, Notes) = (0, new BatchNotes());
+        (Count, Warnings) = (0, new BatchWarningCollector());
     }
 
     public ref EventSlot this[int index] => ref _slots[index];
 
-    public ReadOnlySpan<byte> Bytes(int index) => body.Span.Slice(_slots[index].Start, _slots[index].Length);
+    public ReadOnlySpan<byte> GetOriginalBytes(int index) => body.Span.Slice(_slots[index].Start, _slots[index].Length);
 
     /// <summary>
     /// Returns the value of the event's Kafka record: the redacted bytes if any, or else the original.
     /// </summary>
-    public ReadOnlySpan<byte> Outgoing(int index) => _slots[index].Outgoing ?? Bytes(index);
+    public ReadOnlySpan<byte> GetRecordValue(int index) => _slots[index].RedactedValue ?? GetOriginalBytes(index);
 
     /// <summary>
     /// A Kafka key for all records of the batch, if their order matters across users. If it is null, each record is
@@ -120,42 +120,42 @@ sealed class EventBatch(RequestBody body) : IDisposable
     public byte[]? CommonKey { get; set; }
 
     /// <summary>Returns the key of the event's Kafka record, which is normally the user id or its pseudonym.</summary>
-    /// <inheritdoc cref="User" path="/param"/>
-    public ReadOnlySpan<byte> Key(int index, Span<byte> scratch) =>
-        CommonKey ?? _slots[index].OutgoingKey ?? User(index, scratch);
+    /// <inheritdoc cref="GetUserId" path="/param"/>
+    public ReadOnlySpan<byte> GetRecordKey(int index, Span<byte> scratch) =>
+        CommonKey ?? _slots[index].RedactedKey ?? GetUserId(index, scratch);
 
     /// <summary>Returns the event's <c>user_id</c> before privacy rules are applied.</summary>
     /// <param name="scratch">A buffer of at least <see cref="JsonStrings.DecodedKeyBytesMax"/> bytes.</param>
-    public ReadOnlySpan<byte> User(int index, Span<byte> scratch)
+    public ReadOnlySpan<byte> GetUserId(int index, Span<byte> scratch)
     {
-        JsonStrings.TryDecodeKey(_slots[index].UserId, _slots[index].Rewritten ?? Body, scratch, out var key);
+        JsonStrings.TryDecodeKey(_slots[index].UserId, _slots[index].Normalized ?? Body, scratch, out var key);
         return key;
     }
 
     /// <summary>Sets the batch id to a hash of the body, so that a resent batch gets the same id.</summary>
-    public void DeriveId() => (BatchId, IsIdDerived) = (EnvelopeText.IdOf(Body), true);
+    public void DeriveId() => (BatchId, IsIdDerived) = (BatchFields.DeriveBatchId(Body), true);
 
     /// <summary>The SHA-256 hash of the redacted body. Null if no privacy rules were applied.</summary>
-    public byte[]? OutgoingDigest { get; private set; }
+    public byte[]? RedactedDigest { get; private set; }
 
     /// <summary>
     /// Hashes the redacted body and, if the batch id is derived, replaces it with that hash. A hash of the original
     /// body would let someone recover the redacted values by brute force.
     /// </summary>
-    public void DigestOutgoing()
+    public void ComputeRedactedDigest()
     {
-        using var content = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var end = 0;
         for (var i = 0; i < Count; i++)
         {
-            content.AppendData(Body[end.._slots[i].Start]);
-            content.AppendData(_slots[i].Outgoing ?? []);
+            hash.AppendData(Body[end.._slots[i].Start]);
+            hash.AppendData(_slots[i].RedactedValue ?? []);
             end = _slots[i].Start + _slots[i].Length;
         }
-        content.AppendData(Body[end..]);
-        OutgoingDigest = content.GetHashAndReset();
+        hash.AppendData(Body[end..]);
+        RedactedDigest = hash.GetHashAndReset();
         if (IsIdDerived)
-            BatchId = EnvelopeText.IdOfDigest(OutgoingDigest);
+            BatchId = BatchFields.FormatBatchId(RedactedDigest);
     }
 
     /// <param name="offset">The position in the body of the span that the event was parsed from.</param>
@@ -172,7 +172,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
                         Start = offset + parsed.UserId.Start,
                     }
                     : parsed.UserId,
-                Rewritten = parsed.Rewritten,
+                Normalized = parsed.Rewritten,
                 EventId = parsed.EventId,
                 TimestampUs = parsed.TimestampUs,
                 Type = parsed.Type,
@@ -181,7 +181,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
         );
         if (!fault.Exists && parsed.Notes is { } notes)
             foreach (var note in notes)
-                Notes.Add(note);
+                Warnings.Add(note);
     }
 
     void Add(in EventSlot slot)
@@ -190,27 +190,27 @@ sealed class EventBatch(RequestBody body) : IDisposable
         {
             var larger = ArrayPool<EventSlot>.Shared.Rent(Count * 2);
             _slots.AsSpan(0, Count).CopyTo(larger);
-            Return();
+            ReturnSlotsToPool();
             _slots = larger;
         }
         _slots[Count++] = slot;
     }
 
     /// <summary>Rejects the events that contain NaN or Infinity. Such values outside the events are ignored.</summary>
-    public void Refuse(List<NonFinitePlace> places)
+    public void RejectNonFinite(List<NonFinitePlace> positions)
     {
         // The events and the positions are both in body order, so one pass is enough.
         var i = 0;
-        foreach (var place in places)
+        foreach (var position in positions)
         {
-            while (i < Count && _slots[i].Start + _slots[i].Length <= place.Start)
+            while (i < Count && _slots[i].Start + _slots[i].Length <= position.Start)
                 i++;
-            if (i < Count && place.Start >= _slots[i].Start)
+            if (i < Count && position.Start >= _slots[i].Start)
                 _slots[i].Fault = new EventFault(FaultReason.NotFinite);
         }
     }
 
-    public int CountOf(Verdict verdict)
+    public int CountWithVerdict(Verdict verdict)
     {
         var count = 0;
         for (var i = 0; i < Count; i++)
@@ -222,7 +222,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
     /// Checks each timestamp, allowing for the client's clock skew, and marks all invalid events as rejected. Call this
     /// after the whole body is parsed, because <c>sent_at</c> may come after the events.
     /// </summary>
-    public void CheckTimes(long receivedAtUs)
+    public void ValidateTimestamps(long receivedAtUs)
     {
         var (skewUs, corrected) = (OccurredAt.SkewUs(SentAtUs, AttemptSentAtUs, receivedAtUs), 0);
         for (var i = 0; i < Count; i++)
@@ -238,7 +238,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
             corrected += isCorrected && !slot.Fault.Exists ? 1 : 0;
         }
         if (corrected > 0)
-            Notes.Add(
+            Warnings.Add(
                 new ReadingNote(
                     NoteCodes.Clock,
                     "timestamp",
@@ -249,7 +249,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
             );
     }
 
-    public BatchHeaders Headers(long receivedAtMs, string tenant) =>
+    public BatchHeaders CreateHeaders(long receivedAtMs, string tenant) =>
         new(
             new(receivedAtMs, tenant, BatchId, SentAtUs / 1000, Tool, Version),
             AttemptSentAtUs is { } attempt ? AttemptHeader.Of(SentAtUs / 1000, attempt / 1000, receivedAtMs) : null,
@@ -257,7 +257,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
         );
 
     /// <summary>Returns the slots to the pool, after clearing them so that it keeps no event bytes alive.</summary>
-    void Return()
+    void ReturnSlotsToPool()
     {
         Array.Clear(_slots, 0, Count);
         ArrayPool<EventSlot>.Shared.Return(_slots);
@@ -265,7 +265,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
 
     public void Dispose()
     {
-        Return();
+        ReturnSlotsToPool();
         _slots = [];
         Count = 0;
     }

@@ -12,7 +12,7 @@ namespace Pipeline.Ingest.Events;
 static class EventEndpoints
 {
     /// <summary>The service key of the concurrency limiter for parsing, which has one permit per core.</summary>
-    public const string Reading = "reading";
+    public const string ParseLimiterKey = "reading";
 
     public static void MapEvents(this IEndpointRouteBuilder api)
     {
@@ -33,11 +33,11 @@ static class EventEndpoints
     static async Task PostBatchAsync(
         HttpContext http,
         EventProducer producer,
-        TenantShares shares,
+        TenantByteLimiter byteLimiter,
         IngestMetrics metrics,
-        KeyLimits limits,
+        KeyRateLimiter rateLimiter,
         EventPrivacy privacy,
-        [FromKeyedServices(Reading)] Turns reading,
+        [FromKeyedServices(ParseLimiterKey)] Turns parseLimiter,
         TimeProvider clock,
         IOptions<IngestOptions> options
     )
@@ -45,70 +45,74 @@ static class EventEndpoints
         // Take the receive time before reading the body, so that a slow upload doesn't look like clock skew.
         var (started, receivedAt) = (clock.GetTimestamp(), clock.GetUtcNow());
         // 1. Read and decompress the body, up to the size limit. If the client disconnects here, nothing is produced.
-        using var body = new RequestBody(shares.Of(http.Tenant()), options.Value.BodyBytesMax);
+        using var body = new RequestBody(byteLimiter.GetBudget(http.Tenant()), options.Value.BodyBytesMax);
         using var batch = new EventBatch(body);
-        var problem = BatchContentTypes.Read(http.Request.ContentType, out var isLines)
+        var problem = BatchContentTypes.Read(http.Request.ContentType, out var isNdjson)
             ?? await body.ReadTextAsync(http.Request, http.RequestAborted);
-        var (readAt, wait) = (clock.GetTimestamp(), default(TimeSpan?));
+        var (bodyReadAt, retryAfter) = (clock.GetTimestamp(), default(TimeSpan?));
         // 2. Limit parsing to one batch per core. The limit is here and not in middleware, so that rejections stay fast
         // under overload.
         if (problem is null)
-            using (await reading.TakeAsync(alone: false, CancellationToken.None))
+            using (await parseLimiter.TakeAsync(alone: false, CancellationToken.None))
             {
                 // 3. Parse and validate each event. An invalid event doesn't affect the others.
-                problem = isLines ? NdjsonReader.Read(batch, http.Request.Query) : BatchReader.Read(batch);
+                problem = isNdjson ? NdjsonReader.Read(batch, http.Request.Query) : BatchReader.Read(batch);
                 if (problem is null)
-                    wait = Judge(http, batch, receivedAt, limits, privacy, shares);
+                    retryAfter = ApplyPolicies(http, batch, receivedAt, rateLimiter, privacy, byteLimiter);
             }
         if (problem is not null)
         {
-            await RefuseAsync(http, problem, metrics, options.Value);
+            await RejectRequestAsync(http, problem, metrics, options.Value);
             return;
         }
-        batch.Notes.AddForms(body.EncodingNotes);
+        batch.Warnings.AddEncodingWarnings(body.EncodingWarnings);
         // 4. Produce the valid events to Kafka. This continues even if the client disconnects, because some events may
         // already be in the topic.
         var delivery = await producer.ProduceAsync(
             batch,
-            batch.Headers(receivedAt.ToUnixTimeMilliseconds(), http.Tenant())
+            batch.CreateHeaders(receivedAt.ToUnixTimeMilliseconds(), http.Tenant())
         );
-        shares.Note(clock.GetElapsedTime(readAt));
-        limits.Return(http, batch);
+        byteLimiter.RecordLatency(clock.GetElapsedTime(bodyReadAt));
+        rateLimiter.Refund(http, batch);
         // 5. Respond. An event is reported as accepted only if Kafka has acknowledged it.
-        metrics.Batch(batch, http.Tenant(), clock.GetElapsedTime(started));
-        if (wait is not null)
-            await WriteAsync(
+        metrics.RecordBatch(batch, http.Tenant(), clock.GetElapsedTime(started));
+        if (retryAfter is not null)
+            await WriteProblemAsync(
                 http,
-                new Problem(429, KeyLimits.Code, $"{KeyLimits.Why} No event was accepted. Resend the batch later.")
+                new Problem(
+                    429,
+                    KeyRateLimiter.Code,
+                    $"{KeyRateLimiter.Detail} No event was accepted. Resend the batch later."
+                )
                 {
-                    RetryAfter = wait,
+                    RetryAfter = retryAfter,
                 },
-                BatchAnswer.Of(batch, clock.GetUtcNow(), null)
+                BatchAnswer.Create(batch, clock.GetUtcNow(), null)
             );
         else
-            await AnswerAsync(http, batch, delivery.LastError, clock.GetUtcNow(), options.Value);
+            await WriteResponseAsync(http, batch, delivery.LastError, clock.GetUtcNow(), options.Value);
     }
 
     /// <summary>Validates the timestamps, and applies rate limits, privacy rules and load shedding.</summary>
     /// <returns>The <c>Retry-After</c> delay if every event exceeded the rate limit, otherwise null.</returns>
-    static TimeSpan? Judge(
+    static TimeSpan? ApplyPolicies(
         HttpContext http,
         EventBatch batch,
         DateTimeOffset receivedAt,
-        KeyLimits limits,
+        KeyRateLimiter rateLimiter,
         EventPrivacy privacy,
-        TenantShares shares
+        TenantByteLimiter byteLimiter
     )
     {
         AttemptTime.Read(http.Request, batch);
-        batch.CheckTimes(receivedAt.ToUnixTimeMilliseconds() * 1000);
-        var wait = limits.Take(http, batch);
+        batch.ValidateTimestamps(receivedAt.ToUnixTimeMilliseconds() * 1000);
+        var retryAfter = rateLimiter.Charge(http, batch);
         privacy.Apply(batch, http.Tenant());
-        shares.PutWorkFirst(batch);
-        return wait;
+        byteLimiter.ShedPerformanceSamples(batch);
+        return retryAfter;
     }
 
-    static Task AnswerAsync(
+    static Task WriteResponseAsync(
         HttpContext http,
         EventBatch batch,
         string? deliveryError,
@@ -116,21 +120,21 @@ static class EventEndpoints
         IngestOptions options
     )
     {
-        var answer = BatchAnswer.Of(batch, now, deliveryError);
+        var response = BatchAnswer.Create(batch, now, deliveryError);
         if (
-            answer.ProcessedCount > 0
-            || answer.Results.Any(r => r.Verdict == "retry") && answer.Results.Any(r => r.Verdict == "rejected")
+            response.ProcessedCount > 0
+            || response.Results.Any(r => r.Verdict == "retry") && response.Results.Any(r => r.Verdict == "rejected")
         )
-            return http.Response.WriteAsJsonAsync(answer, ApiJson.Options);
-        var problem = answer.Results.All(r => r.Verdict == "retry")
-            ? ToComeAgain(answer, options)
+            return http.Response.WriteAsJsonAsync(response, ApiJson.Options);
+        var problem = response.Results.All(r => r.Verdict == "retry")
+            ? RetryLater(response, options)
             : new Problem(422, "nothing_valid", "The batch contains no valid event. See results for the reasons.");
-        return WriteAsync(http, problem, answer);
+        return WriteProblemAsync(http, problem, response);
     }
 
-    static Problem ToComeAgain(BatchAnswer answer, IngestOptions options) =>
-        answer.Results.All(r => r.Reason == BacklogFilter.Code) ? BacklogFilter.Problem(options)
-        : answer.Results.All(r => r.Reason == TenantShares.Code)
+    static Problem RetryLater(BatchAnswer response, IngestOptions options) =>
+        response.Results.All(r => r.Reason == BacklogFilter.Code) ? BacklogFilter.CreateProblem(options)
+        : response.Results.All(r => r.Reason == TenantByteLimiter.Code)
             ? RequestBody.Overloaded() with
             {
                 RetryAfter = options.RetryAfter,
@@ -148,20 +152,20 @@ static class EventEndpoints
     /// Writes an error response with the same per-event results as a successful response, so that clients can handle
     /// both alike.
     /// </summary>
-    static Task WriteAsync(HttpContext http, Problem problem, BatchAnswer answer)
+    static Task WriteProblemAsync(HttpContext http, Problem problem, BatchAnswer response)
     {
         var details = problem.ToDetails();
-        details.Extensions["batch_id"] = answer.BatchId;
-        details.Extensions["processed_count"] = answer.ProcessedCount;
-        details.Extensions["total_count"] = answer.TotalCount;
-        details.Extensions["results"] = answer.Results;
-        details.Extensions["warnings"] = answer.Warnings;
+        details.Extensions["batch_id"] = response.BatchId;
+        details.Extensions["processed_count"] = response.ProcessedCount;
+        details.Extensions["total_count"] = response.TotalCount;
+        details.Extensions["results"] = response.Results;
+        details.Extensions["warnings"] = response.Warnings;
         return problem.WriteAsync(http, details);
     }
 
-    static Task RefuseAsync(HttpContext http, Problem problem, IngestMetrics metrics, IngestOptions options)
+    static Task RejectRequestAsync(HttpContext http, Problem problem, IngestMetrics metrics, IngestOptions options)
     {
-        metrics.Refused(http.Tenant(), problem.Code);
+        metrics.RecordRejectedBatch(http.Tenant(), problem.Code);
         return (problem.Status == 503 ? problem with { RetryAfter = options.RetryAfter } : problem).WriteAsync(http);
     }
 }

@@ -15,7 +15,7 @@ namespace Pipeline.Ingest.Events;
 sealed class EventProducer : IDisposable
 {
     static readonly Action<DeliveryReport<OutgoingEvent, OutgoingEvent>> OnDelivery = report =>
-        report.Message.Key.Delivery.Report(
+        report.Message.Key.Delivery.HandleReport(
             report.Message.Key.Index,
             Acknowledgement.ErrorOf(report),
             report.Partition.Value,
@@ -23,12 +23,12 @@ sealed class EventProducer : IDisposable
         );
 
     /// <summary>The extra time to wait for delivery reports after the delivery timeout.</summary>
-    static readonly TimeSpan ReportGrace = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan ReportGracePeriod = TimeSpan.FromSeconds(5);
 
     readonly KafkaOptions _options;
     readonly Health.KafkaState _state;
     readonly TopicBacklog _backlog;
-    readonly AcceptedOffsets _accepted;
+    readonly AcceptedOffsets _acceptedOffsets;
     readonly ILogger<EventProducer> _log;
     readonly LastingProducer<OutgoingEvent, OutgoingEvent> _producer;
 
@@ -37,7 +37,7 @@ sealed class EventProducer : IDisposable
         IOptions<IngestOptions> ingest,
         Health.KafkaState state,
         TopicBacklog backlog,
-        AcceptedOffsets accepted,
+        AcceptedOffsets acceptedOffsets,
         ClientWatchdog watchdog,
         ILogger<EventProducer> log
     )
@@ -45,19 +45,22 @@ sealed class EventProducer : IDisposable
         _options = kafka.Value;
         _state = state;
         _backlog = backlog;
-        _accepted = accepted;
+        _acceptedOffsets = acceptedOffsets;
         _log = log;
-        var (config, serializer) = (_options.Producer(ingest.Value.InFlightBytesMax), new OutgoingEventSerializer());
+        var (config, serializer) = (
+            _options.CreateProducerConfig(ingest.Value.InFlightBytesMax),
+            new OutgoingEventSerializer()
+        );
         BatchSize = new ProducerBatchSize(config, TimeProvider.System);
         _producer = new(
             () =>
                 new ProducerBuilder<OutgoingEvent, OutgoingEvent>(ProducerProgress.WithStatistics(BatchSize.Config))
                     .SetKeySerializer(serializer)
                     .SetValueSerializer(serializer),
-            _options.DeliveryTimeout + ReportGrace,
+            _options.DeliveryTimeout + ReportGracePeriod,
             OnError
         );
-        _producer.WatchedBy(watchdog, "producer");
+        _producer.WithWatchdog(watchdog, "producer");
         // Create the client immediately, so that an invalid Kafka setting fails at startup.
         _ = _producer.Client;
     }
@@ -68,7 +71,8 @@ sealed class EventProducer : IDisposable
     /// Returns the current Kafka client, and keeps it alive until the result is disposed. Dependent producers of other
     /// record types can share its handle.
     /// </summary>
-    public SizedClient<OutgoingEvent, OutgoingEvent> Rent() => BatchSize.Rent(_producer, _backlog.Bound?.BatchBytesMax);
+    public SizedClient<OutgoingEvent, OutgoingEvent> RentClient() =>
+        BatchSize.Rent(_producer, _backlog.Retention?.MaxBatchBytes);
 
     /// <summary>Requests a topic's metadata over the producer's connections, and blocks until it arrives.</summary>
     public Metadata GetMetadata(string topic, TimeSpan timeout) =>
@@ -85,24 +89,24 @@ sealed class EventProducer : IDisposable
     public async Task<BatchDelivery> ProduceAsync(EventBatch batch, BatchHeaders headers)
     {
         // Wait only a quarter of the timeout, so that the request fits into the shutdown budget even if Kafka is down.
-        var isKnown = await _backlog.IsKnownAsync(_options.DeliveryTimeout / 4);
-        var room = _backlog.Room is { } bounded
-            ? new BatchRoom(bounded, batch, headers, _options.DeliveryTimeout)
+        var isBacklogProbed = await _backlog.WaitForFirstProbeAsync(_options.DeliveryTimeout / 4);
+        var reservations = _backlog.Capacity is { } capacity
+            ? new BatchReservations(capacity, batch, headers, _options.DeliveryTimeout)
             : null;
-        var delivery = new BatchDelivery(batch, headers, room, _accepted.Current);
-        using var producer = Rent();
+        var delivery = new BatchDelivery(batch, headers, reservations, _acceptedOffsets.Current);
+        using var producer = RentClient();
         for (var i = 0; i < batch.Count; i++)
         {
             if (batch[i].Fault.Exists || batch[i].Verdict != Verdict.Pending)
                 continue;
             // Produce nothing before the first backlog probe, because the topic may be full.
-            if (!isKnown)
+            if (!isBacklogProbed)
                 batch[i].Verdict = Verdict.Retry;
-            else if (room is null || await room.TakeAsync(i))
+            else if (reservations is null || await reservations.TryReserveAsync(i))
                 Produce(producer.Client, delivery, i);
         }
-        delivery.Produced();
-        await delivery.Done;
+        delivery.CompleteProducing();
+        await delivery.Completion;
         return delivery.LastError is not null && HandleSizeErrors(batch, producer.BatchBytes)
             ? await ProduceAsync(batch, headers)
             : delivery;
@@ -117,10 +121,13 @@ sealed class EventProducer : IDisposable
             false
         );
         foreach (var i in failed.Where(i => batch[i].ExceededTopicLimit))
-            if (ProducerBatchSize.WasAlone(batch.Outgoing(i).Length, batchBytes))
+            if (ProducerBatchSize.WasSentAlone(batch.GetRecordValue(i).Length, batchBytes))
             {
                 (batch[i].Verdict, batch[i].Fault) = (Verdict.Rejected, new EventFault(FaultReason.TooLarge));
-                batch.TopicLimit = ProducerBatchSize.DescribeLimit(_options.EventsTopic, _backlog.Bound?.BatchBytesMax);
+                batch.TopicLimitDescription = ProducerBatchSize.DescribeLimit(
+                    _options.EventsTopic,
+                    _backlog.Retention?.MaxBatchBytes
+                );
                 canResend = true;
             }
             else
@@ -135,7 +142,7 @@ sealed class EventProducer : IDisposable
     void Produce(IProducer<OutgoingEvent, OutgoingEvent> producer, BatchDelivery delivery, int index)
     {
         var outgoing = new OutgoingEvent(delivery, index);
-        delivery.Expect();
+        delivery.ExpectReport();
         try
         {
             producer.Produce(
@@ -144,7 +151,7 @@ sealed class EventProducer : IDisposable
                 {
                     Key = outgoing,
                     Value = outgoing,
-                    Headers = delivery.HeaderAt(index),
+                    Headers = delivery.GetHeaders(index),
                 },
                 OnDelivery
             );
@@ -152,13 +159,13 @@ sealed class EventProducer : IDisposable
         catch (ProduceException<OutgoingEvent, OutgoingEvent> e)
         {
             // The client's queue is full or the producer has failed. Nothing was queued, so no delivery report follows.
-            delivery.Report(index, e.Error);
+            delivery.HandleReport(index, e.Error);
         }
     }
 
     void OnError(Error error)
     {
-        _state.Note(error);
+        _state.RecordError(error);
         if (error.IsFatal)
             _log.ProducerReplaced(error.Reason);
         else
@@ -166,11 +173,11 @@ sealed class EventProducer : IDisposable
     }
 
     /// <summary>Waits for all outstanding delivery reports, or until the token is cancelled.</summary>
-    public void Flush(CancellationToken stop)
+    public void Flush(CancellationToken cancellationToken)
     {
         try
         {
-            _producer.Flush(stop);
+            _producer.Flush(cancellationToken);
         }
         catch (OperationCanceledException)
         {

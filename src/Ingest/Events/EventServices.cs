@@ -11,8 +11,8 @@ static class EventServices
     public static void AddEvents(this IServiceCollection services)
     {
         services.AddSingleton(p => new InFlightBytes(p.GetRequiredService<IngestOptions>().InFlightBytesMax));
-        services.AddKeyedSingleton(EventEndpoints.Reading, new Turns(Environment.ProcessorCount));
-        services.AddSingleton(p => p.GetRequiredService<KafkaOptions>().Admin());
+        services.AddKeyedSingleton(EventEndpoints.ParseLimiterKey, new Turns(Environment.ProcessorCount));
+        services.AddSingleton(p => p.GetRequiredService<KafkaOptions>().CreateAdminConfig());
         services.AddKafkaWatchdog(p => [p.GetRequiredService<KafkaOptions>().EventsTopic]);
         services.AddSingleton<EventProducer>().AddSingleton<RecordProducer>().AddSingleton<IngestMetrics>();
         services.AddSingleton<IngestCountWriter>().AddSingleton<IngestCounts>();

@@ -17,16 +17,16 @@ sealed class FloodedTenantMonitor(
 {
     static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(3);
 
-    volatile Known _known = new([], 0);
+    volatile FloodSnapshot _snapshot = new([], 0);
 
     /// <summary>The floods that are not over yet.</summary>
     public IEnumerable<StoredFlood> Floods
     {
         get
         {
-            var known = _known;
-            var age = Clock.GetElapsedTime(known.At);
-            return known.Floods.Where(f => f.Remaining > age).Select(f => f with { Remaining = f.Remaining - age });
+            var snapshot = _snapshot;
+            var age = Clock.GetElapsedTime(snapshot.ReadAt);
+            return snapshot.Floods.Where(f => f.Remaining > age).Select(f => f with { Remaining = f.Remaining - age });
         }
     }
 
@@ -40,11 +40,11 @@ sealed class FloodedTenantMonitor(
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(ReadTimeout, Clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         // Take the time before the query, because the result of a slow query is already stale when it arrives.
         var started = Clock.GetTimestamp();
-        _known = new Known(await reader.ReadAsync(either.Token), started);
+        _snapshot = new FloodSnapshot(await reader.ReadAsync(linked.Token), started);
     }
 
-    sealed record Known(IReadOnlyList<StoredFlood> Floods, long At);
+    sealed record FloodSnapshot(IReadOnlyList<StoredFlood> Floods, long ReadAt);
 }

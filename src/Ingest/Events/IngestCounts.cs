@@ -15,56 +15,56 @@ sealed class IngestCounts(IngestCountWriter writer, TimeProvider clock, ILogger<
     /// Limits memory use while PostgreSQL is unavailable. It is enough for one day of buckets for every reason. Further
     /// counts are discarded, and their total is logged.
     /// </summary>
-    public const int HeldMax = 10_000;
+    public const int MaxPendingEntries = 10_000;
 
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(3),
-        Quarter = TimeSpan.FromMinutes(15);
+    static readonly TimeSpan SaveTimeout = TimeSpan.FromSeconds(3),
+        BucketSize = TimeSpan.FromMinutes(15);
 
     readonly Lock _sync = new();
     Dictionary<IngestCount, long> _counts = [];
-    Dictionary<(string Tenant, Guid Batch), ClientDrops> _drops = [];
-    long _dropped;
+    Dictionary<(string Tenant, Guid Batch), ClientDrops> _clientDrops = [];
+    long _discarded;
 
     /// <summary>The number of entries that have not been saved yet.</summary>
-    public int Held
+    public int PendingEntries
     {
         get
         {
             lock (_sync)
-                return _counts.Count + _drops.Count;
+                return _counts.Count + _clientDrops.Count;
         }
     }
 
-    public void Add(string tenant, string kind, string reason, long n)
+    public void Add(string tenant, string kind, string reason, long amount)
     {
-        if (n == 0)
+        if (amount == 0)
             return;
-        var count = new IngestCount(tenant, Now(), kind, reason);
+        var key = new IngestCount(tenant, GetCurrentBucket(), kind, reason);
         lock (_sync)
-            Add(count, n);
+            Add(key, amount);
     }
 
     /// <summary>Records the number of events that a client reports having dropped.</summary>
-    /// <param name="batch">Identifies the batch, so that a resent batch is not counted twice.</param>
-    public void AddDropped(string tenant, Guid batch, long n)
+    /// <param name="batchId">Identifies the batch, so that a resent batch is not counted twice.</param>
+    public void AddClientDrops(string tenant, Guid batchId, long amount)
     {
-        if (n == 0)
+        if (amount == 0)
             return;
-        var drops = new ClientDrops(tenant, batch, Now(), n);
+        var drops = new ClientDrops(tenant, batchId, GetCurrentBucket(), amount);
         lock (_sync)
             Add(drops);
     }
 
-    DateTime Now()
+    DateTime GetCurrentBucket()
     {
         var now = Clock.GetUtcNow().UtcDateTime;
-        return now.AddTicks(-(now.Ticks % Quarter.Ticks));
+        return now.AddTicks(-(now.Ticks % BucketSize.Ticks));
     }
 
     protected override TimeSpan Interval => TimeSpan.FromSeconds(10);
 
     protected override string FailureMessage =>
-        $"Saving the counts of rejected and dropped events failed. They stay in memory; {_dropped} did not fit and were lost.";
+        $"Saving the counts of rejected and dropped events failed. They stay in memory; {_discarded} did not fit and were lost.";
 
     protected override Task RunOnceAsync(CancellationToken cancellationToken) => FlushAsync();
 
@@ -87,22 +87,22 @@ sealed class IngestCounts(IngestCountWriter writer, TimeProvider clock, ILogger<
         Dictionary<IngestCount, long> counts;
         Dictionary<(string, Guid), ClientDrops> drops;
         lock (_sync)
-            (counts, _counts, drops, _drops) = (_counts, [], _drops, []);
+            (counts, _counts, drops, _clientDrops) = (_counts, [], _clientDrops, []);
         if (counts.Count + drops.Count == 0)
             return;
         try
         {
-            using var deadline = new CancellationTokenSource(Patience, Clock);
+            using var deadline = new CancellationTokenSource(SaveTimeout, Clock);
             await writer.AddAsync(counts, drops.Values, deadline.Token);
         }
         catch
         {
             lock (_sync)
             {
-                foreach (var (count, n) in counts)
-                    Add(count, n);
-                foreach (var said in drops.Values)
-                    Add(said);
+                foreach (var (key, amount) in counts)
+                    Add(key, amount);
+                foreach (var unsaved in drops.Values)
+                    Add(unsaved);
             }
             throw;
         }
@@ -110,17 +110,17 @@ sealed class IngestCounts(IngestCountWriter writer, TimeProvider clock, ILogger<
 
     void Add(ClientDrops drops)
     {
-        if (_drops.Count >= HeldMax)
-            _dropped += drops.Count;
+        if (_clientDrops.Count >= MaxPendingEntries)
+            _discarded += drops.Count;
         else
-            _drops.TryAdd((drops.Tenant, drops.Batch), drops);
+            _clientDrops.TryAdd((drops.Tenant, drops.Batch), drops);
     }
 
-    void Add(IngestCount count, long n)
+    void Add(IngestCount key, long amount)
     {
-        if (_counts.Count >= HeldMax && !_counts.ContainsKey(count))
-            _dropped += n;
+        if (_counts.Count >= MaxPendingEntries && !_counts.ContainsKey(key))
+            _discarded += amount;
         else
-            _counts[count] = _counts.GetValueOrDefault(count) + n;
+            _counts[key] = _counts.GetValueOrDefault(key) + amount;
     }
 }

@@ -14,24 +14,28 @@ static class NdjsonReader
         var body = batch.Body;
         if (body.IsEmpty)
             return new Problem(400, "empty_body", "The body is empty.");
-        if (query.TryGetValue("batch_id", out var id) && id.ToString() is { Length: > 0 } named)
-            batch.BatchId = named;
+        if (query.TryGetValue("batch_id", out var id) && id.ToString() is { Length: > 0 } batchId)
+            batch.BatchId = batchId;
         else
             batch.DeriveId();
         if (id.Count > 1 || !IdRules.IsValid(batch.BatchId!))
-            return new Problem(400, "invalid_batch_id", EnvelopeText.WantedBatchId);
-        batch.SentAtUs = EnvelopeText.Time(QueryTime.WithPlus(query["sent_at"].ToString()), "sent_at", batch.Notes);
-        batch.Tool = Text(batch, query, "tool");
-        batch.Version = Text(batch, query, "version");
+            return new Problem(400, "invalid_batch_id", BatchFields.InvalidBatchIdDetail);
+        batch.SentAtUs = BatchFields.ParseTimeUs(
+            QueryTime.RestorePlusSign(query["sent_at"].ToString()),
+            "sent_at",
+            batch.Warnings
+        );
+        batch.Tool = ReadOptionalParameter(batch, query, "tool");
+        batch.Version = ReadOptionalParameter(batch, query, "version");
         return ReadLines(batch, body);
     }
 
-    static string? Text(EventBatch batch, IQueryCollection query, string name)
+    static string? ReadOptionalParameter(EventBatch batch, IQueryCollection query, string name)
     {
         var text = query[name].ToString();
         if (text.Length == 0 || IdRules.IsValid(text))
             return text.Length == 0 ? null : text;
-        batch.Notes.AddOfBatch(NoteCodes.LeftOut, name, text, null);
+        batch.Warnings.AddBatchLevel(NoteCodes.LeftOut, name, text, null);
         return null;
     }
 

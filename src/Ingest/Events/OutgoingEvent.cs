@@ -16,22 +16,22 @@ readonly record struct OutgoingEvent(BatchDelivery Delivery, int Index);
 sealed class OutgoingEventSerializer : ISerializer<OutgoingEvent>
 {
     [ThreadStatic]
-    static ArrayByLength? _keys;
+    static ExactSizeArrayCache? _keys;
 
     [ThreadStatic]
-    static ArrayByLength? _values;
+    static ExactSizeArrayCache? _values;
 
     public byte[] Serialize(OutgoingEvent data, SerializationContext context)
     {
         var batch = data.Delivery.Batch;
         if (context.Component == MessageComponentType.Value)
-            return (_values ??= new ArrayByLength()).Copy(batch.Outgoing(data.Index));
+            return (_values ??= new ExactSizeArrayCache()).Copy(batch.GetRecordValue(data.Index));
         Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
-        return (_keys ??= new ArrayByLength()).Copy(batch.Key(data.Index, scratch));
+        return (_keys ??= new ExactSizeArrayCache()).Copy(batch.GetRecordKey(data.Index, scratch));
     }
 }
 
-sealed class ArrayByLength
+sealed class ExactSizeArrayCache
 {
     /// <summary>
     /// The reusable arrays, indexed by length. They take at most 2 MiB in total. Longer events are rare and get a new

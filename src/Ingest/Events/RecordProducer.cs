@@ -10,38 +10,38 @@ namespace Pipeline.Ingest.Events;
 /// Produces individual records through the Kafka client of <see cref="EventProducer"/>, sharing its connections and
 /// <c>acks=all</c>.
 /// </summary>
-sealed class RecordProducer(EventProducer events, IOptions<KafkaOptions> kafka, TimeProvider clock)
+sealed class RecordProducer(EventProducer eventProducer, IOptions<KafkaOptions> kafka, TimeProvider clock)
 {
     /// <summary>
     /// Produces a record and waits for its delivery report. The record is queued before the task is returned, so
     /// consecutive calls keep their order.
     /// </summary>
-    public async Task<Delivery> ProduceAsync(string topic, Partition partition, Message<byte[], byte[]> message)
+    public async Task<ProduceResult> ProduceAsync(string topic, Partition partition, Message<byte[], byte[]> message)
     {
         if (Traces.Parent() is { } trace)
             message.Headers.Add(Topics.TraceHeaderName, trace);
         while (true)
         {
-            using var owner = events.Rent();
-            var delivery = await ProduceOnceAsync(owner.Client, new TopicPartition(topic, partition), message);
+            using var rented = eventProducer.RentClient();
+            var delivery = await ProduceOnceAsync(rented.Client, new TopicPartition(topic, partition), message);
             if (!ProducerBatchSize.IsExceeded(delivery.Error))
                 return delivery;
-            if (ProducerBatchSize.WasAlone(ProducerBatchSize.SizeOf(message), owner.BatchBytes))
+            if (ProducerBatchSize.WasSentAlone(ProducerBatchSize.SizeOf(message), rented.BatchBytes))
                 return delivery with { IsTooLarge = true };
-            if (!events.BatchSize.TryShrink(owner.BatchBytes))
+            if (!eventProducer.BatchSize.TryShrink(rented.BatchBytes))
                 return delivery;
         }
     }
 
-    async Task<Delivery> ProduceOnceAsync(IClient client, TopicPartition target, Message<byte[], byte[]> message)
+    async Task<ProduceResult> ProduceOnceAsync(IClient client, TopicPartition target, Message<byte[], byte[]> message)
     {
-        var done = new TaskCompletionSource<Delivery>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var completion = new TaskCompletionSource<ProduceResult>(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
             using var producer = new DependentProducerBuilder<byte[], byte[]>(client.Handle).Build();
             producer.Produce(target, message, report =>
-                done.TrySetResult(
-                    new Delivery(
+                completion.TrySetResult(
+                    new ProduceResult(
                         Acknowledgement.ErrorOf(report) is { IsError: true } error ? error : null,
                         report.Partition.Value,
                         report.Offset.Value
@@ -49,19 +49,19 @@ sealed class RecordProducer(EventProducer events, IOptions<KafkaOptions> kafka, 
                 )
             );
             // The timeout is a safeguard, because a producer that is being replaced may never send the report.
-            return await done.Task.WaitAsync(kafka.Value.DeliveryTimeout * 2, clock);
+            return await completion.Task.WaitAsync(kafka.Value.DeliveryTimeout * 2, clock);
         }
         catch (KafkaException e)
         {
-            return new Delivery(e.Error);
+            return new ProduceResult(e.Error);
         }
         catch (Exception e) when (e is ObjectDisposedException or TimeoutException)
         {
-            return new Delivery(new Error(ErrorCode.Local_TimedOut, e.Message));
+            return new ProduceResult(new Error(ErrorCode.Local_TimedOut, e.Message));
         }
     }
 }
 
 /// <param name="Error">Null if the broker acknowledged the record.</param>
 /// <param name="Offset">Negative if the delivery is not confirmed.</param>
-readonly record struct Delivery(Error? Error, int Partition = -1, long Offset = -1, bool IsTooLarge = false);
+readonly record struct ProduceResult(Error? Error, int Partition = -1, long Offset = -1, bool IsTooLarge = false);

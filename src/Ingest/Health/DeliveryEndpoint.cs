@@ -36,13 +36,13 @@ sealed class DeliveryReader(
     PerformanceReader? influx = null
 )
 {
-    const int GroupsMax = 500;
+    const int MaxGroups = 500;
 
     public async Task<object> ReadAsync(CancellationToken cancellationToken)
     {
         var influxError = CheckInfluxAsync(influx, cancellationToken);
         var active = await rules.ListAsync(all: false, cancellationToken);
-        var (groups, _) = await deadLetters.GroupAsync(new DeadLetterFilter(), GroupsMax, cancellationToken);
+        var (groups, _) = await deadLetters.GroupAsync(new DeadLetterFilter(), MaxGroups, cancellationToken);
         return new
         {
             traffic_rules = active
@@ -55,7 +55,7 @@ sealed class DeliveryReader(
                     r.ExpiresAt,
                 }),
             open_dead_letters = groups
-                .GroupBy(g => g.Reason, (reason, same) => new { reason, count = same.Sum(g => g.Count) })
+                .GroupBy(g => g.Reason, (reason, matching) => new { reason, count = matching.Sum(g => g.Count) })
                 .OrderByDescending(g => g.count),
             connectors = (await connectors.ListAsync(null, cancellationToken))
                 .Select(ConnectorStatus.Of)

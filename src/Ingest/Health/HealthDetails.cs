@@ -12,7 +12,7 @@ namespace Pipeline.Ingest.Health;
 
 /// <summary>Builds the response of <c>/health</c> from memory.</summary>
 sealed class HealthDetails(
-    DependencyWatch watch,
+    DependencyWatch monitor,
     FloodedTenantMonitor floods,
     InFlightBytes budget,
     Readiness readiness,
@@ -21,18 +21,18 @@ sealed class HealthDetails(
     TopicBacklog backlog,
     ClockSkew skew,
     EnginePool engines,
-    PendingBatchWorker waiting,
-    IEnumerable<MissingServer> missing,
+    PendingBatchWorker pendingBatches,
+    IEnumerable<MissingServer> missingServers,
     Exposure exposure
 )
 {
     public string Status =>
         readiness.Reason is not null ? "unhealthy"
-        : watch.Dependencies.All(d => d.State is { Healthy: true })
+        : monitor.Dependencies.All(d => d.State is { Healthy: true })
         && watchdog.Stuck.Count == 0
         && !floods.Floods.Any()
         && backlog.State is not { ClosedPartitions: > 0 }
-        && backlog.Bound is not { IsCompacted: true }
+        && backlog.Retention is not { IsCompacted: true }
             ? "healthy"
         : "degraded";
 
@@ -41,8 +41,8 @@ sealed class HealthDetails(
         {
             status = Status,
             open_to_all = exposure.IsOpenToAll,
-            dependencies = watch.Dependencies.ToDictionary(d => d.Name, d => d.State),
-            not_configured = missing,
+            dependencies = monitor.Dependencies.ToDictionary(d => d.Name, d => d.State),
+            not_configured = missingServers,
             floods = floods.Floods.Select(f => new
             {
                 f.Tenant,
@@ -56,7 +56,7 @@ sealed class HealthDetails(
             under_replicated_partitions = kafka.UnderReplicated,
             clock_skew_s = skew.Seconds,
             engines = engines.States,
-            waiting_batches = waiting.Count,
+            waiting_batches = pendingBatches.Count,
             in_flight_bytes = budget.Bytes,
             in_flight_limit_bytes = budget.Max,
         };

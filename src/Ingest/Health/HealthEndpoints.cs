@@ -18,7 +18,7 @@ static class HealthEndpoints
             .AllowAnonymous()
             .ExcludeFromDescription();
         app.MapGet("health/ready", (Readiness readiness) =>
-                Answer(
+                CreateResponse(
                     readiness.Reason is null,
                     new { status = readiness.Reason is null ? "ready" : "not_ready", reason = readiness.Reason }
                 )
@@ -26,20 +26,23 @@ static class HealthEndpoints
             .AllowAnonymous()
             .ExcludeFromDescription();
         app.MapGet("health", (HttpContext http, Readiness readiness, HealthDetails health) =>
-                Answer(readiness.Reason is null, http.MayWatch() ? health.Describe() : new { status = health.Status })
+                CreateResponse(
+                    readiness.Reason is null,
+                    http.MayWatch() ? health.Describe() : new { status = health.Status }
+                )
             )
             .AllowAnonymous()
             .ExcludeFromDescription();
     }
 
-    static IResult Answer(bool well, object state) =>
-        TypedResults.Json(state, ApiJson.Options, statusCode: well ? 200 : 503);
+    static IResult CreateResponse(bool isReady, object state) =>
+        TypedResults.Json(state, ApiJson.Options, statusCode: isReady ? 200 : 503);
 }
 
 /// <summary>Decides whether this process can currently accept events.</summary>
 sealed class Readiness(
     IHostApplicationLifetime lifetime,
-    DependencyWatch watch,
+    DependencyWatch monitor,
     InFlightBytes budget,
     TopicBacklog backlog,
     KnownKeys? keys = null
@@ -48,8 +51,8 @@ sealed class Readiness(
     /// <summary>The reason why the process is not ready, or null if it is ready.</summary>
     public string? Reason =>
         lifetime.ApplicationStopping.IsCancellationRequested ? "stopping"
-        : !watch.IsHealthy("kafka") ? "Kafka is unavailable"
-        : !backlog.IsLookedAt ? "the backlog has not been measured yet"
+        : !monitor.IsHealthy("kafka") ? "Kafka is unavailable"
+        : !backlog.HasBeenProbed ? "the backlog has not been measured yet"
         : keys is { AreRead: false } ? "the API keys have not been loaded yet"
         : budget.Bytes >= budget.Max ? "too many bytes in flight"
         : null;

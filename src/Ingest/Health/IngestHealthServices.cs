@@ -17,10 +17,10 @@ static class IngestHealthServices
         services.AddSingleton(p =>
         {
             var skew = ActivatorUtilities.CreateInstance<ClockSkew>(p);
-            skew.Other = p.GetRequiredKeyedService<NpgsqlDataSource>(QueryPool.Key);
+            skew.SecondaryPool = p.GetRequiredKeyedService<NpgsqlDataSource>(QueryPool.Key);
             return skew;
         });
-        services.AddDependency(Dependencies.Postgres, p => p.GetRequiredService<ClockSkew>().AskAsync);
+        services.AddDependency(Dependencies.Postgres, p => p.GetRequiredService<ClockSkew>().ProbeAsync);
         services.AddDependencyWatch();
     }
 
@@ -44,7 +44,7 @@ static class IngestHealthServices
                 throw new InvalidOperationException($"{e.Message}: {cause.LastError}", e);
             }
             var topic = metadata.Topics[0];
-            if (MissingTopic.IsCause(topic.Error))
+            if (MissingTopic.MatchesError(topic.Error))
                 throw new InvalidOperationException(
                     new MissingTopic(options.EventsTopic, nameof(options.EventsTopic), topic.Error.Code).Message
                 );

@@ -31,7 +31,7 @@ sealed class KafkaState
     public int UnderReplicated { get; set; }
 
     /// <summary>Publishes 0 for each connection error code, so that <c>increase()</c> sees the first error.</summary>
-    public void Begin()
+    public void InitializeCounters()
     {
         foreach (
             var code in (ErrorCode[])
@@ -40,7 +40,7 @@ sealed class KafkaState
             _errors.Add(0, new KeyValuePair<string, object?>("code", code.ToString()));
     }
 
-    public void Note(Error error)
+    public void RecordError(Error error)
     {
         LastError = new ClientError(error.Reason, _clock.GetUtcNow());
         _errors.Add(1, new KeyValuePair<string, object?>("code", error.Code.ToString()));

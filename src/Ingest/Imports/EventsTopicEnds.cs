@@ -7,20 +7,20 @@ namespace Pipeline.Ingest.Imports;
 /// <summary>Reads the events topic's end offsets, so that connectors can check when their events are stored.</summary>
 sealed class EventsTopicEnds(KafkaOptions options, TimeProvider clock) : IEventsTopic
 {
-    const int AttemptsMax = 3;
+    const int MaxAttempts = 3;
 
     public async Task<(string TopicId, IReadOnlyDictionary<int, long> Ends)?> ReadEndsAsync()
     {
-        using var topic = new TopicLog(options, clock);
-        for (var attempt = 0; attempt < AttemptsMax; attempt++)
+        using var topic = new TopicInspector(options, clock);
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
             try
             {
-                var described = await topic.DescribeAsync();
-                var held = await topic.HeldAsync(described.Partitions);
-                if (held.Count == described.Partitions)
+                var description = await topic.DescribeAsync();
+                var ranges = await topic.GetOffsetRangesAsync(description.Partitions);
+                if (ranges.Count == description.Partitions)
                     return (
-                        described.Id,
-                        held.Where(h => h.Value.Start < h.Value.End).ToDictionary(h => h.Key, h => h.Value.End)
+                        description.Id,
+                        ranges.Where(r => r.Value.Start < r.Value.End).ToDictionary(r => r.Key, r => r.Value.End)
                     );
             }
             catch (Exception e) when (e is KafkaException or TimeoutException or ObjectDisposedException)

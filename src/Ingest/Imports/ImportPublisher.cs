@@ -10,24 +10,24 @@ namespace Pipeline.Ingest.Imports;
 /// <summary>Sends imported batches down the same path as the batches of clients.</summary>
 sealed class ImportPublisher(
     EventProducer producer,
-    KeyLimits limits,
-    TenantShares shares,
+    KeyRateLimiter rateLimiter,
+    TenantByteLimiter byteLimiter,
     IngestMetrics metrics,
     EventPrivacy privacy,
     TimeProvider clock
 ) : IImportPublisher
 {
     public Task WaitForRateLimitAsync(string apiKeyName, int events, int bytes, CancellationToken cancellationToken) =>
-        limits.PassAsync(apiKeyName, events, bytes, cancellationToken);
+        rateLimiter.ThrottleAsync(apiKeyName, events, bytes, cancellationToken);
 
     public IReadOnlyList<RejectedEvent>? Validate(ImportBatch batch)
     {
-        using var body = new RequestBody(shares.Of(batch.Tenant), batch.Json.Length);
+        using var body = new RequestBody(byteLimiter.GetBudget(batch.Tenant), batch.Json.Length);
         if (body.Fill(batch.Json.Span) is not null)
             return null;
         using var events = Parse(body, batch);
-        privacy.Apply(events, batch.Tenant, isCounted: false);
-        return Rejected(BatchAnswer.Of(events, clock.GetUtcNow(), null).Results);
+        privacy.Apply(events, batch.Tenant, recordMetrics: false);
+        return ListRejected(BatchAnswer.Create(events, clock.GetUtcNow(), null).Results);
     }
 
     public ImportBatch Redact(ImportBatch batch) =>
@@ -40,7 +40,7 @@ sealed class ImportPublisher(
     public async Task<PublishResult> PublishAsync(ImportBatch batch)
     {
         var started = clock.GetTimestamp();
-        using var body = new RequestBody(shares.Of(batch.Tenant), batch.Json.Length);
+        using var body = new RequestBody(byteLimiter.GetBudget(batch.Tenant), batch.Json.Length);
         if (body.Fill(batch.Json.Span) is { } overloaded)
             return new PublishResult(0, [], overloaded.Detail);
         using var events = Parse(body, batch);
@@ -50,18 +50,18 @@ sealed class ImportPublisher(
             privacy.Apply(events, batch.Tenant, keepsPseudonyms: batch.KeepsPseudonyms);
         var delivery = await producer.ProduceAsync(
             events,
-            events.Headers(batch.ReceivedAt.ToUnixTimeMilliseconds(), batch.Tenant)
+            events.CreateHeaders(batch.ReceivedAt.ToUnixTimeMilliseconds(), batch.Tenant)
         );
-        metrics.Batch(events, batch.Tenant, clock.GetElapsedTime(started));
-        var verdicts = BatchAnswer.Of(events, clock.GetUtcNow(), delivery.LastError).Results;
+        metrics.RecordBatch(events, batch.Tenant, clock.GetElapsedTime(started));
+        var verdicts = BatchAnswer.Create(events, clock.GetUtcNow(), delivery.LastError).Results;
         return new PublishResult(
-            events.CountOf(Verdict.Accepted),
-            Rejected(verdicts),
+            events.CountWithVerdict(Verdict.Accepted),
+            ListRejected(verdicts),
             verdicts.FirstOrDefault(v => !IsRejected(v))?.Detail
         );
     }
 
-    public void CountRejectedRequest(string tenant, string code) => metrics.Refused(tenant, code);
+    public void CountRejectedRequest(string tenant, string code) => metrics.RecordRejectedBatch(tenant, code);
 
     static EventBatch Parse(RequestBody body, ImportBatch batch)
     {
@@ -70,11 +70,11 @@ sealed class ImportPublisher(
         if (BatchReader.Read(events) is { Code: not "empty_batch" } problem)
             throw new InvalidOperationException($"An importer created an invalid batch: {problem.Detail}");
         events.CommonKey = batch.Key is null ? null : Encoding.UTF8.GetBytes(batch.Key);
-        events.CheckTimes(batch.ReceivedAt.ToUnixTimeMilliseconds() * 1000);
+        events.ValidateTimestamps(batch.ReceivedAt.ToUnixTimeMilliseconds() * 1000);
         return events;
     }
 
-    static List<RejectedEvent> Rejected(IEnumerable<EventVerdict> verdicts) =>
+    static List<RejectedEvent> ListRejected(IEnumerable<EventVerdict> verdicts) =>
         [.. verdicts.Where(IsRejected).Select(v => new RejectedEvent(v.Index, v.Reason, v.Detail))];
 
     static bool IsRejected(EventVerdict verdict) => verdict.Verdict == "rejected";

@@ -10,7 +10,7 @@ using Pipeline.Sinks.AnalysisJobs;
 namespace Pipeline.Ingest.Kafka;
 
 /// <summary>Produces analysis jobs to the requests topic.</summary>
-sealed class KafkaJobProducer(RecordProducer records, IOptions<KafkaOptions> kafka, TimeProvider clock) : IJobProducer
+sealed class KafkaJobProducer(RecordProducer producer, IOptions<KafkaOptions> kafka, TimeProvider clock) : IJobProducer
 {
     public async Task<(JobPosition? Position, string? Error, bool IsTooLarge)> ProduceAsync(
         string tenant,
@@ -26,20 +26,20 @@ sealed class KafkaJobProducer(RecordProducer records, IOptions<KafkaOptions> kaf
             null,
             null
         );
-        var text = new byte[header.Length(0)];
-        header.Write(0, text);
+        var headerBytes = new byte[header.Length(0)];
+        header.Write(0, headerBytes);
         var message = new Message<byte[], byte[]>
         {
             Key = Encoding.UTF8.GetBytes(requestId),
             Value = request.ToArray(),
-            Headers = [new Header(Topics.IngestHeaderName, text)],
+            Headers = [new Header(Topics.IngestHeaderName, headerBytes)],
         };
         var topic = kafka.Value.RequestsTopic;
-        var delivery = await records.ProduceAsync(topic, Partition.Any, message);
+        var delivery = await producer.ProduceAsync(topic, Partition.Any, message);
         return delivery switch
         {
             { IsTooLarge: true } => (null, ProducerBatchSize.DescribeLimit(topic, null), true),
-            { Error: { } error } when MissingTopic.IsCause(error) => (
+            { Error: { } error } when MissingTopic.MatchesError(error) => (
                 null,
                 new MissingTopic(topic, nameof(KafkaOptions.RequestsTopic), error.Code).Message,
                 false

@@ -10,11 +10,11 @@ namespace Pipeline.Ingest.Kafka;
 sealed class KafkaJobRecordReader(KafkaOptions options) : IJobRecordReader, IDisposable
 {
     /// <summary>Each consumer has its own threads and connections.</summary>
-    const int ConsumersMax = 4;
+    const int MaxConsumers = 4;
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    readonly SemaphoreSlim _consumers = new(ConsumersMax);
+    readonly SemaphoreSlim _consumers = new(MaxConsumers);
 
     public async Task<byte[]?> ReadAsync(JobPosition position, CancellationToken cancellationToken)
     {
@@ -22,7 +22,7 @@ sealed class KafkaJobRecordReader(KafkaOptions options) : IJobRecordReader, IDis
             throw new TopicUnavailableException("too many requests are being read at once");
         try
         {
-            return await OwnThread.RunAsync(() => Read(position));
+            return await DedicatedThread.RunAsync(() => Read(position));
         }
         catch (KafkaException e) when (e.Error.Code == ErrorCode.Local_AutoOffsetReset)
         {

@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using Pipeline.Contracts;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Ingest.Events;
 using Pipeline.Operations.DeadLetters.Redrive;
@@ -14,29 +13,33 @@ sealed class KafkaRedriveProducer(RecordProducer producer, TopicBacklog backlog,
 
     public async Task<IReadOnlyList<RedriveDelivery>?> ProduceAsync(IEnumerable<RedriveRecord> records)
     {
-        if (!await backlog.IsKnownAsync(options.DeliveryTimeout))
+        if (!await backlog.WaitForFirstProbeAsync(options.DeliveryTimeout))
             return null;
-        var (room, deliveries) = (backlog.Room, new List<Task<RedriveDelivery>>());
+        var (capacity, deliveries) = (backlog.Capacity, new List<Task<RedriveDelivery>>());
         foreach (var record in records)
         {
             var bytes = record.Value.Length + record.Headers.Sum(h => h.Name.Length + (h.Value?.Length ?? 0));
-            var ticket = room is null
-                ? RoomTicket.None
-                : await room.TakeAsync(record.Key, bytes, options.DeliveryTimeout, partition: record.Partition);
-            if (room is not null && !ticket.IsTaken)
+            var reservation = capacity is null
+                ? CapacityReservation.None
+                : await capacity.ReserveAsync(record.Key, bytes, options.DeliveryTimeout, partition: record.Partition);
+            if (capacity is not null && !reservation.IsGranted)
                 break;
-            deliveries.Add(ProduceAsync(record, room, ticket));
+            deliveries.Add(ProduceAsync(record, capacity, reservation));
         }
         return await Task.WhenAll(deliveries);
     }
 
-    async Task<RedriveDelivery> ProduceAsync(RedriveRecord record, TopicRoom? room, RoomTicket ticket)
+    async Task<RedriveDelivery> ProduceAsync(
+        RedriveRecord record,
+        TopicCapacity? capacity,
+        CapacityReservation reservation
+    )
     {
         var delivery = await producer.ProduceAsync(Topic, record.Partition ?? Partition.Any, ToMessage(record));
         // The topic may have been recreated with fewer partitions.
         if (delivery.Error?.Code is ErrorCode.Local_UnknownPartition)
             delivery = await producer.ProduceAsync(Topic, Partition.Any, ToMessage(record));
-        room?.Settle(ticket, delivery.Partition, delivery.Offset);
+        capacity?.Complete(reservation, delivery.Partition, delivery.Offset);
         return new RedriveDelivery(
             delivery.Error?.Reason,
             delivery.Error is { Code: not (ErrorCode.MsgSizeTooLarge or ErrorCode.RecordListTooLarge) }

@@ -16,8 +16,8 @@ static class LagEndpoints
             .ProducesProblems(400, 503);
 
     static Results<JsonHttpResult<SeenLogs>, Problem> Read(TopicBacklog backlog) =>
-        backlog.Logs is { } logs
-            ? TypedResults.Json(logs, ApiJson.Options)
+        backlog.Offsets is { } offsets
+            ? TypedResults.Json(offsets, ApiJson.Options)
             : new Problem(
                 503,
                 "broker_unavailable",

@@ -6,7 +6,7 @@ namespace Pipeline.Ingest.Kafka;
 static class ReaderConfig
 {
     public static ConsumerConfig Create(KafkaOptions options, AutoOffsetReset reset) =>
-        new(options.Admin().ToDictionary())
+        new(options.CreateAdminConfig().ToDictionary())
         {
             // The client requires a group id, but this consumer neither joins the group nor commits.
             GroupId = "pipeline.trail",

@@ -46,7 +46,7 @@ static class TopicEndpoints
         IOptions<IngestOptions> ingest
     )
     {
-        (string Name, string Holds)[] topics =
+        (string Name, string Contents)[] topics =
         [
             (kafka.Value.EventsTopic, "events"),
             (kafka.Value.RequestsTopic, "analysis jobs"),
@@ -55,11 +55,13 @@ static class TopicEndpoints
         try
         {
             // Use a separate client, because a partition without an in-sync replica can crash it.
-            using var admin = new AdminClientBuilder(kafka.Value.Admin()).SetLogHandler((_, _) => { }).Build();
-            var described = new List<TopicResponse>();
-            foreach (var (name, holds) in topics)
-                described.Add(await DescribeAsync(admin, name, holds));
-            return TypedResults.Json(new TopicList(described), ApiJson.Options);
+            using var admin = new AdminClientBuilder(kafka.Value.CreateAdminConfig())
+                .SetLogHandler((_, _) => { })
+                .Build();
+            var responses = new List<TopicResponse>();
+            foreach (var (name, contents) in topics)
+                responses.Add(await DescribeAsync(admin, name, contents));
+            return TypedResults.Json(new TopicList(responses), ApiJson.Options);
         }
         catch (KafkaException e)
         {
@@ -70,20 +72,20 @@ static class TopicEndpoints
         }
     }
 
-    static async Task<TopicResponse> DescribeAsync(IAdminClient admin, string name, string holds)
+    static async Task<TopicResponse> DescribeAsync(IAdminClient admin, string name, string contents)
     {
         var topic = (await Task.Run(() => admin.GetMetadata(name, Timeout))).Topics[0];
         if (topic.Error.IsError || topic.Partitions.Count == 0)
-            return new TopicResponse(name, holds, 0, 0, 0, null, null, null);
-        var settings = await SettingsAsync(admin, name);
+            return new TopicResponse(name, contents, 0, 0, 0, null, null, null);
+        var settings = await ReadSettingsAsync(admin, name);
         return new TopicResponse(
             name,
-            holds,
+            contents,
             topic.Partitions.Count,
             topic.Partitions.Min(p => p.Replicas.Length),
             topic.Partitions.Min(p => p.InSyncReplicas.Length),
-            Number(settings, "retention.ms") is { } ms ? TimeSpan.FromMilliseconds(ms).TotalHours : null,
-            Number(settings, "retention.bytes"),
+            ParseLimit(settings, "retention.ms") is { } ms ? TimeSpan.FromMilliseconds(ms).TotalHours : null,
+            ParseLimit(settings, "retention.bytes"),
             settings.GetValueOrDefault("message.timestamp.type")?.Value
         );
     }
@@ -91,15 +93,15 @@ static class TopicEndpoints
     /// <summary>
     /// Returns the topic's configuration. It is empty if access is denied, and on the embedded broker.
     /// </summary>
-    static async Task<IReadOnlyDictionary<string, ConfigEntryResult>> SettingsAsync(IAdminClient admin, string name)
+    static async Task<IReadOnlyDictionary<string, ConfigEntryResult>> ReadSettingsAsync(IAdminClient admin, string name)
     {
         try
         {
-            var described = await admin.DescribeConfigsAsync(
+            var configs = await admin.DescribeConfigsAsync(
                 [new ConfigResource { Type = ResourceType.Topic, Name = name }],
                 new DescribeConfigsOptions { RequestTimeout = Timeout }
             );
-            return described[0].Entries;
+            return configs[0].Entries;
         }
         catch (KafkaException)
         {
@@ -108,7 +110,7 @@ static class TopicEndpoints
     }
 
     /// <summary>Returns null if the setting is missing or unlimited, which Kafka reports as -1.</summary>
-    static long? Number(IReadOnlyDictionary<string, ConfigEntryResult> settings, string name) =>
+    static long? ParseLimit(IReadOnlyDictionary<string, ConfigEntryResult> settings, string name) =>
         settings.TryGetValue(name, out var entry)
         && long.TryParse(entry.Value, CultureInfo.InvariantCulture, out var number)
         && number >= 0

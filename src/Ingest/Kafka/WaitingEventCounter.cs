@@ -10,7 +10,8 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Ingest.Kafka;
 
 /// <summary>Counts a user's records in the part of the events topic that is not stored yet.</summary>
-sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader stored, TimeProvider clock) : IWaitingEvents
+sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader offsetReader, TimeProvider clock)
+    : IWaitingEvents
 {
     const string State = "waiting";
 
@@ -18,20 +19,21 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader stored
 
     public async Task<UserTrailEntry> CountAsync(UserTrailQuery query, CancellationToken cancellationToken)
     {
-        using var topic = new TopicLog(options, clock);
+        using var topic = new TopicInspector(options, clock);
         try
         {
-            var described = await topic.DescribeAsync();
-            var next = await stored.ReadAsync(described.Id, cancellationToken);
-            var held = await topic.HeldAsync(described.Partitions);
-            if (held.Count < described.Partitions)
+            var description = await topic.DescribeAsync();
+            var nextOffsets = await offsetReader.ReadAsync(description.Id, cancellationToken);
+            var ranges = await topic.GetOffsetRangesAsync(description.Partitions);
+            if (ranges.Count < description.Partitions)
                 return Unknown("a partition has no leader");
-            var unread = held.Select(h => (Partition: h.Key, Range: Unread(h.Value, next.GetValueOrDefault(h.Key))))
+            var unstored = ranges
+                .Select(r => (Partition: r.Key, Range: GetUnstoredRange(r.Value, nextOffsets.GetValueOrDefault(r.Key))))
                 .Where(p => p.Range.Start < p.Range.End)
                 .ToDictionary(p => p.Partition, p => p.Range);
-            return unread.Count == 0
+            return unstored.Count == 0
                 ? new UserTrailEntry(State, 0, "user")
-                : await OwnThread.RunAsync(() => Scan(query, unread, cancellationToken));
+                : await DedicatedThread.RunAsync(() => Scan(query, unstored, cancellationToken));
         }
         catch (Exception e) when (e is KafkaException or TimeoutException or ObjectDisposedException)
         {
@@ -40,24 +42,29 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader stored
         }
     }
 
-    static HeldOffsets Unread(HeldOffsets held, long next) => new(Math.Max(held.Start, next), held.End);
+    static OffsetRange GetUnstoredRange(OffsetRange range, long nextOffset) =>
+        new(Math.Max(range.Start, nextOffset), range.End);
 
     static UserTrailEntry Unknown(string cause) => new(State, null, "user", Detail: $"Cannot read Kafka: {cause}");
 
-    UserTrailEntry Scan(UserTrailQuery query, Dictionary<int, HeldOffsets> unread, CancellationToken cancellationToken)
+    UserTrailEntry Scan(
+        UserTrailQuery query,
+        Dictionary<int, OffsetRange> unstored,
+        CancellationToken cancellationToken
+    )
     {
         var entry = new UserTrailEntry(State, 0, "user", Detail: "in Kafka; see pipeline lag and pipeline doctor");
         var hasKeyless = false;
         try
         {
             foreach (
-                var message in EventRangeReader.Read<Ignore>(options, unread, ScanTimeout, clock, cancellationToken)
+                var message in EventRangeReader.Read<Ignore>(options, unstored, ScanTimeout, clock, cancellationToken)
             )
                 if (message.Key is null)
-                    hasKeyless = hasKeyless || TenantOf(message) == query.Tenant;
-                else if (IsOfUser(message, query))
+                    hasKeyless = hasKeyless || ReadTenant(message) == query.Tenant;
+                else if (BelongsToUser(message, query))
                 {
-                    var time = RecordTime.Of(message.Timestamp.UnixTimestampMs);
+                    var time = RecordTime.FromUnixMs(message.Timestamp.UnixTimestampMs);
                     entry = entry with
                     {
                         Count = entry.Count + 1,
@@ -82,10 +89,10 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader stored
     /// Matches a record by its key, which must be the user id. The value is not parsed, because it may be a poison
     /// record.
     /// </summary>
-    static bool IsOfUser(Message<byte[], Ignore> message, UserTrailQuery query) =>
+    static bool BelongsToUser(Message<byte[], Ignore> message, UserTrailQuery query) =>
         query.UserIds.Contains(IdText.Normal(Encoding.UTF8.GetString(message.Key)))
-        && TenantOf(message) == query.Tenant;
+        && ReadTenant(message) == query.Tenant;
 
-    static string TenantOf(Message<byte[], Ignore> message) =>
-        EventRangeReader.TenantOf(message) ?? Topics.DefaultTenant;
+    static string ReadTenant(Message<byte[], Ignore> message) =>
+        EventRangeReader.ReadTenant(message) ?? Topics.DefaultTenant;
 }

@@ -6,13 +6,13 @@ namespace Pipeline.Ingest.Limits;
 /// </summary>
 sealed class AdaptiveLimit(long max, long min, TimeProvider clock)
 {
-    const double Fall = 0.75;
+    const double DecreaseFactor = 0.75;
 
     /// <summary>The increase per second, as a fraction of the maximum limit.</summary>
-    const double Rise = 1.0 / 32;
+    const double IncreaseFraction = 1.0 / 32;
 
-    static readonly TimeSpan TooLong = TimeSpan.FromSeconds(2),
-        Step = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan LatencyThreshold = TimeSpan.FromSeconds(2),
+        AdjustmentInterval = TimeSpan.FromSeconds(1);
 
     readonly Lock _sync = new();
     readonly long _max = max;
@@ -21,17 +21,17 @@ sealed class AdaptiveLimit(long max, long min, TimeProvider clock)
 
     public long Current => Volatile.Read(ref _current);
 
-    /// <param name="took">The time from receiving a batch's last byte until its response is ready.</param>
-    public void Note(TimeSpan took)
+    /// <param name="latency">The time from receiving a batch's last byte until its response is ready.</param>
+    public void RecordLatency(TimeSpan latency)
     {
-        if (took <= TooLong && Current == _max)
+        if (latency <= LatencyThreshold && Current == _max)
             return;
         lock (_sync)
         {
-            if (clock.GetElapsedTime(_changedAt) < Step)
+            if (clock.GetElapsedTime(_changedAt) < AdjustmentInterval)
                 return;
             _changedAt = clock.GetTimestamp();
-            var next = took > TooLong ? Current * Fall : Current + (_max * Rise);
+            var next = latency > LatencyThreshold ? Current * DecreaseFactor : Current + (_max * IncreaseFraction);
             Volatile.Write(ref _current, Math.Clamp((long)next, min, _max));
         }
     }

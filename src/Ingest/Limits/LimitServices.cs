@@ -15,6 +15,6 @@ static class LimitServices
                     || (limits.EventsPerSecond ?? limits.BytesPerSecond ?? limits.AnalysesPerMinute) is null,
                 $"{LimitOptions.Section}: limits apply per API key, so they need {AuthOptions.Section}:{nameof(AuthOptions.Mode)}=Keys."
             );
-        services.AddSingleton<KeyLimits>().AddSingleton<TenantShares>();
+        services.AddSingleton<KeyRateLimiter>().AddSingleton<TenantByteLimiter>();
     }
 }

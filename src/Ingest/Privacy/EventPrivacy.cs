@@ -15,28 +15,28 @@ namespace Pipeline.Ingest.Privacy;
 sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestMetrics metrics) : INameFilter
 {
     /// <summary>Events are items of an array in the batch object.</summary>
-    const int DepthOfEvents = 2;
+    const int EventDepth = 2;
 
     readonly RedactionRules _removals = new(
         new FieldRedactor(options.RemoveFields),
         new PatternRedactor(options.RemovePatterns)
     );
 
-    public bool IsOn => pseudonyms.IsOn || _removals.Any;
+    public bool IsOn => pseudonyms.IsEnabled || _removals.HasRules;
 
     /// <summary>
     /// Sets the redacted key and value of each event. This includes events that the client must retry, because the
     /// batch's digest must not depend on how many of its events are accepted.
     /// </summary>
-    /// <param name="isCounted">
+    /// <param name="recordMetrics">
     /// False if the rules will be applied to the same events again before they are produced.
     /// </param>
     /// <param name="keepsPseudonyms">True only for an importer's batch with user ids that it read from storage.</param>
-    public void Apply(EventBatch batch, string tenant, bool isCounted = true, bool keepsPseudonyms = false)
+    public void Apply(EventBatch batch, string tenant, bool recordMetrics = true, bool keepsPseudonyms = false)
     {
         if (!IsOn)
             return;
-        var json = new JsonRedactor(pseudonyms, tenant, PersonFields.InEvents, _removals)
+        var redactor = new JsonRedactor(pseudonyms, tenant, PersonFields.InEvents, _removals)
         {
             KeepsPseudonyms = keepsPseudonyms,
         };
@@ -46,17 +46,17 @@ sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestM
             ref var slot = ref batch[i];
             if (slot.Fault is { Exists: true, Reason: not FaultReason.TimestampOutOfRange })
                 continue;
-            slot.Outgoing = json.Write(batch.Bytes(i));
-            slot.OutgoingKey = Encoding.UTF8.GetBytes(
-                json.PseudonymOf(Encoding.UTF8.GetString(batch.User(i, scratch)))
+            slot.RedactedValue = redactor.Write(batch.GetOriginalBytes(i));
+            slot.RedactedKey = Encoding.UTF8.GetBytes(
+                redactor.GetPseudonym(Encoding.UTF8.GetString(batch.GetUserId(i, scratch)))
             );
             // Redaction can make an event longer, and the processors would reject an oversized event.
-            if (slot.Outgoing.Length > EventLimits.EventBytesMax)
+            if (slot.RedactedValue.Length > EventLimits.EventBytesMax)
                 (slot.Fault, slot.Verdict) = (new EventFault(FaultReason.TooLarge), Verdict.Rejected);
         }
-        batch.DigestOutgoing();
-        if (isCounted)
-            metrics.Removed(json.Removed);
+        batch.ComputeRedactedDigest();
+        if (recordMetrics)
+            metrics.RecordRedactions(redactor.Removed);
     }
 
     /// <summary>Applies the rules to the JSON of an imported batch.</summary>
@@ -64,31 +64,31 @@ sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestM
     {
         if (!IsOn)
             return batch;
-        var json = new JsonRedactor(pseudonyms, tenant, PersonFields.InEvents, _removals);
-        var written = new ArrayBufferWriter<byte>(batch.Length);
+        var redactor = new JsonRedactor(pseudonyms, tenant, PersonFields.InEvents, _removals);
+        var output = new ArrayBufferWriter<byte>(batch.Length);
         var text = batch.Span;
         var end = 0;
         var reader = new Utf8JsonReader(text, EventParser.ReaderOptions);
         while (reader.Read())
-            if (reader is { TokenType: JsonTokenType.StartObject, CurrentDepth: DepthOfEvents })
+            if (reader is { TokenType: JsonTokenType.StartObject, CurrentDepth: EventDepth })
             {
-                written.Write(text[end..(int)reader.TokenStartIndex]);
+                output.Write(text[end..(int)reader.TokenStartIndex]);
                 var start = (int)reader.TokenStartIndex;
                 reader.Skip();
                 end = (int)reader.BytesConsumed;
-                written.Write(json.Write(text[start..end]));
+                output.Write(redactor.Write(text[start..end]));
             }
-        written.Write(text[end..]);
-        metrics.Removed(json.Removed);
-        return written.WrittenMemory;
+        output.Write(text[end..]);
+        metrics.RecordRedactions(redactor.Removed);
+        return output.WrittenMemory;
     }
 
     public List<NamedId> Filter(IEnumerable<NamedId> names)
     {
         List<NamedId> all = [.. names];
-        if (pseudonyms.IsOn)
+        if (pseudonyms.IsEnabled)
             // A null name deletes the stored name, so it passes the filter.
-            metrics.Removed(
+            metrics.RecordRedactions(
                 new RedactionCounts { Names = all.RemoveAll(n => n is { Kind: NamedKind.User, Name: not null }) }
             );
         return all;

@@ -26,15 +26,15 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
     )
     {
         var (status, topic, _) = reading;
-        var oldBefore = status.At - OldWork.Age;
+        var cutoff = status.At - OldWork.Age;
         // Ingest can sample only its own topic. A backlog that is older than the cutoff needs no sampling.
-        if (topic is null || status.EventsBehind != topic.Unstored?.Events || status.BehindSince < oldBefore)
+        if (topic is null || status.EventsBehind != topic.Unstored?.Events || status.BehindSince < cutoff)
             return true;
         if (!await _permits.WaitAsync(Timeout, cancellationToken))
             return true;
         try
         {
-            return await OwnThread.RunAsync(() => Search(Head) || Search(Tail));
+            return await DedicatedThread.RunAsync(() => Search(Head) || Search(Tail));
         }
         catch (Exception e) when (e is KafkaException or TimeoutException)
         {
@@ -45,43 +45,42 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
             _permits.Release();
         }
 
-        bool Search(Func<HeldOffsets, HeldOffsets> partOf)
+        bool Search(Func<OffsetRange, OffsetRange> selectSample)
         {
-            var ranges = topic.UnstoredRanges.ToDictionary(p => p.Key, p => partOf(p.Value));
+            var ranges = topic.UnstoredRanges.ToDictionary(p => p.Key, p => selectSample(p.Value));
             // Old label events don't count as work. Ignore them only if the samples cover the whole backlog, because
             // work from the same import may lie between the samples.
             var ignoresLabels = topic.UnstoredRanges.All(p => Head(p.Value).End == Tail(p.Value).Start);
             return EventRangeReader
                 .Read<byte[]>(kafka, ranges, Timeout, clock, cancellationToken)
-                .Any(message => MayBeOldWork(message, tenant, oldBefore, ignoresLabels));
+                .Any(message => MayBeOldWork(message, tenant, cutoff, ignoresLabels));
         }
     }
 
     public void Dispose() => _permits.Dispose();
 
-    static HeldOffsets Head(HeldOffsets all) => all with { End = Math.Min(all.End, all.Start + OldWork.SampleSize) };
-
-    static HeldOffsets Tail(HeldOffsets all) =>
-        all with
+    static OffsetRange Head(OffsetRange range) =>
+        range with
         {
-            Start = Math.Max(Head(all).End, all.End - OldWork.SampleSize),
+            End = Math.Min(range.End, range.Start + OldWork.SampleSize),
         };
 
-    static bool MayBeOldWork(
-        Message<byte[], byte[]> message,
-        string? tenant,
-        DateTimeOffset oldBefore,
-        bool ignoresLabels
-    )
+    static OffsetRange Tail(OffsetRange range) =>
+        range with
+        {
+            Start = Math.Max(Head(range).End, range.End - OldWork.SampleSize),
+        };
+
+    static bool MayBeOldWork(Message<byte[], byte[]> message, string? tenant, DateTimeOffset cutoff, bool ignoresLabels)
     {
         // Only the processors know the tenant of a record without a header.
-        if (EventRangeReader.TenantOf(message) is { } sender && sender != tenant)
+        if (EventRangeReader.ReadTenant(message) is { } recordTenant && recordTenant != tenant)
             return false;
         // This may be a poison record, so use only the parser that Ingest already runs on every request.
         ParsedEvent parsed = default;
         return !RecordParser.TryParsePlain(message.Value, ref parsed)
             || (
-                parsed.TimestampUs / 1000 < oldBefore.ToUnixTimeMilliseconds()
+                parsed.TimestampUs / 1000 < cutoff.ToUnixTimeMilliseconds()
                 && !(ignoresLabels && parsed.Type == EventType.Label)
             );
     }

@@ -34,7 +34,7 @@ sealed class FindingsReader(
     DeliveryReader deliveries,
     InstanceStore store,
     EngineDirectory engines,
-    DependencyWatch watch,
+    DependencyWatch monitor,
     TimeProvider clock
 )
 {
@@ -46,7 +46,7 @@ sealed class FindingsReader(
         JsonObject? delivery = null;
         try
         {
-            if (watch.IsHealthy(Dependencies.Postgres))
+            if (monitor.IsHealthy(Dependencies.Postgres))
             {
                 instances = await CheckInstancesAsync(cancellationToken).WaitAsync(Timeout, clock, cancellationToken);
                 delivery = ToJson(
@@ -74,7 +74,7 @@ sealed class FindingsReader(
     public async Task<InstanceHealth> CheckInstancesAsync(CancellationToken cancellationToken)
     {
         var instances = await store.ListAsync(cancellationToken);
-        var findings = InstanceFindings.Of(instances, watch.Dependencies.Select(d => d.Name), engines.UsesRegistered);
+        var findings = InstanceFindings.Of(instances, monitor.Dependencies.Select(d => d.Name), engines.UsesRegistered);
         var processors = instances.Select(i => i.Heartbeat).Where(h => !h.IsIngest).ToList();
         return new InstanceHealth(
             [.. processors.Select(h => h.Name)],

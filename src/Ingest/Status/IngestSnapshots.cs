@@ -13,18 +13,18 @@ static class IngestSnapshots
             services.GetRequiredService<TopicBacklog>(),
             services.GetRequiredService<TimeProvider>()
         );
-        return new SnapshotHost(IngestHost.Version, "ingest", () => Retention(backlog, clock.GetUtcNow()));
+        return new SnapshotHost(IngestHost.Version, "ingest", () => GetRetentionHeadroom(backlog, clock.GetUtcNow()));
     }
 
-    static IEnumerable<Reserve> Retention(TopicBacklog backlog, DateTimeOffset now)
+    static IEnumerable<Reserve> GetRetentionHeadroom(TopicBacklog backlog, DateTimeOffset now)
     {
-        if (backlog.StoreBy - now is { } time)
+        if (backlog.StoreDeadline - now is { } time)
             yield return new Reserve(Reserve.RetentionSeconds, Dependencies.Kafka, Left: Math.Round(time.TotalSeconds));
-        if (backlog.Room is { } room)
+        if (backlog.Capacity is { } capacity)
             yield return new Reserve(
                 Reserve.RetentionBytes,
                 Dependencies.Kafka,
-                Left: room.KeptBytes - room.UnreadBytes
+                Left: capacity.RetentionBytes - capacity.BacklogBytes
             );
     }
 }

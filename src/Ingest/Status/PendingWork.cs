@@ -22,7 +22,7 @@ sealed class PendingWork(
         "SELECT EXISTS (SELECT FROM control.waiting_batches WHERE (tenant = $1::text) IS NOT FALSE)";
 
     /// <summary>A producer can set a record's timestamp, so even a record that looks old may have just arrived.</summary>
-    static readonly TimeSpan WaitMin = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan MinWait = TimeSpan.FromSeconds(2);
 
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
@@ -56,10 +56,10 @@ sealed class PendingWork(
         }
 
         // While the period is in progress, no sync can be later than its end.
-        var isOver = scope.Until <= clock.GetUtcNow().UtcDateTime;
+        var hasPeriodEnded = scope.Until <= clock.GetUtcNow().UtcDateTime;
         bool IsBehind(ConnectorRow row) =>
             row.LastSyncAt is null
-            || (row.LastSyncAt < scope.Until && (isOver || row.IsBehind || row.ErrorCode is not null));
+            || (row.LastSyncAt < scope.Until && (hasPeriodEnded || row.IsBehind || row.ErrorCode is not null));
         // A failing or stalled connector doesn't count as catching up, so that its missing activity is still flagged.
         var isPullingHistory = rows.Exists(row => row is { LastSyncAt: null, ErrorCode: null, IsBehind: false });
         if (rows.Exists(IsBehind))
@@ -107,7 +107,7 @@ sealed class PendingWork(
             var stored = await offsets.ReadAsync(topic.Id, cancellationToken);
             if (topic.UnstoredRanges.All(p => stored.GetValueOrDefault(p.Key) >= p.Value.End))
                 return false;
-            if (waited >= WaitMin && age + waited >= StatusBuilder.InFlightFor)
+            if (waited >= MinWait && age + waited >= StatusBuilder.MaxInFlightAge)
                 return true;
             await Task.Delay(PollInterval, clock, cancellationToken);
         }

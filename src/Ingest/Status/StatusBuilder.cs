@@ -25,10 +25,10 @@ sealed class StatusBuilder(
         Unknown = "unknown";
 
     /// <summary>A busy pipeline always has some events in flight, so younger ones don't count as behind.</summary>
-    public static readonly TimeSpan InFlightFor = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan MaxInFlightAge = TimeSpan.FromSeconds(10);
 
     /// <summary>Records without a usable timestamp have no age, so this many of them count as in flight.</summary>
-    const int UndatedLagMax = 1000;
+    const int MaxUndatedLag = 1000;
 
     static readonly string[] StatesWorstFirst = ["stopped", "paused", "waiting", "acquiring", Running],
         BreakersWorstFirst = ["open", "half_open", "closed"];
@@ -37,19 +37,19 @@ sealed class StatusBuilder(
 
     bool IsTopicMissing =>
         probes.GetValueOrDefault(Dependencies.Kafka) is { Healthy: false } probe
-        && MissingTopic.IsMessage(probe.LastError);
+        && MissingTopic.MatchesMessage(probe.LastError);
 
-    IEnumerable<Heartbeat> Live => Instances.Where(i => i.IsLive).Select(i => i.Heartbeat);
+    IEnumerable<Heartbeat> LiveHeartbeats => Instances.Where(i => i.IsLive).Select(i => i.Heartbeat);
 
     /// <summary>After a rebalance, two heartbeats may list a partition. The newer one comes first.</summary>
     List<PartitionProgress> Partitions =>
-        field ??= [.. Live.SelectMany(h => h.Partitions).DistinctBy(p => (p.Consumer, p.Topic, p.Partition))];
+        field ??= [.. LiveHeartbeats.SelectMany(h => h.Partitions).DistinctBy(p => (p.Consumer, p.Topic, p.Partition))];
 
     public PipelineStatus Build(DateTimeOffset now)
     {
         var names = Instances.SelectMany(i => i.Heartbeat.Consumers).Order(StringComparer.Ordinal);
         var consumers = names.Prepend(EventsPostgres).Distinct().Select(DescribeConsumer).ToList();
-        var (behind, since) = (consumers[0].Lag, OldestUnstored());
+        var (behind, since) = (consumers[0].Lag, FindOldestUnstored());
         var cause =
             database is null || topic is { Unstored: null } ? "postgres_unavailable"
             : topic is null ? (IsTopicMissing ? "topic_missing" : "kafka_unavailable")
@@ -60,7 +60,7 @@ sealed class StatusBuilder(
         {
             null => Unknown,
             0 => "stored",
-            _ => cause is null && now - (since ?? now) <= InFlightFor ? "storing" : "behind",
+            _ => cause is null && now - (since ?? now) <= MaxInFlightAge ? "storing" : "behind",
         };
         var topics = Partitions.Select(p => p.Topic).Order(StringComparer.Ordinal).Prepend(eventsTopic).Distinct();
         return new PipelineStatus(
@@ -86,15 +86,15 @@ sealed class StatusBuilder(
         var readsEvents = partitions.Exists(p => p.Topic == eventsTopic);
         if (partitions.Count == 0 || readsEvents && partitions.Count(p => p.Topic == eventsTopic) < topic?.Ends.Count)
             states.Add("acquiring");
-        var state = Live.Any(h => h.Consumers.Contains(name))
+        var state = LiveHeartbeats.Any(h => h.Consumers.Contains(name))
             ? StatesWorstFirst.FirstOrDefault(states.Contains, Unknown)
             : "not_running";
         return new ConsumerStatus(
             name,
             state,
             partitions.Count,
-            Rate(partitions.Select(p => p.ProcessedPerS)),
-            name == EventsPostgres ? CountUnstored(state) : LagOf(partitions),
+            SumRates(partitions.Select(p => p.ProcessedPerS)),
+            name == EventsPostgres ? CountUnstored(state) : GetLag(partitions),
             partitions.Find(p => p.State == state && p.Error is not null)?.Error
         );
     }
@@ -108,38 +108,38 @@ sealed class StatusBuilder(
     /// </returns>
     long? CountUnstored(string state)
     {
-        var events = topic?.Unstored?.Events + OtherEventPartitions.Sum(LagOf);
-        return events == 0 && MayBeMore(state) ? null : events;
+        var events = topic?.Unstored?.Events + OtherEventPartitions.Sum(GetLag);
+        return events == 0 && MayUndercount(state) ? null : events;
     }
 
     /// <summary>
     /// Returns whether the backlog may be larger than measured. For example, the stored offset of a stopped partition
     /// may be beyond its end, which hides new events.
     /// </summary>
-    bool MayBeMore(string state) =>
+    bool MayUndercount(string state) =>
         state == "stopped"
         || topic is { IsTruncated: true }
-        || OtherEventPartitions.Exists(p => LagOf(p) is null)
+        || OtherEventPartitions.Exists(p => GetLag(p) is null)
         || state != Running && (database!.HasOtherTopics || OtherEventPartitions.Count > 0);
 
     /// <summary>Returns whether there may be unstored events that the status doesn't show.</summary>
     public bool IsBacklogUnknown(PipelineStatus status) =>
         status.EventsBehind is null
-        || MayBeMore(status.Consumers[0].State)
-        || OtherEventPartitions.Exists(p => p.OldestAt is null && LagOf(p) > UndatedLagMax)
-        || Live.Any(h => h.IsEventTopicMissing && h.Consumers.Contains(EventsPostgres));
+        || MayUndercount(status.Consumers[0].State)
+        || OtherEventPartitions.Exists(p => p.OldestAt is null && GetLag(p) > MaxUndatedLag)
+        || LiveHeartbeats.Any(h => h.IsEventTopicMissing && h.Consumers.Contains(EventsPostgres));
 
-    DateTimeOffset? OldestUnstored() =>
+    DateTimeOffset? FindOldestUnstored() =>
         OtherEventPartitions.Select(p => p.OldestAt).Append(topic?.Unstored?.Oldest).Min();
 
-    long? LagOf(List<PartitionProgress> partitions) =>
-        partitions.Count == 0 || partitions.Exists(p => LagOf(p) is null) ? null : partitions.Sum(LagOf);
+    long? GetLag(List<PartitionProgress> partitions) =>
+        partitions.Count == 0 || partitions.Exists(p => GetLag(p) is null) ? null : partitions.Sum(GetLag);
 
     /// <summary>
     /// Returns a partition's lag. A consumer that isn't running may have a stale end offset, so Ingest uses its own
     /// measurement for the events topic.
     /// </summary>
-    long? LagOf(PartitionProgress partition)
+    long? GetLag(PartitionProgress partition)
     {
         var end =
             partition.State != Running
@@ -154,19 +154,22 @@ sealed class StatusBuilder(
     TopicStatus DescribeTopic(string name)
     {
         var partitions = Partitions.FindAll(p => p.Topic == name);
-        var consumers = partitions.GroupBy(p => p.Consumer, (consumer, own) => (Name: consumer, Own: own.ToList()));
+        var consumers = partitions.GroupBy(
+            p => p.Consumer,
+            (consumer, assigned) => (Name: consumer, Assigned: assigned.ToList())
+        );
         if (name != eventsTopic)
             return new TopicStatus(
                 name,
                 partitions.DistinctBy(p => p.Partition).Count(),
-                consumers.Max(c => Rate(c.Own.Select(p => p.AppendedPerS))),
-                consumers.Max(c => LagOf(c.Own))
+                consumers.Max(c => SumRates(c.Assigned.Select(p => p.AppendedPerS))),
+                consumers.Max(c => GetLag(c.Assigned))
             );
-        var lags = consumers.Where(c => c.Name != EventsPostgres).Select(c => LagOf(c.Own));
+        var lags = consumers.Where(c => c.Name != EventsPostgres).Select(c => GetLag(c.Assigned));
         return new TopicStatus(
             name,
             topic?.Ends.Count,
-            Rate([topic?.RatePerS]),
+            SumRates([topic?.RatePerS]),
             topic?.Unstored is { } unstored ? lags.Append(unstored.Events).Max() : null
         );
     }
@@ -174,13 +177,16 @@ sealed class StatusBuilder(
     /// <returns>Null if no host uses the store.</returns>
     StoreStatus? DescribeStore(string name, List<ConsumerStatus> consumers)
     {
-        var states = Live.Select(h => h.Health["dependencies"]?[name]?.Deserialize<DependencyState>(ApiJson.Options))
+        var states = LiveHeartbeats
+            .Select(h => h.Health["dependencies"]?[name]?.Deserialize<DependencyState>(ApiJson.Options))
             .Prepend(probes.GetValueOrDefault(name))
             .OfType<DependencyState>()
             .ToList();
         if (states.Count == 0)
             return null;
-        var breakers = Live.Select(h => h.Health["breakers"]?[name]).ToLookup(b => JsonFields.Text(b, "state"));
+        var breakers = LiveHeartbeats
+            .Select(h => h.Health["breakers"]?[name])
+            .ToLookup(b => JsonFields.Text(b, "state"));
         var failed = states.Find(s => !s.Healthy);
         var breakerError = breakers["open"].Select(b => JsonFields.Text(b, "last_error")).FirstOrDefault();
         var writer = consumers.Find(c =>
@@ -191,7 +197,7 @@ sealed class StatusBuilder(
             failed is null,
             failed is null ? Math.Round(states.Max(s => s.LatencyMs), 1) : null,
             BreakersWorstFirst.FirstOrDefault(breakers.Contains),
-            name == Dependencies.Kafka ? Rate([topic?.RatePerS]) : writer?.RatePerS,
+            name == Dependencies.Kafka ? SumRates([topic?.RatePerS]) : writer?.RatePerS,
             writer?.Lag,
             failed?.LastError ?? breakerError
         );
@@ -207,6 +213,6 @@ sealed class StatusBuilder(
             instance.SeenAt
         );
 
-    static double? Rate(IEnumerable<double?> rates) =>
+    static double? SumRates(IEnumerable<double?> rates) =>
         rates.OfType<double>().ToList() is { Count: > 0 } known ? Math.Round(known.Sum(), 1) : null;
 }

@@ -15,11 +15,11 @@ sealed record DatabaseSnapshot(IReadOnlyList<Instance> Instances, long OpenDeadL
 /// <summary>The events topic.</summary>
 /// <param name="Ends">The end of each partition.</param>
 /// <param name="Unstored">Null if PostgreSQL is unavailable.</param>
-sealed record TopicSnapshot(IReadOnlyDictionary<int, long> Ends, double? RatePerS, Unstored? Unstored)
+sealed record TopicSnapshot(IReadOnlyDictionary<int, long> Ends, double? RatePerS, UnstoredSummary? Unstored)
 {
     public string Id { get; init; } = "";
 
-    public Dictionary<int, HeldOffsets> UnstoredRanges { get; init; } = [];
+    public Dictionary<int, OffsetRange> UnstoredRanges { get; init; } = [];
 
     /// <summary>Whether a partition ends before its stored offset, as after Kafka was restored.</summary>
     public bool IsTruncated { get; init; }
@@ -41,7 +41,7 @@ sealed class StatusReader(
     InstanceStore instances,
     StoredOffsetReader offsets,
     TopicBacklog backlog,
-    DependencyWatch watch,
+    DependencyWatch monitor,
     KafkaOptions kafka,
     SharedClient<IAdminClient> admin,
     TimeProvider clock
@@ -61,7 +61,7 @@ sealed class StatusReader(
         var now = clock.GetUtcNow();
         var topic = TryAsync(Dependencies.Kafka, KafkaTimeout, ReadTopicAsync, cancellationToken);
         var stored = await TryAsync(Dependencies.Postgres, PostgresTimeout, ReadDatabaseAsync, cancellationToken);
-        var probes = watch.Dependencies.Where(d => d.State is not null).ToDictionary(d => d.Name, d => d.State!);
+        var probes = monitor.Dependencies.Where(d => d.State is not null).ToDictionary(d => d.Name, d => d.State!);
         var builder = new StatusBuilder(kafka.EventsTopic, await topic, stored, probes);
         var status = builder.Build(now);
         return new(status, await topic, builder.IsBacklogUnknown(status));
@@ -79,33 +79,33 @@ sealed class StatusReader(
     async Task<TopicSnapshot> ReadTopicAsync(CancellationToken cancellationToken)
     {
         // BacklogMonitor and the watchdog replace the client if it fails.
-        using var topic = new TopicLog(kafka, clock, admin);
-        var described = await topic.DescribeAsync();
-        var held = await topic.HeldAsync(described.Partitions);
-        if (held.Count < described.Partitions)
+        using var topic = new TopicInspector(kafka, clock, admin);
+        var description = await topic.DescribeAsync();
+        var ranges = await topic.GetOffsetRangesAsync(description.Partitions);
+        if (ranges.Count < description.Partitions)
             throw new KafkaException(ErrorCode.LeaderNotAvailable);
         // Read the stored offsets after the end offsets, so that events that arrive in between don't count as behind.
         var stored = await TryAsync(
             Dependencies.Postgres,
             PostgresTimeout,
-            token => ReadStoredAsync(described.Id, held, token),
+            token => ReadStoredAsync(description.Id, ranges, token),
             cancellationToken
         );
-        var ends = held.ToDictionary(h => h.Key, h => h.Value.End);
+        var ends = ranges.ToDictionary(r => r.Key, r => r.Value.End);
         if (stored is null)
-            return new TopicSnapshot(ends, backlog.RatePerS, null);
-        bool EndsEarly(KeyValuePair<int, HeldOffsets> h) => h.Value.End < stored.GetValueOrDefault(h.Key);
-        return new TopicSnapshot(ends, backlog.RatePerS, await CountUnstoredAsync(topic, held, stored))
+            return new TopicSnapshot(ends, backlog.RecordsPerSecond, null);
+        bool EndsEarly(KeyValuePair<int, OffsetRange> r) => r.Value.End < stored.GetValueOrDefault(r.Key);
+        return new TopicSnapshot(ends, backlog.RecordsPerSecond, await CountUnstoredAsync(topic, ranges, stored))
         {
-            Id = described.Id,
-            UnstoredRanges = held.Select(h =>
-                    (h.Key, Range: h.Value with { Start = stored.GetValueOrDefault(h.Key, h.Value.Start) })
-                )
+            Id = description.Id,
+            UnstoredRanges = ranges
+                .Select(r => (r.Key, Range: r.Value with { Start = stored.GetValueOrDefault(r.Key, r.Value.Start) }))
                 .Where(p => p.Range.Start < p.Range.End)
                 .ToDictionary(),
             IsHeldByTransaction = backlog.OpenTransactions.Any(t => stored.GetValueOrDefault(t.Partition) <= t.Offset),
             // Confirm with fresh end offsets, because a busy consumer may have passed the ones that were read earlier.
-            IsTruncated = held.Any(EndsEarly) && (await topic.HeldAsync(described.Partitions)).Any(EndsEarly),
+            IsTruncated =
+                ranges.Any(EndsEarly) && (await topic.GetOffsetRangesAsync(description.Partitions)).Any(EndsEarly),
         };
     }
 
@@ -115,32 +115,36 @@ sealed class StatusReader(
     /// </summary>
     async Task<IReadOnlyDictionary<int, long>> ReadStoredAsync(
         string topicId,
-        Dictionary<int, HeldOffsets> held,
+        Dictionary<int, OffsetRange> ranges,
         CancellationToken cancellationToken
     )
     {
         var stored = await offsets.ReadAsync(topicId, cancellationToken);
-        var unread = held.Where(h => h.Value.Start > 0 && !stored.ContainsKey(h.Key)).ToDictionary();
+        var unread = ranges.Where(r => r.Value.Start > 0 && !stored.ContainsKey(r.Key)).ToDictionary();
         if (unread.Count == 0)
             return stored;
         var accepted = await PartitionBounds.ReadAcceptedAsync(database, topicId, cancellationToken);
         return stored
-            .Concat(accepted.Where(a => unread.TryGetValue(a.Key, out var h) && a.Value < h.Start))
+            .Concat(accepted.Where(a => unread.TryGetValue(a.Key, out var r) && a.Value < r.Start))
             .ToDictionary();
     }
 
     /// <summary>Records that Kafka deleted before they were stored count until the loss is accepted.</summary>
-    async Task<Unstored> CountUnstoredAsync(
-        TopicLog topic,
-        Dictionary<int, HeldOffsets> held,
+    async Task<UnstoredSummary> CountUnstoredAsync(
+        TopicInspector topic,
+        Dictionary<int, OffsetRange> ranges,
         IReadOnlyDictionary<int, long> stored
     )
     {
-        var events = held.Sum(h => Math.Max(0, h.Value.End - stored.GetValueOrDefault(h.Key, h.Value.Start)));
-        var unread = held.Select(h => (h.Key, Next: Math.Max(h.Value.Start, stored.GetValueOrDefault(h.Key))))
-            .Where(p => p.Next < held[p.Key].End)
+        var events = ranges.Sum(r => Math.Max(0, r.Value.End - stored.GetValueOrDefault(r.Key, r.Value.Start)));
+        var unread = ranges
+            .Select(r => (r.Key, Next: Math.Max(r.Value.Start, stored.GetValueOrDefault(r.Key))))
+            .Where(p => p.Next < ranges[p.Key].End)
             .ToDictionary();
-        return new Unstored(events, unread.Count == 0 ? null : await topic.OldestAsync(unread, clock.GetUtcNow()));
+        return new UnstoredSummary(
+            events,
+            unread.Count == 0 ? null : await topic.GetOldestTimestampAsync(unread, clock.GetUtcNow())
+        );
     }
 
     /// <returns>Null if the server is unavailable or too slow.</returns>
@@ -152,7 +156,7 @@ sealed class StatusReader(
     )
         where T : class
     {
-        if (watch.Dependencies.Any(d => d.Name == server && d.State is { Healthy: false }))
+        if (monitor.Dependencies.Any(d => d.Name == server && d.State is { Healthy: false }))
             return null;
         try
         {

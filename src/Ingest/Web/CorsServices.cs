@@ -24,7 +24,7 @@ static class CorsServices
             .WithMethods("GET", "POST", "DELETE")
             .WithExposedHeaders("Retry-After", "Date", CompletenessHeaders.IsComplete, CompletenessHeaders.Reasons)
             .SetPreflightMaxAge(TimeSpan.FromHours(2));
-        if (options.AnswersCredentials)
+        if (options.EffectiveAllowCredentials)
             policy.AllowCredentials();
     }
 }

@@ -1,4 +1,3 @@
-using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
 using Pipeline.Reporting.Pay;

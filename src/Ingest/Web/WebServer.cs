@@ -26,11 +26,11 @@ static class WebServer
     /// <summary>Prevents a client that never finishes sending its body from delaying the shutdown.</summary>
     static void AbortConnectionsAfterStopBudget(ListenOptions endpoint)
     {
-        if (endpoint.ApplicationServices.GetService<GracefulStop>() is { } stop)
+        if (endpoint.ApplicationServices.GetService<GracefulStop>() is { } shutdown)
             endpoint.Use(next =>
                 async connection =>
                 {
-                    await using var _ = stop.Abandoning.Register(connection.Abort);
+                    await using var _ = shutdown.Abandoning.Register(connection.Abort);
                     await next(connection);
                 }
             );

@@ -66,7 +66,7 @@ sealed class AuditFilter(AuditLog log) : IEndpointFilter
     async Task<NewAuditEntry> CreateEntryAsync(HttpContext http)
     {
         var routeUser = http.GetRouteValue(UserParameter) as string;
-        var user = routeUser is null ? http.Request.Query[UserParameter].ToString() : http.LastSegment() ?? routeUser;
+        var user = routeUser is null ? http.Request.Query[UserParameter].ToString() : http.GetRawSegment() ?? routeUser;
         var hash = user.Length == 0 ? null : await log.HashUserAsync(TenantOf(http), user, http.RequestAborted);
         var hex = Convert.ToHexStringLower(hash ?? []);
         var path = routeUser is null

@@ -14,7 +14,7 @@ namespace Pipeline.Operations.Backups;
 sealed class ErasureRestorer(NpgsqlConnection session, string revision, DeadLetterCipher? cipher)
 {
     const string Insert = $"""
-        WITH next AS ({Tombstones.RaiseVersion} RETURNING version),
+        WITH next AS ({Tombstones.IncrementVersion} RETURNING version),
         erasure AS (
             INSERT INTO control.erasures SELECT (jsonb_populate_record(NULL::control.erasures, $1::jsonb)).* RETURNING *
         ), tombstone AS (
@@ -87,11 +87,11 @@ sealed class ErasureRestorer(NpgsqlConnection session, string revision, DeadLett
         var users = await DeclaredUsersAsync(tenant, cancellationToken);
         // SQL can't read the ids inside events and dead letters.
         var events = session.Command(
-            $"SELECT value FROM pipeline.events WHERE tenant = $1 AND {Assignees.MayHaveOne}",
+            $"SELECT value FROM pipeline.events WHERE tenant = $1 AND {Assignees.MayBePresentSql}",
             tenant
         );
         await foreach (var value in events.StreamAsync<byte[]>(cancellationToken))
-            users.UnionWith(Assignees.Of(value));
+            users.UnionWith(Assignees.FindAll(value));
         var deadLetters = session.Command(
             $"SELECT {DeadLetterRow.Columns} FROM pipeline.dead_letters WHERE tenant = $1",
             tenant
@@ -101,11 +101,11 @@ sealed class ErasureRestorer(NpgsqlConnection session, string revision, DeadLett
             // An erased user's data could remain in a dead letter that can't be decrypted.
             if (deadLetter.Unreadable is { } error)
                 throw new BackupException(error);
-            if (DeadLetterUser.Of(deadLetter).UserId is { } user)
+            if (DeadLetterUser.From(deadLetter).UserId is { } user)
                 users.Add(user);
             if (deadLetter.Value is { } value)
                 users.UnionWith([
-                    .. Assignees.OfRecord(value),
+                    .. Assignees.FindAllInRecord(value),
                     .. DeadLetterUser.FindUserIds(deadLetter.Reason, value),
                 ]);
         }

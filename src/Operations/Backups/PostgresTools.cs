@@ -58,7 +58,7 @@ sealed class PostgresTools(NpgsqlConnection connection, NpgsqlConnectionStringBu
                 {
                     await using var script = psql.StandardInput.BaseStream;
                     // A dump sets only some of these itself. Without array_nulls, for example, NULL becomes text.
-                    var start = $"{SessionSettings.Statements(settings)};\n{before}";
+                    var start = $"{SessionSettings.BuildSql(settings)};\n{before}";
                     await script.WriteAsync(Encoding.UTF8.GetBytes(start), cancellationToken);
                     await RunAsync(
                         "pg_restore",

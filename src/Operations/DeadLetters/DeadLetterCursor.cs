@@ -10,7 +10,7 @@ namespace Pipeline.Operations.DeadLetters;
 sealed record DeadLetterCursor(DateTime FailedFirst, DeadLetterPosition Position, DateTime? Until = null)
     : IPageKey<DeadLetterCursor>
 {
-    public static int PartsMax => 6;
+    public static int MaxParts => 6;
 
     public static DeadLetterCursor Of(StoredDeadLetter deadLetter) => new(deadLetter.FailedFirst, deadLetter.Position);
 
@@ -23,16 +23,16 @@ sealed record DeadLetterCursor(DateTime FailedFirst, DeadLetterPosition Position
     public static DeadLetterCursor? FromParts(string[] parts) =>
         parts.Length >= 5
         && !parts.Any(part => part.Any(char.IsControl))
-        && Pager.Time(parts[0]) is { } failedFirst
-        && Pager.Number(parts[3]) is >= 0 and <= int.MaxValue and var partition
-        && Pager.Number(parts[4]) is { } offset
-        && (parts.Length == 5 ? null : Pager.Time(parts[5])) is var until
+        && Pager.ParseTime(parts[0]) is { } failedFirst
+        && Pager.ParseNumber(parts[3]) is >= 0 and <= int.MaxValue and var partition
+        && Pager.ParseNumber(parts[4]) is { } offset
+        && (parts.Length == 5 ? null : Pager.ParseTime(parts[5])) is var until
         && (parts.Length == 5 || until is not null)
             ? new(failedFirst, new(parts[1], parts[2], (int)partition, offset), until)
             : null;
 
     /// <param name="comparison"><c>&lt;</c> for older dead letters, <c>&gt;</c> for newer ones.</param>
-    public void AddTo(Conditions where, string comparison) =>
+    public void AddTo(WhereClause where, string comparison) =>
         where.And(
             $"""(failed_first, consumer, topic_id, partition, "offset") {comparison} """
                 + $"({string.Join(", ", ToParts()[..5].Select(where.Bind))})"

@@ -82,7 +82,8 @@ sealed class DeadLetterQuery
 
     /// <summary>Checks the rules that involve more than one parameter, or the caller.</summary>
     public Problem? Validate() =>
-        (From, To) is ({ } from, { } to) && from.Utc > to.Utc ? QueryTime.Reversed("invalid_range", from.Utc, to.Utc)
+        (From, To) is ({ } from, { } to) && from.Utc > to.Utc
+            ? QueryTime.ReversedRange("invalid_range", from.Utc, to.Utc)
         : Days is not null && (From ?? To) is not null
             ? Problem.InvalidParameter("days", "cannot be combined with from or to.")
         : CheckTenant(Http, Tenant);

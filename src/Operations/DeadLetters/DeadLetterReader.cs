@@ -71,7 +71,7 @@ sealed class DeadLetterReader(NpgsqlDataSource database, DeadLetterCipher? ciphe
     )
     {
         await using var command = database.CreateCommand();
-        var where = await UserDeadLetters.WhereAsync(database, cipher, filter, command, cancellationToken);
+        var where = await UserDeadLetters.BuildConditionsAsync(database, cipher, filter, command, cancellationToken);
         after?.AddTo(where, "<");
         command.CommandText = SelectTruncated(
             $"SELECT * FROM pipeline.dead_letters{where} {NewestFirst} LIMIT {where.Bind(limit + 1)}"
@@ -90,7 +90,7 @@ sealed class DeadLetterReader(NpgsqlDataSource database, DeadLetterCipher? ciphe
     )
     {
         await using var command = database.CreateCommand();
-        var where = new Conditions(command.Parameters);
+        var where = new WhereClause(command.Parameters);
         where.Compare("consumer =", position.Consumer);
         where.Compare("topic_id =", position.TopicId);
         where.Compare("partition =", position.Partition);
@@ -113,7 +113,7 @@ sealed class DeadLetterReader(NpgsqlDataSource database, DeadLetterCipher? ciphe
     )
     {
         await using var command = database.CreateCommand();
-        var where = await UserDeadLetters.WhereAsync(database, cipher, filter, command, cancellationToken);
+        var where = await UserDeadLetters.BuildConditionsAsync(database, cipher, filter, command, cancellationToken);
         command.CommandText = $"""
             {SelectGroups}{where} GROUP BY fingerprint, consumer, reason, kind, stage{(
                 byTenant ? ", dead_letters.tenant" : ""
@@ -139,13 +139,13 @@ sealed class DeadLetterReader(NpgsqlDataSource database, DeadLetterCipher? ciphe
             $"CASE WHEN sealed_by IS NULL THEN substr({column}, 1, {max}) "
             + $"WHEN octet_length({column}) <= {max} + extra THEN {column} END AS {column}";
         return $$"""
-            SELECT {{DeadLetterRow.Metadata}}, left(message, {{max}}) AS message,
+            SELECT {{DeadLetterRow.MetadataColumns}}, left(message, {{max}}) AS message,
                 {{Truncated("key")}}, {{Truncated("value")}},
                 CASE WHEN h.bytes <= {{max}} THEN header_names ELSE '{}' END AS header_names,
                 CASE WHEN h.bytes <= {{max}} THEN header_values ELSE '{}' END AS header_values,
                 octet_length(value) > {{max}} + extra OR octet_length(key) > {{max}} + extra
                     OR h.bytes > {{max}} OR length(message) > {{max}} AS truncated
-            FROM (SELECT *, {{DeadLetterCipher.ExtraBytes}} AS extra FROM ({{page}}) page) d, LATERAL (
+            FROM (SELECT *, {{DeadLetterCipher.OverheadBytesSql}} AS extra FROM ({{page}}) page) d, LATERAL (
                 SELECT octet_length(array_to_string(header_names, '')) + coalesce(sum(octet_length(v)), 0) AS bytes
                 FROM unnest(header_values) v) h
             {{NewestFirst}}

@@ -218,7 +218,7 @@ static class Findings
     {
         foreach (var (name, state) in health["dependencies"] as JsonObject ?? [])
             if (state?["healthy"]?.GetValue<bool>() == false)
-                yield return MissingTopic.IsMessage(Text(state, "last_error"))
+                yield return MissingTopic.MatchesMessage(Text(state, "last_error"))
                     ? new Finding(host, Text(state, "last_error"), MissingTopic.Fix)
                     : new Finding(
                         host,

@@ -39,7 +39,7 @@ static class ErasureEndpoints
         Pseudonyms pseudonyms
     )
     {
-        userId = http.LastSegment() ?? userId;
+        userId = http.GetRawSegment() ?? userId;
         if (WindowQuery.CheckIds(userId) is { } invalidId)
             return invalidId;
         var pseudonym = pseudonyms.AlternateId(http.Tenant(), userId);
@@ -57,7 +57,7 @@ static class ErasureEndpoints
         [FromServices] PerformanceReader? influx
     )
     {
-        userId = http.LastSegment() ?? userId;
+        userId = http.GetRawSegment() ?? userId;
         if (WindowQuery.CheckIds(userId) is { } invalidId)
             return invalidId;
         // Only whole buckets can be recomputed, so the range follows the rules for statistics windows. It must be
@@ -67,7 +67,7 @@ static class ErasureEndpoints
         if (WindowTimes.Read(to, "to", TimeLimits.End, out var end) is { } invalidTo)
             return invalidTo;
         if (begin >= end)
-            return QueryTime.Reversed("empty_window", begin, end) with { Parameter = "to" };
+            return QueryTime.ReversedRange("empty_window", begin, end) with { Parameter = "to" };
         if (influx is not null)
             // This deployment has InfluxDB, even if no processor has registered it yet.
             await erasures.RegisterAsync(ErasureRequests.InfluxDb, isEraser: false, http.RequestAborted);
@@ -110,5 +110,5 @@ static class ErasureEndpoints
         Guid.TryParseExact(id, "D", out var known)
         && await erasures.ReadAsync(known, http.RequestAborted, http.Caller().Tenant) is { } receipt
             ? TypedResults.Json(ErasureResponse.Of(receipt), ApiJson.Options)
-            : Problem.OfStatus(404);
+            : Problem.FromStatus(404);
 }

@@ -117,7 +117,7 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
             "SELECT store, deleted::text, tries, last_error, verified_at, given_up_at, kept::text FROM control.erasure_steps WHERE erasure_id = $1 ORDER BY store",
             "SELECT store, name, expires_by, note FROM control.erasure_expiries WHERE erasure_id = $1 ORDER BY store, name",
         ];
-        await using var batch = Batch(queries.Select(sql => SqlCommands.InBatch(sql, id)));
+        await using var batch = Batch(queries.Select(sql => SqlCommands.BatchCommand(sql, id)));
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
         if (
             await reader.ToListAsync<ErasureRow>(cancellationToken) is not [var row]
@@ -153,8 +153,11 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
             ON CONFLICT {onStep}
             """;
         await using var batch = Batch(
-            SqlCommands.InBatch($"INSERT INTO control.erasing_stores (store) VALUES ($1) ON CONFLICT {onStore}", store),
-            SqlCommands.InBatch(addSteps, store)
+            SqlCommands.BatchCommand(
+                $"INSERT INTO control.erasing_stores (store) VALUES ($1) ON CONFLICT {onStore}",
+                store
+            ),
+            SqlCommands.BatchCommand(addSteps, store)
         );
         await batch.ExecuteNonQueryAsync(cancellationToken);
     }
@@ -219,8 +222,8 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
                 deleted = {ErasureCounts.Plus("excluded.deleted")}
             """;
         await using var batch = Batch(
-            SqlCommands.InBatch(upsert, id, store, JsonSerializer.Serialize(deleted), OrNull(error), verified),
-            SqlCommands.InBatch($"{Finish} AND erasure_id = $1", id)
+            SqlCommands.BatchCommand(upsert, id, store, JsonSerializer.Serialize(deleted), OrNull(error), verified),
+            SqlCommands.BatchCommand($"{Finish} AND erasure_id = $1", id)
         );
         await batch.ExecuteNonQueryAsync(cancellationToken);
     }
@@ -239,7 +242,7 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
             WHERE e.expires_by IS NULL
             """;
         await using var batch = Batch(
-            expiries.Select(e => SqlCommands.InBatch(Upsert, id, e.Store, e.Name, OrNull(e.ExpiresBy), e.Note))
+            expiries.Select(e => SqlCommands.BatchCommand(Upsert, id, e.Store, e.Name, OrNull(e.ExpiresBy), e.Note))
         );
         await batch.ExecuteNonQueryAsync(cancellationToken);
     }

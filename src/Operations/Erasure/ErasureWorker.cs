@@ -36,7 +36,7 @@ sealed class ErasureWorker(
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         _anyFailed = false;
-        await using var locked = await sessions.TakeTurnAsync($"erasure.{store.Name}", "", cancellationToken);
+        await using var locked = await sessions.TryLockExclusiveAsync($"erasure.{store.Name}", "", cancellationToken);
         if (_registeredAt is not { } at || Clock.GetElapsedTime(at) > RegisterInterval)
         {
             await requests.RegisterAsync(store.Name, isEraser: true, cancellationToken);

@@ -44,9 +44,9 @@ sealed class InfluxErasureTarget(
     )
     {
         // Waiting would keep the erasure pending forever, and the user's id with it.
-        if (!await influx.DeletesPointsAsync(cancellationToken))
+        if (!await influx.CanDeletePointsAsync(cancellationToken))
         {
-            var kept = new ErasureExpiry(ErasureRequests.InfluxDb, influx.BucketOf(request.Tenant), null, NotErasable);
+            var kept = new ErasureExpiry(ErasureRequests.InfluxDb, influx.GetBucket(request.Tenant), null, NotErasable);
             await requests.RecordExpiriesAsync(request.Id, [kept], cancellationToken);
             return new Dictionary<string, long>();
         }
@@ -68,7 +68,7 @@ sealed class InfluxErasureTarget(
         CancellationToken cancellationToken
     )
     {
-        if (!await influx.DeletesPointsAsync(cancellationToken))
+        if (!await influx.CanDeletePointsAsync(cancellationToken))
             return new Dictionary<string, long>();
         if (
             await PostgresDoneAsync(request, cancellationToken) is not { } postgres
@@ -119,8 +119,8 @@ sealed class InfluxErasureTarget(
             request.ReceivedUntil
             + (clock.GetUtcNow().UtcDateTime < request.ReceivedUntil + SkewPeriod ? SkewMax : TimeSpan.Zero);
         return (
-            Max(request.From ?? InfluxErasure.First, InfluxErasure.First),
-            Min(request.To ?? InfluxErasure.Last, end)
+            Max(request.From ?? InfluxErasure.MinTime, InfluxErasure.MinTime),
+            Min(request.To ?? InfluxErasure.MaxTime, end)
         );
     }
 

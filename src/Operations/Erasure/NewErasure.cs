@@ -9,7 +9,7 @@ namespace Pipeline.Operations.Erasure;
 static class NewErasure
 {
     /// <summary>The row lock makes versions become visible in order.</summary>
-    const string NextVersion = $"{Tombstones.RaiseVersion} RETURNING version, key, clock_timestamp()";
+    const string NextVersion = $"{Tombstones.IncrementVersion} RETURNING version, key, clock_timestamp()";
 
     const string InsertErasure = """
         INSERT INTO control.erasures (erasure_id, tenant, user_id, user_hash, occurred_from, occurred_to, requested_at,
@@ -47,9 +47,19 @@ static class NewErasure
         {
             BatchCommands =
             {
-                SqlCommands.InBatch(InsertErasure, id, tenant, userId, hash, from, to, now, request.OtherSpellings),
-                SqlCommands.InBatch(InsertTombstone, version, tenant, hash, now, from, to, id),
-                SqlCommands.InBatch(InsertSteps, id),
+                SqlCommands.BatchCommand(
+                    InsertErasure,
+                    id,
+                    tenant,
+                    userId,
+                    hash,
+                    from,
+                    to,
+                    now,
+                    request.OtherSpellings
+                ),
+                SqlCommands.BatchCommand(InsertTombstone, version, tenant, hash, now, from, to, id),
+                SqlCommands.BatchCommand(InsertSteps, id),
             },
         };
         await batch.ExecuteNonQueryAsync(cancellationToken);

@@ -37,7 +37,7 @@ static partial class DeclaredTables
         {
             InUseFilter = null,
             // Running processes may know versions from after the backup.
-            AfterRestore = new("The version is advanced", Redaction.Tombstones.RaiseVersion),
+            AfterRestore = new("The version is advanced", Redaction.Tombstones.IncrementVersion),
         };
 
     static TableDeclaration RedactedEvents =>

@@ -37,7 +37,7 @@ static class RedemptionEndpoint
         FailedLogins failures
     )
     {
-        var (body, problem) = await JsonBody.ReadAsync<Redemption>(http, """{"secret": "pli_…"}""", bytesMax: 512);
+        var (body, problem) = await JsonBody.ReadAsync<Redemption>(http, """{"secret": "pli_…"}""", maxBytes: 512);
         if (problem is not null)
             return problem;
         try

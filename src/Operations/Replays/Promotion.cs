@@ -235,7 +235,7 @@ sealed class Promotion(NpgsqlDataSource database, Action? beforeCommit = null)
             );
         await ExecuteAsync(LiveCarryOver.Quality);
         // 4. Point the views at the new revision. Readers wait until the commit.
-        await RevisionViews.ShowAsync(session, revision, cancellationToken);
+        await RevisionViews.SwitchToRevisionAsync(session, revision, cancellationToken);
         await ExecuteAsync(LiveCarryOver.DeadLetters);
         await ExecuteAsync(LiveCarryOver.Attempts);
         await ExecuteAsync(KeepCounting);

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Pipeline.Metrics;
 using Pipeline.Operations.Replays.Diff;
 
 namespace Pipeline.Operations.Replays;

@@ -31,7 +31,7 @@ static class ReplayStartEndpoint
             int? rate,
         [
             FromQuery(Name = "longest_duration_s"),
-            Range(CountingRules.DurationMsLeast / 1000, CountingRules.DurationMsGreatest / 1000),
+            Range(CountingRules.MinLimitMs / 1000, CountingRules.MaxLimitMs / 1000),
             Description("The longest event duration that the replay counts as work, in seconds.")
         ]
             int? longestS,
@@ -51,7 +51,7 @@ static class ReplayStartEndpoint
         if ((from?.Offsets ?? to?.Offsets) is not null && (from?.Time ?? to?.Time) is not null)
             return Problem.InvalidParameter("to", "and from must both be times or both be offsets.");
         if (from?.Time is { } since && to?.Time is { } until && since >= until)
-            return QueryTime.Reversed("invalid_range", since, until);
+            return QueryTime.ReversedRange("invalid_range", since, until);
         var request = new ReplayRequest(
             name,
             from?.Time,

@@ -46,7 +46,7 @@ sealed class ReplayWorker(
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        if ((_session ??= await sessions.TakeTurnAsync("replays", "", cancellationToken)) is not { } session)
+        if ((_session ??= await sessions.TryLockExclusiveAsync("replays", "", cancellationToken)) is not { } session)
             return;
         try
         {

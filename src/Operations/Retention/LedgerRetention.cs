@@ -33,7 +33,7 @@ sealed class LedgerRetention(NpgsqlConnection session, string revision)
             .Command(Begin, revision, until, step)
             .FirstOrDefaultAsync<DateTime?>(cancellationToken);
         if (cutoff is not null)
-            await DeadLetterIds.KeepAsync(session, revision, cutoff.Value, cancellationToken);
+            await DeadLetterIds.CollectAsync(session, revision, cutoff.Value, cancellationToken);
         return cutoff;
     }
 

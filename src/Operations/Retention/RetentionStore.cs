@@ -27,7 +27,7 @@ sealed class RetentionStore(NpgsqlConnection session)
     /// </summary>
     /// <returns>Null while another process has the lock.</returns>
     public static Task<NpgsqlConnection?> TryLockAsync(WorkSessions sessions, CancellationToken cancellationToken) =>
-        sessions.TakeTurnAsync(
+        sessions.TryLockExclusiveAsync(
             "retention",
             "SET idle_in_transaction_session_timeout = '5s'; SET idle_session_timeout = '5min'; ",
             cancellationToken

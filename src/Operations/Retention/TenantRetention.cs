@@ -6,9 +6,9 @@ namespace Pipeline.Operations.Retention;
 /// <summary>Applies the same retention period to every tenant's points.</summary>
 sealed class TenantRetention(InfluxRetention influx, PointBuckets buckets)
 {
-    /// <inheritdoc cref="InfluxRetention.DeletesPointsAsync"/>
+    /// <inheritdoc cref="InfluxRetention.CanDeletePointsAsync"/>
     public Task<bool> DeletesPointsAsync(CancellationToken cancellationToken) =>
-        influx.DeletesPointsAsync(cancellationToken);
+        influx.CanDeletePointsAsync(cancellationToken);
 
     /// <inheritdoc cref="InfluxRetention.EnsureAsync(TimeSpan, CancellationToken)"/>
     /// <returns>The retention of tenant <c>default</c>, and the first problem with any tenant.</returns>

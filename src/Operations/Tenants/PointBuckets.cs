@@ -26,7 +26,7 @@ sealed class PointBuckets(NpgsqlDataSource database)
             // Without the lock, concurrent inserts could exceed the limit.
             batch.BatchCommands.Add(new("SELECT pg_advisory_xact_lock(hashtextextended('pipeline.point_buckets', 0))"));
             batch.BatchCommands.Add(
-                SqlCommands.InBatch(
+                SqlCommands.BatchCommand(
                     $"""
                     INSERT INTO control.point_buckets (tenant)
                     SELECT $1 WHERE (SELECT count(*) FROM ({ReadSql}) AS others) < {TenantsMax} ON CONFLICT DO NOTHING

@@ -75,9 +75,9 @@ sealed class UserTrailReader(NpgsqlDataSource database, DeadLetterCipher? cipher
             sum(n)::bigint AS count, 'tenant' AS scope,
             min(bucket) AS "from", least(max(bucket) + interval '15 minutes', now()) AS "to",
             CASE kind WHEN '{IngestCount.ClientDropped}' THEN 'by clients, before sending'
-                WHEN '{IngestCount.Refused}' THEN 'whole batches: ' || reason ELSE reason END AS detail
+                WHEN '{IngestCount.RejectedBatch}' THEN 'whole batches: ' || reason ELSE reason END AS detail
         FROM control.ingest_counts
-        WHERE tenant = $1 AND bucket > $2 - interval '15 minutes' AND kind <> '{IngestCount.ReadOtherwise}'
+        WHERE tenant = $1 AND bucket > $2 - interval '15 minutes' AND kind <> '{IngestCount.Reinterpreted}'
         GROUP BY kind, reason ORDER BY 2 DESC, 6
         """;
 

@@ -52,7 +52,7 @@ sealed partial class PointUndo(
 
     /// <summary>If the token may not delete, the operator has a day to change that.</summary>
     async Task<bool> CanDeleteAsync(Row undo, CancellationToken cancellationToken) =>
-        await influx.DeletesPointsAsync(cancellationToken)
+        await influx.CanDeletePointsAsync(cancellationToken)
         && await influx.HasBucketAsync(undo.Tenant, cancellationToken)
         && (!undo.IsOverdue || await rewriter.MayDeleteAsync(undo.Tenant, cancellationToken));
 

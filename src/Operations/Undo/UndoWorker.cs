@@ -33,7 +33,7 @@ sealed class UndoWorker(
         // Check on the pool first, because a dedicated session is expensive.
         if (!await database.Command($"SELECT {UndoRequests.AnyPending}").SingleAsync<bool>(cancellationToken))
             return;
-        await using var locked = await sessions.TakeTurnAsync(Sessions, "", cancellationToken);
+        await using var locked = await sessions.TryLockExclusiveAsync(Sessions, "", cancellationToken);
         if (locked is not null)
             await new UndoRunner(locked, failpoints.Of<UndoPoint>()).RunAsync(cancellationToken);
     }

@@ -52,8 +52,11 @@ sealed class JobAdmitter(JobClaims claims, DeadLetterStore deadLetters, ResultPr
             FaultReason.StoreRefused,
             $"PostgreSQL rejected the job's id or tenant: {reason}"
         );
-        var (record, key) = (job.Record.Again(cause, clock.GetUtcNow()), job.Job.Key);
-        await deadLetters.WriteAsync(record.Log, [record.ToDeadLetter()], cancellationToken);
-        await results.ProduceAsync([new(key, JobOutcomes.Abandoned(key, cause), record.Trace)], cancellationToken);
+        var (record, key) = (job.Record.WithFailedAttempt(cause, clock.GetUtcNow()), job.Job.Key);
+        await deadLetters.WriteAsync(record.Source, [record.ToDeadLetter()], cancellationToken);
+        await results.ProduceAsync(
+            [new(key, JobOutcomes.SerializeAbandoned(key, cause), record.TraceParent)],
+            cancellationToken
+        );
     }
 }

@@ -30,7 +30,7 @@ sealed class JobBatchHandler(
     Failpoints failpoints
 )
 {
-    readonly Action<RequestPoint>? _armed = failpoints.Of<RequestPoint>();
+    readonly Action<RequestPoint>? _failpoint = failpoints.Of<RequestPoint>();
 
     /// <summary>Concurrent jobs per partition: enough to use all cores while some jobs wait for a worker.</summary>
     static readonly int Parallelism = 2 * Environment.ProcessorCount;
@@ -38,12 +38,12 @@ sealed class JobBatchHandler(
     readonly RecentlyCompletedJobs _completed = new();
 
     /// <summary>Handles the records of one partition, in order. Each step is durable before the next starts.</summary>
-    /// <param name="count">Receives the outcome of each record.</param>
+    /// <param name="countOutcome">Receives the outcome of each record.</param>
     /// <returns>The offset from which to read again, or null if every outcome is recorded.</returns>
     public async Task<long?> ExecuteAsync(
         IReadOnlyList<JobRecord> requests,
-        Action<string> count,
-        CancellationToken stop
+        Action<string> countOutcome,
+        CancellationToken cancellationToken
     )
     {
         requests = [.. requests.Select(r => r with { IsLong = executor.IsLong(r.Request) })];
@@ -52,22 +52,24 @@ sealed class JobBatchHandler(
         {
             // 1. Give each request a row, and skip those that are finished or conflicting. After a crash between here
             // and step 3, the next reader finds the jobs interrupted and runs each in isolation.
-            var admissions = await AdmitAsync(requests, stop);
+            var admissions = await AdmitAsync(requests, cancellationToken);
             requests = [.. admissions.Where(a => a.Admission is not null).Select(a => a.Request)];
             foreach (var (request, admission) in admissions)
-                count(admission is null ? "invalid" : fallback.Outcome(triage.Add(request, admission.Value)));
-            _armed?.Invoke(RequestPoint.RequestsAdmitted);
+                countOutcome(
+                    admission is null ? "invalid" : fallback.ToMetricLabel(triage.Add(request, admission.Value))
+                );
+            _failpoint?.Invoke(RequestPoint.RequestsAdmitted);
             // 2. Run the short jobs, a few at a time.
-            _completed.Remove(triage.Run.Select(r => r.Job.Key));
-            await RunAsync(triage, stop);
+            _completed.Remove(triage.Runnable.Select(r => r.Job.Key));
+            await RunAsync(triage, cancellationToken);
             // 3. Produce the results. After a crash here, results-postgres finishes the rows, and the jobs are skipped.
-            await results.ProduceAsync(triage.Results, stop);
+            await results.ProduceAsync(triage.Results, cancellationToken);
             _completed.Add(triage.Results.Select(a => a.Key));
-            _armed?.Invoke(RequestPoint.ResultsProduced);
+            _failpoint?.Invoke(RequestPoint.ResultsProduced);
             // 4. Produce the errors of jobs whose dead letters were stored before a crash.
-            await ReportErrorsAsync(triage.Unreported, stop);
+            await ReportErrorsAsync(triage.Unreported, cancellationToken);
             // 5. Hand the rest over to RabbitMQ or the dead letters before the caller advances its offset.
-            return (await fallback.TakeOverAsync(triage, stop))?.Record.Offset;
+            return (await fallback.TakeOverAsync(triage, cancellationToken))?.Record.Offset;
         }
         catch
         {
@@ -78,45 +80,45 @@ sealed class JobBatchHandler(
         }
     }
 
-    async Task RunAsync(JobTriage triage, CancellationToken stop)
+    async Task RunAsync(JobTriage triage, CancellationToken cancellationToken)
     {
-        if (triage.Run.Count == 0)
+        if (triage.Runnable.Count == 0)
             return;
         var (outcomes, timeout) = (
-            new (JobRecord Request, AnalysisOutcome Outcome)[triage.Run.Count],
+            new (JobRecord Request, AnalysisOutcome Outcome)[triage.Runnable.Count],
             executor.InlineTimeout
         );
-        using (await executor.AcquireAsync(alone: false, stop))
+        using (await executor.AcquireAsync(exclusive: false, cancellationToken))
             await Parallel.ForEachAsync(
-                Enumerable.Range(0, triage.Run.Count),
-                new ParallelOptions { MaxDegreeOfParallelism = Parallelism, CancellationToken = stop },
+                Enumerable.Range(0, triage.Runnable.Count),
+                new ParallelOptions { MaxDegreeOfParallelism = Parallelism, CancellationToken = cancellationToken },
                 async (i, token) =>
                 {
-                    var request = triage.Run[i];
-                    using var trace = request.Record.ProcessOne();
+                    var request = triage.Runnable[i];
+                    using var trace = request.Record.StartProcessSpan();
                     if (trace is not null)
-                        request = request with { Record = request.Record.GoingOn() };
-                    outcomes[i] = (request, await executor.RunAsync(request, timeout, wait: true, token));
+                        request = request with { Record = request.Record.WithCurrentSpan() };
+                    outcomes[i] = (request, await executor.RunAsync(request, timeout, waitForCapacity: true, token));
                 }
             );
         foreach (var (request, outcome) in outcomes)
             triage.Add(request, outcome, timeout);
     }
 
-    async Task ReportErrorsAsync(IReadOnlyCollection<JobRecord> unreported, CancellationToken stop)
+    async Task ReportErrorsAsync(IReadOnlyCollection<JobRecord> unreported, CancellationToken cancellationToken)
     {
         if (unreported.Count == 0)
             return;
-        var errors = await claims.GetErrorsAsync(unreported, stop);
+        var errors = await claims.GetErrorsAsync(unreported, cancellationToken);
         await results.ProduceAsync(
             [
                 .. errors.Select(e => new TracedResult(
                     e.Key,
-                    JobOutcomes.Abandoned(e.Key, e.Error),
-                    unreported.First(r => r.Job.Key == e.Key).Record.Trace
+                    JobOutcomes.SerializeAbandoned(e.Key, e.Error),
+                    unreported.First(r => r.Job.Key == e.Key).Record.TraceParent
                 )),
             ],
-            stop
+            cancellationToken
         );
     }
 
@@ -126,34 +128,34 @@ sealed class JobBatchHandler(
     /// </summary>
     async Task<List<(JobRecord Request, Admission? Admission)>> AdmitAsync(
         IReadOnlyList<JobRecord> requests,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         var admissions = new Dictionary<(JobKey, UInt128), Admission?>();
-        static (JobKey, UInt128) Of(JobRecord r) => (r.Job.Key, MemoryMarshal.Read<UInt128>(r.Job.Digest));
+        static (JobKey, UInt128) GetIdentity(JobRecord r) => (r.Job.Key, MemoryMarshal.Read<UInt128>(r.Job.Digest));
         var result = new List<(JobRecord, Admission?)>();
-        for (var pending = requests.DistinctBy(Of).ToList(); pending.Count > 0; )
+        for (var pending = requests.DistinctBy(GetIdentity).ToList(); pending.Count > 0; )
         {
             var distinct = pending.DistinctBy(r => r.Job.Key).ToList();
             var admitted = await admitter.AdmitAsync(
                 distinct.ConvertAll(r => r with { Job = r.Job with { HasResult = _completed.Contains(r.Job.Key) } }),
-                stop
+                cancellationToken
             );
             foreach (var (request, admission) in distinct.Zip(admitted))
-                admissions[Of(request)] = admission;
+                admissions[GetIdentity(request)] = admission;
             pending.RemoveAll(distinct.Contains);
         }
         foreach (var request in requests)
         {
-            result.Add((request, admissions[Of(request)]));
+            result.Add((request, admissions[GetIdentity(request)]));
             // Later copies of the request in this batch are duplicates.
             if (
-                admissions[Of(request)]
+                admissions[GetIdentity(request)]
                 is Admission.Execute
                     or Admission.Interrupted
                     or Admission.InterruptedInIsolation
             )
-                admissions[Of(request)] = Admission.Finished;
+                admissions[GetIdentity(request)] = Admission.Finished;
         }
         return result;
     }

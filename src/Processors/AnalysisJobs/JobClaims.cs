@@ -16,28 +16,37 @@ sealed class JobClaims(
     public string Owner => store.Owner;
 
     /// <inheritdoc cref="JobExecutionStore.AdmitAsync"/>
-    public Task<Admission[]> AdmitAsync(IReadOnlyList<(NewJob Job, bool Runs)> requests, CancellationToken stop) =>
-        postgres.RunAsync(token => store.AdmitAsync(requests, token), stop);
+    public Task<Admission[]> AdmitAsync(
+        IReadOnlyList<(NewJob Job, bool Runs)> requests,
+        CancellationToken cancellationToken
+    ) => postgres.RunAsync(token => store.AdmitAsync(requests, token), cancellationToken);
 
     /// <inheritdoc cref="JobExecutionStore.ClaimAsync"/>
-    public Task<Claim> ClaimAsync(JobRecord request, bool takeOver, CancellationToken stop) =>
-        postgres.RunAsync(token => store.ClaimAsync(request.Job, takeOver, token), stop);
+    public Task<Claim> ClaimAsync(JobRecord request, bool takeOver, CancellationToken cancellationToken) =>
+        postgres.RunAsync(token => store.ClaimAsync(request.Job, takeOver, token), cancellationToken);
 
     /// <inheritdoc cref="JobExecutionStore.ReleaseAsync"/>
-    public Task ReleaseAsync(IEnumerable<JobRecord> requests, CancellationToken stop) =>
-        postgres.RunAsync(token => store.ReleaseAsync([.. requests.Select(r => r.Job.Key)], token), stop);
+    public Task ReleaseAsync(IEnumerable<JobRecord> requests, CancellationToken cancellationToken) =>
+        postgres.RunAsync(token => store.ReleaseAsync([.. requests.Select(r => r.Job.Key)], token), cancellationToken);
 
     /// <inheritdoc cref="Lease.TryReleaseAsync"/>
     public Task TryReleaseAsync(IEnumerable<JobRecord> requests) =>
         Lease.TryReleaseAsync(token => ReleaseAsync(requests, token), clock);
 
     /// <inheritdoc cref="JobExecutionStore.MarkRetryingAsync"/>
-    public Task MarkRetryingAsync(IEnumerable<JobRecord> requests, CancellationToken stop) =>
-        postgres.RunAsync(token => store.MarkRetryingAsync([.. requests.Select(r => r.Job.Key)], token), stop);
+    public Task MarkRetryingAsync(IEnumerable<JobRecord> requests, CancellationToken cancellationToken) =>
+        postgres.RunAsync(
+            token => store.MarkRetryingAsync([.. requests.Select(r => r.Job.Key)], token),
+            cancellationToken
+        );
 
     /// <inheritdoc cref="JobExecutionStore.GetErrorsAsync"/>
     public Task<IReadOnlyList<(JobKey Key, JobError Error)>> GetErrorsAsync(
         IEnumerable<JobRecord> requests,
-        CancellationToken stop
-    ) => postgres.RunAsync(token => store.GetErrorsAsync([.. requests.Select(r => r.Job.Key)], token), stop);
+        CancellationToken cancellationToken
+    ) =>
+        postgres.RunAsync(
+            token => store.GetErrorsAsync([.. requests.Select(r => r.Job.Key)], token),
+            cancellationToken
+        );
 }

@@ -11,11 +11,11 @@ sealed class JobExecutor(
     AnalysisEngine engine,
     RunningJobs running,
     AnalysisSettings settings,
-    StopTokens process,
+    StopTokens stopTokens,
     TimeProvider clock
 )
 {
-    public static readonly TimeSpan EngineFullPause = TimeSpan.FromMilliseconds(20);
+    public static readonly TimeSpan EngineFullDelay = TimeSpan.FromMilliseconds(20);
 
     readonly Turns _isolation = new(int.MaxValue);
 
@@ -27,65 +27,72 @@ sealed class JobExecutor(
         settings.LongFrom * 10 > TimeSpan.FromSeconds(1) ? settings.LongFrom * 10 : TimeSpan.FromSeconds(1);
 
     /// <summary>Jobs that are estimated to take longer don't run on their partition.</summary>
-    public TimeSpan LongFrom => settings.LongFrom;
+    public TimeSpan LongJobThreshold => settings.LongFrom;
 
-    public bool HasRoom => engine.HasRoom;
+    public bool HasCapacity => engine.HasCapacity;
 
     /// <summary>Whether the host is stopping, so that no new job may start.</summary>
-    public bool IsStopping => process.Refusing.IsCancellationRequested;
+    public bool IsStopping => stopTokens.Refusing.IsCancellationRequested;
 
-    public Task PauseAsync(TimeSpan time, CancellationToken stop) => Task.Delay(time, clock, stop);
+    public Task DelayAsync(TimeSpan delay, CancellationToken cancellationToken) =>
+        Task.Delay(delay, clock, cancellationToken);
 
-    public bool IsLong(AnalysisRequest? request) => request is not null && engine.CostOf(request) > settings.LongFrom;
+    public bool IsLong(AnalysisRequest? request) =>
+        request is not null && engine.EstimateCost(request) > settings.LongFrom;
 
     /// <summary>
     /// Acquires the permit that is held while jobs from the topic run. An exclusive permit blocks all other such jobs
     /// in this process, so that a crash can be attributed to one job.
     /// </summary>
-    public Task<Turns.Turn> AcquireAsync(bool alone, CancellationToken stop) => _isolation.TakeAsync(alone, stop);
+    public Task<Turns.Turn> AcquireAsync(bool exclusive, CancellationToken cancellationToken) =>
+        _isolation.TakeAsync(exclusive, cancellationToken);
 
-    /// <param name="timeoutMax">Caps the request's own timeout.</param>
-    /// <param name="wait">
+    /// <param name="maxTimeout">Caps the request's own timeout.</param>
+    /// <param name="waitForCapacity">
     /// Whether to wait while the engine is full, which slows the partition to the engine's pace.
     /// </param>
     public async Task<AnalysisOutcome> RunAsync(
         JobRecord request,
-        TimeSpan timeoutMax,
-        bool wait,
-        CancellationToken stop
+        TimeSpan maxTimeout,
+        bool waitForCapacity,
+        CancellationToken cancellationToken
     )
     {
         var options = request.Request!.Options;
         var bounded = request.Request with
         {
             Tenant = request.Job.Key.Tenant,
-            Options = options with { TimeoutMs = Math.Min(options.TimeoutMs, (int)timeoutMax.TotalMilliseconds) },
+            Options = options with { TimeoutMs = Math.Min(options.TimeoutMs, (int)maxTimeout.TotalMilliseconds) },
         };
         return await running.RunAsync(
             request.Job.Key,
-            async cancel =>
+            async jobToken =>
             {
                 while (true)
                 {
-                    var outcome = await RunOnceAsync(bounded, request.Record.Value, cancel);
-                    stop.ThrowIfCancellationRequested();
-                    if (!wait || outcome.Fault?.Reason != AnalysisFaultCode.Overloaded)
+                    var outcome = await RunOnceAsync(bounded, request.Record.Value, jobToken);
+                    cancellationToken.ThrowIfCancellationRequested();
+                    if (!waitForCapacity || outcome.Fault?.Reason != AnalysisFaultCode.Overloaded)
                         return outcome;
-                    await Task.Delay(EngineFullPause, clock, stop);
+                    await Task.Delay(EngineFullDelay, clock, cancellationToken);
                 }
             },
-            stop
+            cancellationToken
         );
     }
 
-    async Task<AnalysisOutcome> RunOnceAsync(AnalysisRequest request, byte[]? record, CancellationToken cancel)
+    async Task<AnalysisOutcome> RunOnceAsync(
+        AnalysisRequest request,
+        byte[]? record,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
-            ReadFailpoint.Pass(record);
-            return JobLimits.Bounded(await engine.ExecuteAsync(request, cancel));
+            ReadFailpoint.Hit(record);
+            return JobLimits.EnforceSizeLimit(await engine.ExecuteAsync(request, cancellationToken));
         }
-        catch (Exception e) when (!cancel.IsCancellationRequested && e is not OutOfMemoryException)
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested && e is not OutOfMemoryException)
         {
             // The engine should never throw. This is a bug, which must fail only this job. It may be transient, so the
             // job is retried.

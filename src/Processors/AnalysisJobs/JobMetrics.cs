@@ -30,9 +30,9 @@ sealed class JobMetrics
             description: "Unfinished analysis jobs that were submitted more than six hours ago and have been read from Kafka. List them with GET ops/tasks, using state and older_than_s."
         );
 
-    public void RequestRead(string outcome) => _requests.Add(1, Label("outcome", outcome));
+    public void CountRequest(string outcome) => _requests.Add(1, Label("outcome", outcome));
 
-    public void ResultsRead(string outcome, int count)
+    public void CountResults(string outcome, int count)
     {
         if (count > 0)
             _results.Add(count, Label("outcome", outcome));

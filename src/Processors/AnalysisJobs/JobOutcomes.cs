@@ -13,16 +13,16 @@ namespace Pipeline.Processors.AnalysisJobs;
 static class JobOutcomes
 {
     /// <summary>Serializes an outcome as the value of a record in the results topic.</summary>
-    public static byte[] Result(JobKey key, AnalysisOutcome outcome, int attempts)
+    public static byte[] SerializeResult(JobKey key, AnalysisOutcome outcome, int attempts)
     {
         var buffer = new ArrayBufferWriter<byte>(outcome.Result.Length + 256);
         using var json = new Utf8JsonWriter(buffer);
-        AnalysisAnswer.Write(
+        AnalysisResponseWriter.Write(
             json,
             key.RequestId,
             outcome with
             {
-                Metadata = outcome.Metadata is { } known ? known with { Attempts = attempts } : null,
+                Metadata = outcome.Metadata is { } metadata ? metadata with { Attempts = attempts } : null,
             },
             withMetadata: true
         );
@@ -34,13 +34,14 @@ static class JobOutcomes
     /// Returns the error that the client sees for a dead letter. It has the engine's error code if there is one, and
     /// otherwise the dead letter's reason.
     /// </summary>
-    public static JobError Error(FailureCause cause)
+    public static JobError ToError(FailureCause cause)
     {
         var code =
             cause.Fingerprint is not { } fingerprint || cause.Reason == FaultReason.KilledProcessor
                 ? new EventFault(cause.Reason).Code
-            : fingerprint.StartsWith(Fingerprint, StringComparison.Ordinal) ? fingerprint[Fingerprint.Length..]
-            : fingerprint == NoQueue ? "rabbitmq_not_configured"
+            : fingerprint.StartsWith(EngineFingerprintPrefix, StringComparison.Ordinal)
+                ? fingerprint[EngineFingerprintPrefix.Length..]
+            : fingerprint == NoQueueFingerprint ? "rabbitmq_not_configured"
             : new EventFault(cause.Reason).Code;
         // ToCause puts the path before the message.
         var colon = cause.Message.StartsWith('/') ? cause.Message.IndexOf(": ", StringComparison.Ordinal) : -1;
@@ -49,9 +50,9 @@ static class JobOutcomes
             : new JobError(code, cause.Message, "");
     }
 
-    public static byte[] Abandoned(JobKey key, FailureCause cause) => Abandoned(key, Error(cause));
+    public static byte[] SerializeAbandoned(JobKey key, FailureCause cause) => SerializeAbandoned(key, ToError(cause));
 
-    public static byte[] Abandoned(JobKey key, JobError error) =>
+    public static byte[] SerializeAbandoned(JobKey key, JobError error) =>
         JsonSerializer.SerializeToUtf8Bytes(
             new
             {
@@ -67,18 +68,18 @@ static class JobOutcomes
         );
 
     /// <summary>The prefix of the engine's codes. Other failures have the consumer's name as their prefix.</summary>
-    const string Fingerprint = "engine:";
+    const string EngineFingerprintPrefix = "engine:";
 
     /// <summary>
     /// Describes an engine fault in the terms of all dead letters, with the engine's code as the fingerprint.
     /// </summary>
-    public static FailureCause Cause(AnalysisFault fault, AnalysisRequest? request) =>
+    public static FailureCause ToCause(AnalysisFault fault, AnalysisRequest? request) =>
         new(
             request is null ? "receiving" : "processing",
             fault.IsTransient ? FailureCause.Transient : FailureCause.Invalid,
             fault.IsTransient ? FaultReason.ProcessorFailed : FaultReason.AnalysisRefused,
             fault.Path.Length > 0 ? $"{fault.Path}: {fault.Message}" : fault.Message,
-            Fingerprint + fault.Code
+            EngineFingerprintPrefix + fault.Code
         );
 
     /// <summary>
@@ -106,7 +107,7 @@ static class JobOutcomes
             "A job with this request_id and different content already exists."
         );
 
-    const string NoQueue = "analysis:rabbitmq_not_configured";
+    const string NoQueueFingerprint = "analysis:rabbitmq_not_configured";
 
     const string Remedy =
         "Set Pipeline__RabbitMq__Uri for the processors and submit the job again with a new request_id";
@@ -122,17 +123,17 @@ static class JobOutcomes
             };
 
     /// <summary>Returns the cause for a long job that can't be queued because RabbitMQ isn't configured.</summary>
-    public static FailureCause WithoutQueue(TimeSpan longFrom) =>
+    public static FailureCause WithoutQueue(TimeSpan longJobThreshold) =>
         new(
             "processing",
             FailureCause.Transient,
             FaultReason.AnalysisRefused,
-            $"Jobs that take longer than {longFrom.TotalMilliseconds} ms need RabbitMQ, which is not configured. {Remedy}, or use POST analyze.",
-            NoQueue
+            $"Jobs that take longer than {longJobThreshold.TotalMilliseconds} ms need RabbitMQ, which is not configured. {Remedy}, or use POST analyze.",
+            NoQueueFingerprint
         );
 
     /// <summary>The cause for a job that crashed a second process while it ran in isolation.</summary>
-    public static FailureCause Killed { get; } =
+    public static FailureCause CrashedProcess { get; } =
         new(
             "processing",
             FailureCause.Fatal,

@@ -35,8 +35,8 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
         var value = record.Value ?? [];
         var fault = ReadValue(record, ref value, out var request);
         var id = request?.RequestId
-            ?? IdOfKey(record.Key)
-            ?? EventIdentity.FromLog(record.Log.TopicId, record.Log.Partition, record.Offset).ToString();
+            ?? GetIdFromKey(record.Key)
+            ?? EventIdentity.FromLog(record.Source.TopicId, record.Source.Partition, record.Offset).ToString();
         var job = new NewJob(
             new JobKey(record.Tenant, id),
             SHA256.HashData(value),
@@ -44,8 +44,8 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
             request?.Priority ?? AnalysisPriority.Normal
         )
         {
-            LoggedAt = record.LoggedAt,
-            Position = new JobPosition(record.Log.Topic, record.Log.Partition, record.Offset),
+            LoggedAt = record.AppendedAt,
+            Position = new JobPosition(record.Source.Topic, record.Source.Partition, record.Offset),
         };
         return new JobRecord(record, job, request, fault);
     }
@@ -65,7 +65,7 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
                 return null;
             var envelope = Envelope.Open(value, record.Headers);
             if (AnalysisRequestReader.Read(envelope.Content, out request) is { } fault)
-                return UnsupportedFormat.Of(envelope) is { } format
+                return UnsupportedFormat.Detect(envelope) is { } format
                     ? new AnalysisFault(AnalysisFaultCode.MalformedRequest, format.Message)
                     : fault;
             value = envelope.Content;
@@ -81,7 +81,7 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
         }
     }
 
-    static string? IdOfKey(byte[]? key)
+    static string? GetIdFromKey(byte[]? key)
     {
         if (key is not { Length: > 0 } || !Utf8.IsValid(key))
             return null;

@@ -25,12 +25,12 @@ static class JobServices
         services.AddResultProducer();
         services.AddSingleton(p => new JobExecutionStore(
             p.GetRequiredService<NpgsqlDataSource>(),
-            ProcessName.New(),
+            ProcessName.Create(),
             p.GetRequiredService<AnalysisSettings>().Lease
         )
         {
             // Without RabbitMQ there is no isolation message that could be lost, so this never needs to expire.
-            IsolationMemory = withRabbitMq ? TimeSpan.FromMinutes(10) : TimeSpan.FromDays(3650),
+            IsolationWindow = withRabbitMq ? TimeSpan.FromMinutes(10) : TimeSpan.FromDays(3650),
         });
         services.AddSingleton<JobClaims>().AddSingleton<JobAdmitter>().AddSingleton<JobAbandoner>();
         services.AddSingleton<RunningJobs>().AddHostedService(p => p.GetRequiredService<RunningJobs>());
@@ -40,7 +40,7 @@ static class JobServices
         else
             services.AddSingleton<IJobFallback, NoQueueFallback>();
         services.AddConsumer<RequestsProcessor>();
-        services.AddSingleton<IJobTopics, KafkaJobTopics>().AddJobReplays(ProcessName.New());
+        services.AddSingleton<IJobTopics, KafkaJobTopics>().AddJobReplays(ProcessName.Create());
     }
 
     /// <summary>Adds the schedules role.</summary>
@@ -63,7 +63,7 @@ static class JobServices
             .AddSingleton<IJobFallback>(p => p.GetRequiredService<RabbitMqFallback>());
         services
             .AddSingleton<JobMessageHandler>()
-            .AddRetries(Roles.Analysis, p => p.GetRequiredService<JobMessageHandler>().Retried);
+            .AddRetries(Roles.Analysis, p => p.GetRequiredService<JobMessageHandler>().RetryConsumer);
         foreach (var priority in FairJobLimiter.Shares.Keys)
             services.AddSingleton(new JobQueue(priority.Name(), Roles.Analysis));
         services.AddSingleton<FairJobLimiter>().AddHostedService<JobReceiver>();
@@ -92,10 +92,7 @@ static class JobServices
         services.AddResultProducer();
         services
             .AddSingleton<DeadJobReporter>()
-            .AddSingleton(p => new DeadLetterFollower(
-                Roles.Analysis,
-                p.GetRequiredService<DeadJobReporter>().ReportAsync
-            ));
+            .AddSingleton(p => new DeadLetterHook(Roles.Analysis, p.GetRequiredService<DeadJobReporter>().ReportAsync));
     }
 
     static void AddResultProducer(this IServiceCollection services)

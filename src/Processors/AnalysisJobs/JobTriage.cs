@@ -8,10 +8,10 @@ namespace Pipeline.Processors.AnalysisJobs;
 /// <summary>Sorts the jobs of a batch by what must happen to them next.</summary>
 sealed class JobTriage
 {
-    public List<JobRecord> Run { get; } = [];
+    public List<JobRecord> Runnable { get; } = [];
 
     /// <summary>Jobs that take too long to run on a partition.</summary>
-    public List<JobRecord> Long { get; } = [];
+    public List<JobRecord> LongJobs { get; } = [];
 
     /// <summary>
     /// Jobs that were running when a process crashed, and may be the cause. <c>WasIsolated</c> means that the process
@@ -51,13 +51,13 @@ sealed class JobTriage
                 Suspected.Add((request, false));
                 return "set_aside";
             case var _ when request.Fault is { } fault:
-                Failed.Add((request, JobOutcomes.Cause(fault, request.Request)));
+                Failed.Add((request, JobOutcomes.ToCause(fault, request.Request)));
                 return "invalid";
             case var _ when request.IsLong:
-                Long.Add(request);
+                LongJobs.Add(request);
                 return "job";
             default:
-                Run.Add(request);
+                Runnable.Add(request);
                 return "executed";
         }
     }
@@ -66,21 +66,21 @@ sealed class JobTriage
     public void Add(JobRecord request, AnalysisOutcome outcome, TimeSpan timeout)
     {
         if (outcome.Fault is not { } fault)
-            Results.Add(ResultOf(request, outcome));
+            Results.Add(ToResult(request, outcome));
         else if (
             fault.Reason == AnalysisFaultCode.Timeout
             && request.Request!.Options.TimeoutMs > timeout.TotalMilliseconds
         )
             // It was wrongly estimated to be short and didn't get its full timeout, so this isn't an attempt.
-            Long.Add(request);
+            LongJobs.Add(request);
         else if (fault.Reason != AnalysisFaultCode.Cancelled)
-            Failed.Add((request, JobOutcomes.Cause(fault, request.Request)));
+            Failed.Add((request, JobOutcomes.ToCause(fault, request.Request)));
     }
 
-    public static TracedResult ResultOf(JobRecord request, AnalysisOutcome outcome) =>
+    public static TracedResult ToResult(JobRecord request, AnalysisOutcome outcome) =>
         new(
             request.Job.Key,
-            JobOutcomes.Result(request.Job.Key, outcome, request.Record.Attempt + 1),
-            request.Record.Trace
+            JobOutcomes.SerializeResult(request.Job.Key, outcome, request.Record.Attempt + 1),
+            request.Record.TraceParent
         );
 }

@@ -19,7 +19,7 @@ sealed class RequestsProcessor(
     AnalysisSettings settings,
     PythonEngine python,
     IJobFallback fallback,
-    [FromKeyedServices(Roles.Analysis)] CommittedPlace offsets,
+    [FromKeyedServices(Roles.Analysis)] GroupOffsets offsets,
     IServiceProvider services
 ) : IProcessor
 {
@@ -33,13 +33,14 @@ sealed class RequestsProcessor(
     /// </summary>
     public TimeSpan? Linger => TimeSpan.Zero;
 
-    public int? ConcurrentBatchesMax => settings.ConcurrentBatchesMax;
+    public int? MaxConcurrentBatches => settings.ConcurrentBatchesMax;
 
     /// <summary>
     /// Waits for the queues to be declared. Without RabbitMQ, waits for Python instead, so that Python jobs aren't
     /// abandoned during startup.
     /// </summary>
-    public Task ReadyAsync(CancellationToken stop) => fallback.ReadyAsync(python, stop);
+    public Task WaitUntilReadyAsync(CancellationToken cancellationToken) =>
+        fallback.WaitUntilReadyAsync(python, cancellationToken);
 
     public IPartitionProcessor Open(TopicPartition partition, IRecordSource source) =>
         ActivatorUtilities.CreateInstance<RequestsPartition>(
@@ -49,20 +50,20 @@ sealed class RequestsProcessor(
             source
         );
 
-    public Task KeepPlaceAsync(TopicPartition partition, long nextOffset, CancellationToken stop) =>
-        offsets.KeepAsync(partition, nextOffset, stop);
+    public Task SaveOffsetAsync(TopicPartition partition, long nextOffset, CancellationToken cancellationToken) =>
+        offsets.SaveAsync(partition, nextOffset, cancellationToken);
 }
 
 sealed class RequestsPartition(
     TopicPartition partition,
     TopicOptions topic,
     IRecordSource source,
-    [FromKeyedServices(Roles.Analysis)] CommittedPlace offsets,
-    NewPartitionVerifier newVerifier,
+    [FromKeyedServices(Roles.Analysis)] GroupOffsets offsets,
+    PartitionVerifierFactory createVerifier,
     JobBatchHandler handler,
-    RecordReading reading,
+    ParseGuard parseGuard,
     JobMetrics metrics,
-    StopTokens stopping,
+    StopTokens stopTokens,
     TimeProvider clock
 ) : IPartitionProcessor
 {
@@ -76,31 +77,38 @@ sealed class RequestsPartition(
 
     public PartitionCounts Counts { get; private set; } = PartitionCounts.None;
 
-    public PartitionVerifier Verifier { get; } = newVerifier(partition, BeyondHead.MoveHead);
+    public PartitionVerifier Verifier { get; } = createVerifier(partition, BeyondHead.MoveHead);
 
-    public async Task<long> AcquireAsync(CancellationToken stop)
+    public async Task<long> AcquireAsync(CancellationToken cancellationToken)
     {
-        var found = await offsets.FindAsync(partition, source, Verifier, stop);
-        Counts += new PartitionCounts(LostOffsets: found.Lost);
-        _partition = new ConsumerPartition(Roles.Analysis, partition.Topic, found.TopicId, partition.Partition.Value);
-        return found.Offset;
+        var start = await offsets.FindStartAsync(partition, source, Verifier, cancellationToken);
+        Counts += new PartitionCounts(LostOffsets: start.LostOffsets);
+        _partition = new ConsumerPartition(Roles.Analysis, partition.Topic, start.TopicId, partition.Partition.Value);
+        return start.Offset;
     }
 
-    public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop)
+    public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken)
     {
-        await Verifier.VerifyAsync(batch, stop);
+        await Verifier.VerifyAsync(batch, cancellationToken);
         for (var from = 0; from < batch.Records.Count; from += BatchSize)
         {
             // A shutdown waits only for the current jobs. The partition's next owner reads the rest.
-            if (from > 0 && stopping.Refusing.IsCancellationRequested)
+            if (from > 0 && stopTokens.Refusing.IsCancellationRequested)
                 return batch.Records[from].Offset.Value;
             var records = Enumerable
                 .Range(from, Math.Min(BatchSize, batch.Records.Count - from))
                 .Select(i => batch.Records[i])
                 .ToList();
-            using var trace = MessageTraces.Process(_partition!.Traced(records.Count), records.TracesOf());
-            var requests = await reading.TogetherAsync(_partition!.ToString(), () => records.ConvertAll(Read), stop);
-            if (await handler.ExecuteAsync(requests, Count, stop) is { } resumeAt)
+            using var trace = MessageTraces.Process(
+                _partition!.ToTraceSource(records.Count),
+                records.GetTraceParents()
+            );
+            var requests = await parseGuard.RunAsync(
+                _partition!.ToString(),
+                () => records.ConvertAll(Read),
+                cancellationToken
+            );
+            if (await handler.ExecuteAsync(requests, CountOutcome, cancellationToken) is { } resumeAt)
                 return resumeAt;
         }
         return batch.Next;
@@ -108,27 +116,27 @@ sealed class RequestsPartition(
 
     JobRecord Read(ConsumeResult<byte[], byte[]> record)
     {
-        var isReadable = JobRecord.TryGetTenant(topic, record.Message.Headers, out var tenant);
-        var read = JobRecord.Read(
+        var isHeaderValid = JobRecord.TryGetTenant(topic, record.Message.Headers, out var tenant);
+        var job = JobRecord.Read(
             (
-                FailedRecord.Of(record, _partition!, tenant, JobRecord.Pending, clock.GetUtcNow()) with
+                FailedRecord.FromKafka(record, _partition!, tenant, JobRecord.Pending, clock.GetUtcNow()) with
                 {
                     Attempt = 0,
                 }
-            ).GoingOn()
+            ).WithCurrentSpan()
         );
-        return isReadable
-            ? read
-            : read with
+        return isHeaderValid
+            ? job
+            : job with
             {
                 Request = null,
                 Fault = new AnalysisFault(AnalysisFaultCode.InvalidRequest, "The record's ingest header is not valid."),
             };
     }
 
-    void Count(string outcome)
+    void CountOutcome(string outcome)
     {
-        metrics.RequestRead(outcome);
+        metrics.CountRequest(outcome);
         if (outcome is "invalid" or "conflict" or "too_late" or "no_queue")
             Counts += new PartitionCounts(DeadLetters: 1);
         else if (outcome is "ended_before" or "failed_before" or "set_aside_before")

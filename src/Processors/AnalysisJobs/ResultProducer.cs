@@ -15,25 +15,35 @@ readonly record struct TracedResult(JobKey Key, byte[] Result, byte[]? Trace);
 sealed class ResultProducer(TopicProducer producer, TopicConfigReader topics, KafkaOptions kafka)
 {
     /// <inheritdoc cref="TopicProducer.ProduceAsync"/>
-    public async Task ProduceAsync(IReadOnlyCollection<TracedResult> results, CancellationToken stop)
+    public async Task ProduceAsync(IReadOnlyCollection<TracedResult> results, CancellationToken cancellationToken)
     {
-        var (topic, messages) = (kafka.ResultsTopic, results.ToDictionary(Message));
-        var tooLarge = await producer.TryProduceAsync(topic, messages.Keys, stop);
+        var (topic, messages) = (kafka.ResultsTopic, results.ToDictionary(CreateMessage));
+        var tooLarge = await producer.TryProduceAsync(topic, messages.Keys, cancellationToken);
         if (tooLarge.Count == 0)
             return;
-        var limit = ProducerBatchSize.DescribeLimit(topic, (await topics.ReadCachedAsync(topic, stop)).BatchBytesMax);
+        var limit = ProducerBatchSize.DescribeLimit(
+            topic,
+            (await topics.ReadCachedAsync(topic, cancellationToken)).MaxBatchBytes
+        );
         // Only a huge tenant name makes an error too large. PostgreSQL rejects such a job, so it has a dead letter.
-        await producer.TryProduceAsync(topic, [.. tooLarge.Select(m => Message(TooLarge(messages[m], limit)))], stop);
+        await producer.TryProduceAsync(
+            topic,
+            [.. tooLarge.Select(m => CreateMessage(ToTooLargeError(messages[m], limit)))],
+            cancellationToken
+        );
     }
 
-    static TracedResult TooLarge(TracedResult result, string limit)
+    static TracedResult ToTooLargeError(TracedResult result, string limit)
     {
         var message =
             $"The result has {result.Result.Length} bytes and exceeds {limit}. Use POST analyze for larger results.";
-        return result with { Result = JobOutcomes.Abandoned(result.Key, new JobError("too_large", message, "")) };
+        return result with
+        {
+            Result = JobOutcomes.SerializeAbandoned(result.Key, new JobError("too_large", message, "")),
+        };
     }
 
-    static Message<byte[], byte[]> Message(TracedResult result)
+    static Message<byte[], byte[]> CreateMessage(TracedResult result)
     {
         var key = result.Key;
         var message = new Message<byte[], byte[]>

@@ -24,7 +24,7 @@ namespace Pipeline.Processors.AnalysisJobs;
 /// </summary>
 sealed class ResultsProcessor(
     KafkaOptions kafka,
-    [FromKeyedServices(Roles.ResultsPostgres)] CommittedPlace offsets,
+    [FromKeyedServices(Roles.ResultsPostgres)] GroupOffsets offsets,
     IServiceProvider services
 ) : IProcessor
 {
@@ -35,57 +35,70 @@ sealed class ResultsProcessor(
     public IPartitionProcessor Open(TopicPartition partition, IRecordSource source) =>
         ActivatorUtilities.CreateInstance<ResultsPartition>(services, partition, source);
 
-    public Task KeepPlaceAsync(TopicPartition partition, long nextOffset, CancellationToken stop) =>
-        offsets.KeepAsync(partition, nextOffset, stop);
+    public Task SaveOffsetAsync(TopicPartition partition, long nextOffset, CancellationToken cancellationToken) =>
+        offsets.SaveAsync(partition, nextOffset, cancellationToken);
 }
 
 sealed class ResultsPartition(
     TopicPartition partition,
     IRecordSource source,
-    [FromKeyedServices(Roles.ResultsPostgres)] CommittedPlace offsets,
-    NewPartitionVerifier newVerifier,
+    [FromKeyedServices(Roles.ResultsPostgres)] GroupOffsets offsets,
+    PartitionVerifierFactory createVerifier,
     JobResultStore store,
     DeadLetterStore deadLetterStore,
     [FromKeyedServices(Dependencies.Postgres)] Breaker postgres,
-    RecordReading reading,
+    ParseGuard parseGuard,
     JobMetrics metrics,
     TimeProvider clock
 ) : IPartitionProcessor
 {
-    const string StoreRefused = "store_refused";
+    const string StoreRefusedCode = "store_refused";
 
     ConsumerPartition? _partition;
 
     public PartitionCounts Counts { get; private set; } = PartitionCounts.None;
 
-    public PartitionVerifier Verifier { get; } = newVerifier(partition, BeyondHead.MoveHead);
+    public PartitionVerifier Verifier { get; } = createVerifier(partition, BeyondHead.MoveHead);
 
-    public async Task<long> AcquireAsync(CancellationToken stop)
+    public async Task<long> AcquireAsync(CancellationToken cancellationToken)
     {
-        var found = await offsets.FindAsync(partition, source, Verifier, stop, followsDatabase: true);
-        Counts += new PartitionCounts(LostOffsets: found.Lost);
+        var start = await offsets.FindStartAsync(
+            partition,
+            source,
+            Verifier,
+            cancellationToken,
+            rewindAfterRestore: true
+        );
+        Counts += new PartitionCounts(LostOffsets: start.LostOffsets);
         _partition = new ConsumerPartition(
             Roles.ResultsPostgres,
             partition.Topic,
-            found.TopicId,
+            start.TopicId,
             partition.Partition.Value
         );
-        return found.Offset;
+        return start.Offset;
     }
 
-    public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop)
+    public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken)
     {
-        using var trace = MessageTraces.Process(_partition!.Traced(batch.Records.Count), batch.Records.TracesOf());
+        using var trace = MessageTraces.Process(
+            _partition!.ToTraceSource(batch.Records.Count),
+            batch.Records.GetTraceParents()
+        );
         var deadLetters = new List<DeadLetter>();
-        var results = await reading.TogetherAsync(_partition!.ToString(), () => Read(batch.Records, deadLetters), stop);
-        var stored = await WriteAsync(results, stop);
-        await deadLetterStore.WriteAsync(_partition!, deadLetters, stop);
+        var results = await parseGuard.RunAsync(
+            _partition!.ToString(),
+            () => Read(batch.Records, deadLetters),
+            cancellationToken
+        );
+        var stored = await WriteAsync(results, cancellationToken);
+        await deadLetterStore.WriteAsync(_partition!, deadLetters, cancellationToken);
         // Verify last, so that a PostgreSQL replica whose history has these offsets also has their results. This is
         // safe because a result is valid in any generation of the partition.
-        await Verifier.VerifyAsync(batch, stop);
-        metrics.ResultsRead("stored", stored);
-        metrics.ResultsRead("known", results.Count - stored);
-        metrics.ResultsRead("invalid", deadLetters.Count);
+        await Verifier.VerifyAsync(batch, cancellationToken);
+        metrics.CountResults("stored", stored);
+        metrics.CountResults("known", results.Count - stored);
+        metrics.CountResults("invalid", deadLetters.Count);
         Counts += new PartitionCounts(DeadLetters: deadLetters.Count, Duplicates: results.Count - stored);
         return batch.Next;
     }
@@ -99,29 +112,32 @@ sealed class ResultsPartition(
     /// Stores the results. If PostgreSQL rejects the data, the batch is bisected to find the invalid result. That
     /// result becomes a dead letter, and its job is abandoned with an error.
     /// </summary>
-    async Task<int> WriteAsync(IReadOnlyList<ResultRecord> results, CancellationToken stop)
+    async Task<int> WriteAsync(IReadOnlyList<ResultRecord> results, CancellationToken cancellationToken)
     {
         try
         {
-            return await postgres.RunAsync(token => store.WriteAsync([.. results.Select(r => r.Result)], token), stop);
+            return await postgres.RunAsync(
+                token => store.WriteAsync([.. results.Select(r => r.Result)], token),
+                cancellationToken
+            );
         }
-        catch (Exception e) when (PostgresFaults.Classify(e) == StoreFault.Refused)
+        catch (Exception e) when (PostgresFaults.Classify(e) == StoreFault.Rejected)
         {
             if (results is [var (result, record)])
             {
                 if (result.Error is { } error && StorableText.Escape(error) is var escaped && escaped != error)
-                    return await WriteAsync([new(result with { Error = escaped }, record)], stop);
+                    return await WriteAsync([new(result with { Error = escaped }, record)], cancellationToken);
                 // The job's id or tenant can't be stored, so it has no row to finish. It already has a dead letter.
-                if (result is { Error.Code: StoreRefused, Result: null, Metadata: null })
+                if (result is { Error.Code: StoreRefusedCode, Result: null, Metadata: null })
                     return 0;
-                var deadLetter = DeadLetter(record, result.Key.Tenant, FaultReason.StoreRefused, e.Message);
-                await deadLetterStore.WriteAsync(_partition!, [deadLetter], stop);
+                var deadLetter = CreateDeadLetter(record, result.Key.Tenant, FaultReason.StoreRefused, e.Message);
+                await deadLetterStore.WriteAsync(_partition!, [deadLetter], cancellationToken);
                 Counts += new PartitionCounts(DeadLetters: 1);
-                return await WriteAsync([new(Rejected(result, e), record)], stop);
+                return await WriteAsync([new(ToRejectionError(result, e), record)], cancellationToken);
             }
             Counts += new PartitionCounts(HalvedWrites: 1);
-            return await WriteAsync([.. results.Take(results.Count / 2)], stop)
-                + await WriteAsync([.. results.Skip(results.Count / 2)], stop);
+            return await WriteAsync([.. results.Take(results.Count / 2)], cancellationToken)
+                + await WriteAsync([.. results.Skip(results.Count / 2)], cancellationToken);
         }
     }
 
@@ -129,13 +145,13 @@ sealed class ResultsPartition(
     /// Replaces a result that PostgreSQL rejected with an error. Of the original text, only the id and the tenant
     /// remain.
     /// </summary>
-    static JobResult Rejected(JobResult result, Exception e) =>
+    static JobResult ToRejectionError(JobResult result, Exception e) =>
         result with
         {
             State = TaskState.Abandoned,
             Result = null,
             Metadata = null,
-            Error = new JobError(StoreRefused, $"PostgreSQL rejected the result as invalid data: {e.Message}", ""),
+            Error = new JobError(StoreRefusedCode, $"PostgreSQL rejected the result as invalid data: {e.Message}", ""),
         };
 
     List<ResultRecord> Read(IReadOnlyList<ConsumeResult<byte[], byte[]>> records, List<DeadLetter> deadLetters)
@@ -143,7 +159,7 @@ sealed class ResultsPartition(
         var results = new List<ResultRecord>(records.Count);
         foreach (var record in records)
         {
-            var tenant = WithoutNul(
+            var tenant = ReplaceNul(
                 record.Message.Headers is { Count: > 0 } headers
                 && headers.TryGetLastBytes(Topics.TenantHeaderName, out var bytes)
                 && bytes is not null
@@ -151,20 +167,20 @@ sealed class ResultsPartition(
                     : Topics.DefaultTenant
             );
             if (AnalysisResultReader.Read(record.Message.Value ?? [], out var result) is { } problem)
-                deadLetters.Add(DeadLetter(record, tenant, FaultReason.MalformedJson, problem));
+                deadLetters.Add(CreateDeadLetter(record, tenant, FaultReason.MalformedJson, problem));
             else
                 results.Add(
                     new ResultRecord(
                         new JobResult(
-                            new JobKey(tenant, WithoutNul(result!.RequestId)),
+                            new JobKey(tenant, ReplaceNul(result!.RequestId)),
                             result.State,
                             result.Result,
                             result.ErrorCode is null
                                 ? null
                                 : new JobError(
-                                    WithoutNul(result.ErrorCode),
-                                    WithoutNul(result.ErrorMessage!),
-                                    WithoutNul(result.ErrorPath!)
+                                    ReplaceNul(result.ErrorCode),
+                                    ReplaceNul(result.ErrorMessage!),
+                                    ReplaceNul(result.ErrorPath!)
                                 ),
                             result.Metadata
                         ),
@@ -176,15 +192,20 @@ sealed class ResultsPartition(
     }
 
     /// <summary>The output of a crashed worker may contain NUL, which PostgreSQL can't store in text.</summary>
-    static string WithoutNul(string text) => text.Replace('\0', '\uFFFD');
+    static string ReplaceNul(string text) => text.Replace('\0', '\uFFFD');
 
-    DeadLetter DeadLetter(ConsumeResult<byte[], byte[]> record, string tenant, FaultReason reason, string problem) =>
+    DeadLetter CreateDeadLetter(
+        ConsumeResult<byte[], byte[]> record,
+        string tenant,
+        FaultReason reason,
+        string problem
+    ) =>
         FailedRecord
-            .Of(
+            .FromKafka(
                 record,
                 _partition!,
                 tenant,
-                new FailureCause("receiving", FailureCause.Invalid, reason, WithoutNul(problem)),
+                new FailureCause("receiving", FailureCause.Invalid, reason, ReplaceNul(problem)),
                 clock.GetUtcNow()
             )
             .ToDeadLetter();

@@ -26,7 +26,7 @@ sealed class TopicProducer : IDisposable
     )
     {
         _breaker = breaker;
-        _batchSize = new ProducerBatchSize(Config(kafka), TimeProvider.System);
+        _batchSize = new ProducerBatchSize(CreateConfig(kafka), TimeProvider.System);
         _producer = new(
             () => new ProducerBuilder<byte[], byte[]>(ProducerProgress.WithStatistics(_batchSize.Config)),
             DeliveryTimeout,
@@ -36,21 +36,21 @@ sealed class TopicProducer : IDisposable
                     log.TopicProducerReplaced(error.Reason);
             }
         );
-        _producer.WatchedBy(watchdog, "producer");
+        _producer.WithWatchdog(watchdog, "producer");
     }
 
     /// <summary>The current client, or null after a fatal error.</summary>
-    internal IProducer<byte[], byte[]>? InUse => _producer.InUse;
+    internal IProducer<byte[], byte[]>? CurrentClient => _producer.InUse;
 
     /// <summary>Returns when the broker has acknowledged every message.</summary>
     /// <exception cref="KafkaException">At least one message may not be in the topic.</exception>
     public async Task ProduceAsync(
         string topic,
         IReadOnlyCollection<Message<byte[], byte[]>> messages,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
-        if ((await TryProduceAsync(topic, messages, stop)).Count > 0)
+        if ((await TryProduceAsync(topic, messages, cancellationToken)).Count > 0)
             throw new KafkaException(ErrorCode.MsgSizeTooLarge);
     }
 
@@ -59,7 +59,7 @@ sealed class TopicProducer : IDisposable
     public async Task<List<Message<byte[], byte[]>>> TryProduceAsync(
         string topic,
         IReadOnlyCollection<Message<byte[], byte[]>> messages,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         List<Message<byte[], byte[]>> tooLarge = [];
@@ -67,8 +67,13 @@ sealed class TopicProducer : IDisposable
         {
             using var rental = Rent();
             var (client, batchBytes) = (rental.Client, rental.BatchBytes);
-            var rejected = await _breaker.RunAsync(token => ProduceOnceAsync(client, topic, messages, token), stop);
-            tooLarge.AddRange(rejected.Where(m => ProducerBatchSize.WasAlone(ProducerBatchSize.SizeOf(m), batchBytes)));
+            var rejected = await _breaker.RunAsync(
+                token => ProduceOnceAsync(client, topic, messages, token),
+                cancellationToken
+            );
+            tooLarge.AddRange(
+                rejected.Where(m => ProducerBatchSize.WasSentAlone(ProducerBatchSize.SizeOf(m), batchBytes))
+            );
             messages = [.. rejected.Except(tooLarge)];
             if (messages.Count > 0 && !_batchSize.TryShrink(batchBytes))
                 throw new KafkaException(ErrorCode.MsgSizeTooLarge);
@@ -81,7 +86,7 @@ sealed class TopicProducer : IDisposable
         IProducer<byte[], byte[]> client,
         string topic,
         IReadOnlyCollection<Message<byte[], byte[]>> messages,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         var (remaining, rejected) = (messages.Count, new ConcurrentQueue<Message<byte[], byte[]>>());
@@ -99,7 +104,7 @@ sealed class TopicProducer : IDisposable
         try
         {
             // A delivery report always arrives, except from a producer that is being replaced.
-            await done.Task.WaitAsync(DeliveryTimeout * 2, stop);
+            await done.Task.WaitAsync(DeliveryTimeout * 2, cancellationToken);
             return rejected;
         }
         catch (TimeoutException)
@@ -137,7 +142,7 @@ sealed class TopicProducer : IDisposable
         }
     }
 
-    public static ProducerConfig Config(KafkaOptions kafka) =>
+    public static ProducerConfig CreateConfig(KafkaOptions kafka) =>
         new ProducerConfig(ClientSettings.Named(kafka.Client))
         {
             BootstrapServers = kafka.BootstrapServers,
@@ -149,7 +154,7 @@ sealed class TopicProducer : IDisposable
             MessageTimeoutMs = (int)DeliveryTimeout.TotalMilliseconds,
             Partitioner = Confluent.Kafka.Partitioner.Murmur2Random,
             DeliveryReportFields = "none",
-        }.TunedBy(kafka.Client);
+        }.WithOverrides(kafka.Client);
 
     public void Dispose() => _producer.Dispose();
 }

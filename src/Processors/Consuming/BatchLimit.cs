@@ -15,18 +15,18 @@ sealed class BatchLimit
         _inProgress,
         _successes;
 
-    public int Apply(int recordsMax) => Math.Min(recordsMax, _limit);
+    public int Apply(int maxRecords) => Math.Min(maxRecords, _limit);
 
-    public void Started(int records) => _inProgress = records;
+    public void OnStarted(int records) => _inProgress = records;
 
-    public void Succeeded()
+    public void OnSucceeded()
     {
         _inProgress = 0;
         if (++_successes == SuccessesBeforeGrowth)
             (_limit, _successes) = ((int)Math.Min(2L * _limit, int.MaxValue), 0);
     }
 
-    public void Failed(Exception exception)
+    public void OnFailed(Exception exception)
     {
         if (_inProgress > 0 && (IsTimeout(exception) || PostgresFaults.IsBrokenStatement(exception)))
             (_limit, _successes) = (Math.Max(1, _inProgress / 2), 0);

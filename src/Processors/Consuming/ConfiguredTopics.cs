@@ -44,11 +44,11 @@ sealed class ConfiguredTopics(SharedClient<IAdminClient> admin, KafkaOptions kaf
                     )
                 )
                 .WaitAsync(timeout * 2, cancellationToken);
-            return [.. results.Select(r => Settings(r.ConfigResource, r.Entries))];
+            return [.. results.Select(r => ToSettings(r.ConfigResource, r.Entries))];
         }
         catch (DescribeConfigsException e)
         {
-            return [.. e.Results.Select(r => r.Error.IsError ? Failure(r) : Settings(r.ConfigResource, r.Entries))];
+            return [.. e.Results.Select(r => r.Error.IsError ? ToFailure(r) : ToSettings(r.ConfigResource, r.Entries))];
         }
         catch (Exception e) when (e is KafkaException or TimeoutException or ObjectDisposedException)
         {
@@ -56,10 +56,10 @@ sealed class ConfiguredTopics(SharedClient<IAdminClient> admin, KafkaOptions kaf
         }
     }
 
-    static TopicSettings Settings(ConfigResource topic, Dictionary<string, ConfigEntryResult> entries) =>
+    static TopicSettings ToSettings(ConfigResource topic, Dictionary<string, ConfigEntryResult> entries) =>
         new(topic.Name, entries.ToDictionary(e => e.Key, e => e.Value.Value));
 
-    static TopicSettings Failure(DescribeConfigsReport report) =>
+    static TopicSettings ToFailure(DescribeConfigsReport report) =>
         new(
             report.ConfigResource.Name,
             new Dictionary<string, string>(),

@@ -19,19 +19,19 @@ sealed class ConsumerHost(
     SchemaReady schema,
     TrafficRuleMonitor rules,
     ProcessorMetrics metrics,
-    StopTokens stop,
-    ProcessEnd end,
+    StopTokens stopTokens,
+    FatalErrorHandler fatalErrors,
     ClientWatchdog watchdog,
     TimeProvider clock,
     ILogger<ConsumerHost> log
 ) : BackgroundService
 {
-    static readonly TimeSpan PlacesInterval = TimeSpan.FromMinutes(1);
+    static readonly TimeSpan SaveOffsetsInterval = TimeSpan.FromMinutes(1);
 
     volatile RecordPoller? _poller;
 
     /// <summary>Canceled to replace the current client. It has no timer, so it needs no disposal.</summary>
-    volatile CancellationTokenSource _recreate = new();
+    volatile CancellationTokenSource _recreateClient = new();
 
     public string Name => processor.Name;
 
@@ -42,53 +42,53 @@ sealed class ConsumerHost(
     public GroupState Group => _poller?.Group ?? GroupState.Unknown;
 
     /// <summary>The auto-tuner may change the option while the consumer runs.</summary>
-    public int ConcurrentBatchesMax => processor.ConcurrentBatchesMax ?? options.ConcurrentBatchesMax;
+    public int MaxConcurrentBatches => processor.MaxConcurrentBatches ?? options.ConcurrentBatchesMax;
 
     public ServerWaits Waits { get; } = new(clock);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, stop.Refusing);
-        await schema.WaitAsync(ending.Token);
-        await processor.ReadyAsync(ending.Token);
-        await topics.EnsureAsync(ending.Token);
-        await rules.WaitUntilLoadedAsync(ending.Token);
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, stopTokens.Refusing);
+        await schema.WaitAsync(stopping.Token);
+        await processor.WaitUntilReadyAsync(stopping.Token);
+        await topics.EnsureAsync(stopping.Token);
+        await rules.WaitUntilLoadedAsync(stopping.Token);
         var settings = new WorkerSettings(
             Name,
             options,
-            new Turns(() => ConcurrentBatchesMax),
+            new Turns(() => MaxConcurrentBatches),
             clock,
             metrics,
             log,
-            stop.Abandoning,
-            processor.OnFailure ?? end.OnFailure(Name)
+            stopTokens.Abandoning,
+            processor.OnFatalError ?? fatalErrors.ForConsumer(Name)
         );
         settings = settings with
         {
-            OwnLinger = processor.Linger,
+            LingerOverride = processor.Linger,
             Waits = Waits,
-            TendEvery = processor.TendEvery ?? settings.TendEvery,
+            MaintenanceInterval = processor.MaintenanceInterval ?? settings.MaintenanceInterval,
             IsPaused = p => rules.IsPaused(Name, p.Topic, p.Partition.Value),
         };
-        metrics.Begin(Name);
+        metrics.InitializeCounters(Name);
         // A processor with its own failure handler is a replay. Its lag is expected, so it is left out of the gauges.
-        if (processor.OnFailure is null)
-            metrics.Watch(this);
+        if (processor.OnFatalError is null)
+            metrics.Observe(this);
         log.Consuming(Name, string.Join(", ", processor.TopicNames));
-        using var watch = watchdog.Watch(Name, GetWaits, () => _recreate.Cancel());
-        while (await ConsumeAsync(settings, ending.Token) && !ending.IsCancellationRequested)
-            _recreate = new();
+        using var watchdogRegistration = watchdog.Watch(Name, GetWaits, () => _recreateClient.Cancel());
+        while (await ConsumeAsync(settings, stopping.Token) && !stopping.IsCancellationRequested)
+            _recreateClient = new();
     }
 
     /// <summary>A client that is being replaced counts as joining, so it isn't reported as recovered.</summary>
     IEnumerable<ClientWait> GetWaits() =>
-        _poller?.Progress.GetWaits(_recreate.IsCancellationRequested ? GroupState.Unknown : Group, Workers) ?? [];
+        _poller?.Progress.GetWaits(_recreateClient.IsCancellationRequested ? GroupState.Unknown : Group, Workers) ?? [];
 
     /// <summary>Runs one Kafka client until the host stops or the watchdog replaces the client.</summary>
     /// <returns>False if the client failed.</returns>
     async Task<bool> ConsumeAsync(WorkerSettings settings, CancellationToken cancellationToken)
     {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _recreate.Token);
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _recreateClient.Token);
         var poller = new RecordPoller(
             processor,
             kafka.Consumer(processor.Group, settings.Linger),
@@ -97,14 +97,14 @@ sealed class ConsumerHost(
             log
         );
         _poller = poller;
-        using var places = clock.CreateTimer(
-            _ => _ = KeepPlacesAsync(poller.Workers),
+        using var saveOffsetsTimer = clock.CreateTimer(
+            _ => _ = SaveOffsetsAsync(poller.Workers),
             null,
-            PlacesInterval,
-            PlacesInterval
+            SaveOffsetsInterval,
+            SaveOffsetsInterval
         );
         var polling = Task.Factory.StartNew(
-            () => poller.Run(ending.Token),
+            () => poller.Run(stopping.Token),
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
@@ -115,22 +115,22 @@ sealed class ConsumerHost(
         }
         catch (Exception e)
         {
-            settings.Fail(e);
+            settings.OnFatalError(e);
         }
         // 1. Wait for the batches in progress. They are aborted, and not committed, when the shutdown timeout expires.
-        await poller.EndedAsync();
+        await poller.WaitForWorkersAsync();
         // 2. Commit the final offsets and leave the group.
-        await Task.WhenAll(LeaveAsync(poller), KeepPlacesAsync(poller.Last));
+        await Task.WhenAll(LeaveGroupAsync(poller), SaveOffsetsAsync(poller.FinalWorkers));
         return polling.IsCompletedSuccessfully;
     }
 
-    async Task KeepPlacesAsync(IEnumerable<PartitionWorker> workers)
+    async Task SaveOffsetsAsync(IEnumerable<PartitionWorker> workers)
     {
         using var deadline = new CancellationTokenSource(StopTimes.Closing, clock);
         try
         {
             foreach (var worker in workers.Where(w => w.State == PartitionState.Running))
-                await processor.KeepPlaceAsync(worker.Partition, worker.NextOffset, deadline.Token);
+                await processor.SaveOffsetAsync(worker.Partition, worker.NextOffset, deadline.Token);
         }
         catch (Exception e) when (e is NpgsqlException or OperationCanceledException)
         {
@@ -141,7 +141,7 @@ sealed class ConsumerHost(
     /// <summary>
     /// Leaves the consumer group, with a timeout. If the broker hangs, it removes this member when the session expires.
     /// </summary>
-    async Task LeaveAsync(RecordPoller poller)
+    async Task LeaveGroupAsync(RecordPoller poller)
     {
         var leaving = Task.Run(
             () =>
@@ -157,7 +157,7 @@ sealed class ConsumerHost(
         }
         catch (Exception e) when (e is TimeoutException or KafkaException)
         {
-            log.GroupNotLeft(Name);
+            log.LeaveGroupFailed(Name);
         }
     }
 }

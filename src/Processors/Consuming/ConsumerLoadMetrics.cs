@@ -9,7 +9,7 @@ static class ConsumerLoadMetrics
     {
         meter.CreateObservableGauge(
             "pipeline_process_workers",
-            () => consumers.Select(c => new Measurement<int>(c.ConcurrentBatchesMax, Label("road", c.Name))),
+            () => consumers.Select(c => new Measurement<int>(c.MaxConcurrentBatches, Label("road", c.Name))),
             description: "How many batches a consumer may process at a time."
         );
         meter.CreateObservableGauge(

@@ -17,7 +17,7 @@ static class ConsumingServices
         services
             .AddArea<KafkaOptions>(KafkaOptions.Section)
             .Validate<IConfiguration>(
-                SaysWhoseHeadersCount,
+                IsHeaderTrustExplicit,
                 $"{KafkaOptions.Section}: with Pipeline:Auth:Mode=Keys, list every topic in EventTopics and RequestTopics and set its TrustHeaders. A producer whose headers are trusted can write as any tenant."
             );
         services.AddSingleton(p => p.GetRequiredService<KafkaOptions>().Admin());
@@ -26,24 +26,27 @@ static class ConsumingServices
             p.GetRequiredService<KafkaOptions>(),
             p.GetRequiredService<KafkaOptions>().NamesFor(roles)
         ));
-        services.AddSingleton<TopicDescriber>().AddSingleton<ITopicLogs, TopicLogs>().AddSingleton<TopicSetup>();
+        services
+            .AddSingleton<TopicDescriber>()
+            .AddSingleton<ITopicMetadata, KafkaTopicMetadata>()
+            .AddSingleton<TopicSetup>();
         services.AddSingleton<TimestampLookup>().AddSingleton<ITopicCatalog, KafkaTopicCatalog>();
         services.AddSingleton<Servers.TopicConfigReader>();
         services.AddSingleton<IConfiguredTopics, ConfiguredTopics>();
         services.AddSingleton(p =>
-            RecordReading.Of(p.GetRequiredService<ProcessorsOptions>(), p.GetRequiredService<TimeProvider>())
+            ParseGuard.Create(p.GetRequiredService<ProcessorsOptions>(), p.GetRequiredService<TimeProvider>())
         );
-        services.AddSingleton<GroupOffsetStore>().AddKeyedSingleton<CommittedPlace>(KeyedService.AnyKey);
+        services.AddSingleton<GroupOffsetStore>().AddKeyedSingleton<GroupOffsets>(KeyedService.AnyKey);
         services.AddVerification();
         services.AddTrafficRuleMonitor();
-        services.AddSingleton<ProcessEnd>();
+        services.AddSingleton<FatalErrorHandler>();
     }
 
     /// <summary>
     /// Checks that every topic sets <c>TrustHeaders</c> if API keys are required. Without broker ACLs, the default
     /// would let one tenant write events as another.
     /// </summary>
-    static bool SaysWhoseHeadersCount(KafkaOptions kafka, IConfiguration settings) =>
+    static bool IsHeaderTrustExplicit(KafkaOptions kafka, IConfiguration settings) =>
         !AccessServices.AsksForKeys(settings)
         || new[] { nameof(KafkaOptions.EventTopics), nameof(KafkaOptions.RequestTopics) }
             .Select(name => settings.GetSection($"{KafkaOptions.Section}:{name}").GetChildren().ToList())

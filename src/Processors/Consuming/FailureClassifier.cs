@@ -38,25 +38,24 @@ public readonly record struct Failure(FailureKind Kind, string? Dependency = nul
 
 /// <summary>
 /// Classifies the exceptions of a partition's processor. Analysis jobs have their own rules, in
-/// <see cref="AnalysisJobs.JobOutcomes"/> and <see cref="Retries.MessageHandling"/>.
+/// <see cref="AnalysisJobs.JobOutcomes"/> and <see cref="Retries.RecordMessageHandler"/>.
 /// </summary>
 public static class FailureClassifier
 {
     public static Failure Classify(Exception exception) =>
         exception switch
         {
-            DependencyUnavailableException open => new Failure(FailureKind.Transient, open.Dependency),
-            LogMismatchException or UnreadableBatchException => new Failure(FailureKind.Stopped),
+            DependencyUnavailableException unavailable => new Failure(FailureKind.Transient, unavailable.Dependency),
+            PartitionMismatchException or UnreadableBatchException => new Failure(FailureKind.Stopped),
             RecordsChangedException => new Failure(FailureKind.Fenced, Dependencies.Kafka),
             FencedException => new Failure(FailureKind.Fenced, Dependencies.Postgres),
             TopicUnavailableException or KafkaException => new Failure(FailureKind.Transient, Dependencies.Kafka),
             RabbitMqUnavailableException => new Failure(FailureKind.Transient, Dependencies.RabbitMq),
             InfluxUnavailableException => new Failure(FailureKind.Transient, Dependencies.Influx),
-            InfluxRefusedException => new Failure(FailureKind.Invalid, Dependencies.Influx),
-            Npgsql.NpgsqlException or System.Net.Sockets.SocketException or IOException or TimeoutException => OfStore(
-                exception
-            ),
-            _ when PostgresFaults.IsBrokenStatement(exception) => OfStore(exception),
+            InfluxRejectedException => new Failure(FailureKind.Invalid, Dependencies.Influx),
+            Npgsql.NpgsqlException or System.Net.Sockets.SocketException or IOException or TimeoutException =>
+                ClassifyPostgres(exception),
+            _ when PostgresFaults.IsBrokenStatement(exception) => ClassifyPostgres(exception),
             ProcessorFaultyException => new Failure(FailureKind.Fatal),
             _ => new Failure(FailureKind.Fatal, Classified: false),
         };
@@ -77,13 +76,13 @@ public static class FailureClassifier
             _ => Classify(exception) is { Kind: FailureKind.Transient } or { Classified: false },
         };
 
-    static Failure OfStore(Exception exception) =>
+    static Failure ClassifyPostgres(Exception exception) =>
         new(
             PostgresFaults.Classify(exception) switch
             {
                 StoreFault.Transient => FailureKind.Transient,
                 StoreFault.Fenced => FailureKind.Fenced,
-                StoreFault.Refused => FailureKind.Invalid,
+                StoreFault.Rejected => FailureKind.Invalid,
                 _ => FailureKind.Fatal,
             },
             Dependencies.Postgres

@@ -6,30 +6,30 @@ namespace Pipeline.Processors.Consuming;
 /// Limits how many records per minute may become dead letters because of an unexpected exception. Many such failures
 /// indicate a bug in the processor, so the process stops instead of dead-lettering a whole topic.
 /// </summary>
-sealed class FailureLimit(int max, TimeProvider clock)
+sealed class FailureLimit(int maxFailures, TimeProvider clock)
 {
     static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
 
     readonly Lock _sync = new();
-    readonly Queue<(long At, TopicPartitionOffset Record)> _noted = new();
+    readonly Queue<(long At, TopicPartitionOffset Record)> _failures = new();
     readonly HashSet<TopicPartitionOffset> _records = [];
 
     /// <param name="record">The failed record. It counts only once, even if its batch is retried.</param>
     /// <exception cref="ProcessorFaultyException">This failure exceeds the limit.</exception>
-    public void Note(TopicPartitionOffset record, Exception cause)
+    public void Add(TopicPartitionOffset record, Exception cause)
     {
         lock (_sync)
         {
-            while (_noted.TryPeek(out var oldest) && clock.GetElapsedTime(oldest.At) > Window)
-                _records.Remove(_noted.Dequeue().Record);
+            while (_failures.TryPeek(out var oldest) && clock.GetElapsedTime(oldest.At) > Window)
+                _records.Remove(_failures.Dequeue().Record);
             if (!_records.Add(record))
                 return;
-            if (_noted.Count >= max)
+            if (_failures.Count >= maxFailures)
                 throw new ProcessorFaultyException(
-                    $"more than {max} records failed within a minute. Last error: {cause.Message}",
+                    $"more than {maxFailures} records failed within a minute. Last error: {cause.Message}",
                     cause
                 );
-            _noted.Enqueue((clock.GetTimestamp(), record));
+            _failures.Enqueue((clock.GetTimestamp(), record));
         }
     }
 }

@@ -6,16 +6,16 @@ namespace Pipeline.Processors.Consuming;
 /// <summary>Tracks a consumer's fetches from one partition. One thread updates it, and the watchdog reads it.</summary>
 sealed class FetchProgress
 {
-    volatile bool _isWanted;
+    volatile bool _isFetching;
     long _position,
         _received;
 
     /// <summary>The offset that the client returns next.</summary>
     public long Position => _position;
 
-    public void Start(long offset) => (_position, _isWanted) = (offset, true);
+    public void Start(long offset) => (_position, _isFetching) = (offset, true);
 
-    public void Stop() => _isWanted = false;
+    public void Stop() => _isFetching = false;
 
     public void Receive(ConsumeResult<byte[], byte[]> record)
     {
@@ -23,6 +23,6 @@ sealed class FetchProgress
         _received++;
     }
 
-    public ClientWait? WaitFor(TopicPartition partition) =>
-        _isWanted ? ClientWait.ForRecords(partition, _position, _received) : null;
+    public ClientWait? GetWait(TopicPartition partition) =>
+        _isFetching ? ClientWait.ForRecords(partition, _position, _received) : null;
 }

@@ -42,7 +42,7 @@ sealed class GroupProgress(ConsumerConfig config, string topic)
         // A partition with queued records is waiting for its store or for an operator, not for Kafka.
         return workers
             .Where(w => w.State is PartitionState.Running or PartitionState.Acquiring && w.Queue.Count == 0)
-            .Select(w => w.Fetch.WaitFor(w.Partition))
+            .Select(w => w.Fetch.GetWait(w.Partition))
             .Append(
                 _commitReaders > 0 ? new ClientWait("read its committed offsets", new(topic, 0), _commitsRead) : null
             )

@@ -21,18 +21,18 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
     public const string Steady = "steady";
 
     /// <summary>Equals two minutes, because the client reports its statistics twice a second.</summary>
-    const int ReportsWithoutCoordinatorMax = 240;
+    const int MaxReportsWithoutCoordinator = 240;
 
     /// <summary>The state before the client's first report.</summary>
     public static GroupState Unknown { get; } = new("init", 0, 0, "");
 
     /// <summary>The high watermark of each partition, as last seen by the client.</summary>
     [JsonIgnore]
-    public IReadOnlyDictionary<TopicPartition, long> LogEnds { get; init; } = new Dictionary<TopicPartition, long>();
+    public IReadOnlyDictionary<TopicPartition, long> EndOffsets { get; init; } = new Dictionary<TopicPartition, long>();
 
     /// <summary>Why the consumer can't join, if the broker rejects it or the group has no coordinator.</summary>
     public string? JoinError =>
-        ReportsWithoutCoordinator > ReportsWithoutCoordinatorMax
+        ReportsWithoutCoordinator > MaxReportsWithoutCoordinator
             ? $"no coordinator has responded for two minutes ({ErrorCode.GroupCoordinatorNotAvailable})"
             : Rejection;
 
@@ -40,7 +40,7 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
 
     int ReportsWithoutCoordinator { get; init; }
 
-    public GroupState After(Error error) =>
+    public GroupState Apply(Error error) =>
         error.Code
             is ErrorCode.InvalidSessionTimeout
                 or ErrorCode.GroupAuthorizationFailed
@@ -55,8 +55,8 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
     /// <summary>
     /// Returns the state after a statistics report. A rejection is kept until the consumer has joined.
     /// </summary>
-    public GroupState After(string statistics) =>
-        Read(statistics) is { } next
+    public GroupState Apply(string statistics) =>
+        Parse(statistics) is { } next
             ? next with
             {
                 Rejection = next.IsJoining ? Rejection : null,
@@ -67,7 +67,7 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
     public bool IsJoining => JoinState != Steady;
 
     /// <summary>Parses the client's statistics. Returns null if they contain no consumer group.</summary>
-    public static GroupState? Read(string statistics)
+    public static GroupState? Parse(string statistics)
     {
         using var json = JsonDocument.Parse(statistics);
         return !json.RootElement.TryGetProperty("cgrp", out var group)
@@ -79,12 +79,12 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
                 group.GetProperty("rebalance_reason").GetString()!
             )
             {
-                LogEnds = ReadEnds(json.RootElement),
+                EndOffsets = ParseEndOffsets(json.RootElement),
                 ReportsWithoutCoordinator = group.GetProperty("state").ValueEquals("up") ? 0 : 1,
             };
     }
 
-    static Dictionary<TopicPartition, long> ReadEnds(JsonElement statistics)
+    static Dictionary<TopicPartition, long> ParseEndOffsets(JsonElement statistics)
     {
         var ends = new Dictionary<TopicPartition, long>();
         if (!statistics.TryGetProperty("topics", out var topics))

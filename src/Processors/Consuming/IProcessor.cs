@@ -15,19 +15,19 @@ interface IProcessor
     IReadOnlyList<string> TopicNames { get; }
 
     /// <summary>The handler for fatal errors. If it is null, a fatal error stops the process.</summary>
-    Action<Exception>? OnFailure => null;
+    Action<Exception>? OnFatalError => null;
 
     /// <summary>How long a partial batch waits for more records, or null to use the configured time.</summary>
     TimeSpan? Linger => null;
 
-    /// <summary>How often <see cref="IPartitionProcessor.TendAsync"/> is called, or null for once an hour.</summary>
-    TimeSpan? TendEvery => null;
+    /// <summary>How often <see cref="IPartitionProcessor.MaintainAsync"/> is called, or null for once an hour.</summary>
+    TimeSpan? MaintenanceInterval => null;
 
     /// <summary>The maximum number of concurrent batches, or null to use the configured number.</summary>
-    int? ConcurrentBatchesMax => null;
+    int? MaxConcurrentBatches => null;
 
     /// <summary>Waits until the processor can accept records. The host calls it after the schema is ready.</summary>
-    Task ReadyAsync(CancellationToken stop) => Task.CompletedTask;
+    Task WaitUntilReadyAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Creates the processor for a newly assigned partition.</summary>
     IPartitionProcessor Open(TopicPartition partition, IRecordSource source);
@@ -36,7 +36,8 @@ interface IProcessor
     /// Saves a backup of the committed offset. The host calls it periodically. Only processors that keep their offsets
     /// in Kafka implement it.
     /// </summary>
-    Task KeepPlaceAsync(TopicPartition partition, long nextOffset, CancellationToken stop) => Task.CompletedTask;
+    Task SaveOffsetAsync(TopicPartition partition, long nextOffset, CancellationToken cancellationToken) =>
+        Task.CompletedTask;
 }
 
 /// <summary>
@@ -49,8 +50,8 @@ interface IPartitionProcessor : IAsyncDisposable
     /// Takes ownership of the partition and returns the first offset to consume. The worker calls it again after every
     /// failure.
     /// </summary>
-    /// <exception cref="LogMismatchException">The partition must stop until an operator resumes it.</exception>
-    Task<long> AcquireAsync(CancellationToken stop);
+    /// <exception cref="PartitionMismatchException">The partition must stop until an operator resumes it.</exception>
+    Task<long> AcquireAsync(CancellationToken cancellationToken);
 
     /// <summary>
     /// The verifier that detects records lost by Kafka. The processor opens it and passes each batch to it, and the
@@ -65,7 +66,7 @@ interface IPartitionProcessor : IAsyncDisposable
     Task CheckAsync(long nextOffset, CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Whether other work is waiting for this partition. If so, batches don't linger.</summary>
-    bool IsAwaited => false;
+    bool IsUrgent => false;
 
     /// <summary>
     /// Waits until the records from this offset on may be processed. The worker holds no batch permit yet, and cancels
@@ -75,7 +76,8 @@ interface IPartitionProcessor : IAsyncDisposable
     /// The first offset that may not be processed. If it isn't greater than <paramref name="from"/>, the worker
     /// reacquires the partition.
     /// </returns>
-    Task<long> LimitAsync(long from, CancellationToken stop) => Task.FromResult(long.MaxValue);
+    Task<long> WaitForOffsetLimitAsync(long from, CancellationToken cancellationToken) =>
+        Task.FromResult(long.MaxValue);
 
     /// <summary>
     /// Processes a batch and durably records the outcome of its offsets. After an exception, the worker reacquires the
@@ -85,16 +87,16 @@ interface IPartitionProcessor : IAsyncDisposable
     /// <returns>
     /// The first offset without a recorded outcome. If that is before the batch's end, the rest is consumed again.
     /// </returns>
-    Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop);
+    Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken);
 
     /// <summary>Runs periodic maintenance between batches, even if no records arrive.</summary>
-    Task TendAsync(CancellationToken stop) => Task.CompletedTask;
+    Task MaintainAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>The counts of unusual outcomes since the partition was assigned.</summary>
     PartitionCounts Counts { get; }
 
     /// <summary>Releases the partition, so that the next owner doesn't assume a crash.</summary>
-    Task ReleaseAsync(CancellationToken stop) => Task.CompletedTask;
+    Task ReleaseAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     ValueTask IAsyncDisposable.DisposeAsync() => ValueTask.CompletedTask;
 }

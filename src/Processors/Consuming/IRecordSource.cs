@@ -4,7 +4,7 @@ namespace Pipeline.Processors.Consuming;
 
 /// <summary>
 /// Supplies records to partition workers, from Kafka or from the simulator. All methods except
-/// <see cref="CommittedAsync"/> return immediately.
+/// <see cref="ReadCommittedOffsetAsync"/> return immediately.
 /// </summary>
 interface IRecordSource
 {
@@ -23,8 +23,8 @@ interface IRecordSource
     void Resume(PartitionWorker worker);
 
     /// <summary>Stores the offset for the consumer group's next commit.</summary>
-    void Store(PartitionWorker worker, long nextOffset);
+    void StoreOffset(PartitionWorker worker, long nextOffset);
 
     /// <summary>Returns the consumer group's committed offset, or null if there is none.</summary>
-    Task<long?> CommittedAsync(TopicPartition partition, CancellationToken stop);
+    Task<long?> ReadCommittedOffsetAsync(TopicPartition partition, CancellationToken cancellationToken);
 }

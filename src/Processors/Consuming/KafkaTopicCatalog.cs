@@ -4,14 +4,14 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
 
-sealed class KafkaTopicCatalog(ITopicLogs logs, TimestampLookup timestamps) : ITopicCatalog
+sealed class KafkaTopicCatalog(ITopicMetadata metadata, TimestampLookup timestamps) : ITopicCatalog
 {
-    public Task<string> ReadIdAsync(string topic) => logs.ReadIdAsync(topic);
+    public Task<string> ReadIdAsync(string topic) => metadata.ReadIdAsync(topic);
 
-    public Task<int> CountPartitionsAsync(string topic) => logs.CountPartitionsAsync(topic);
+    public Task<int> CountPartitionsAsync(string topic) => metadata.CountPartitionsAsync(topic);
 
     public Task<PartitionExtent> ReadExtentAsync(string topic, int partition) =>
-        logs.ReadExtentAsync(new TopicPartition(topic, partition));
+        metadata.ReadExtentAsync(new TopicPartition(topic, partition));
 
     public async Task<TimedOffset?> FindOffsetAsync(string topic, int partition, DateTime from)
     {

@@ -19,10 +19,10 @@ static class MissingTopics
             await describer.ReadIdsAsync(topics.Names, timeout, cancellationToken);
             return [];
         }
-        catch (KafkaException e) when (MissingTopic.IsCause(e.Error))
+        catch (KafkaException e) when (MissingTopic.MatchesError(e.Error))
         {
             if (topics.Names is [var only])
-                return [new MissingTopic(only, SettingOf(only, topics.Options), e.Error.Code)];
+                return [new MissingTopic(only, GetSettingName(only, topics.Options), e.Error.Code)];
             List<MissingTopic> missing = [];
             foreach (var name in topics.Names)
                 missing.AddRange(
@@ -41,7 +41,7 @@ static class MissingTopics
             && Exists(options.ResultsTopic);
     }
 
-    static string SettingOf(string topic, KafkaOptions options) =>
+    static string GetSettingName(string topic, KafkaOptions options) =>
         options.Events.Any(t => t.Name == topic) ? nameof(options.EventTopics)
         : topic == options.ResultsTopic ? nameof(options.ResultsTopic)
         : nameof(options.RequestTopics);

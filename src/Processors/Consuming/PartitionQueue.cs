@@ -9,7 +9,7 @@ namespace Pipeline.Processors.Consuming;
 /// blocks. The poll thread pauses the partition when the queue is full, and the worker resumes it when the queue is at
 /// most half full.
 /// </summary>
-sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
+sealed class PartitionQueue(int maxRecords, long maxBytes, TimeProvider clock)
 {
     /// <summary>
     /// The approximate memory that a record needs in addition to its value, for its key, headers and objects.
@@ -24,9 +24,9 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
     long _bytes;
     long _position;
     long _end;
-    bool _open;
-    bool _broken;
-    Exception? _failureAtEnd;
+    bool _isOpen;
+    bool _isUnreadable;
+    Exception? _failureWhenDrained;
 
     /// <summary>
     /// Empties the queue and discards new records until <see cref="Restart"/>. They are fetched again after the
@@ -39,7 +39,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
             _records.Clear();
             _writer = new();
             _bytes = 0;
-            _open = _broken = false;
+            _isOpen = _isUnreadable = false;
         }
     }
 
@@ -54,9 +54,9 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
             _bytes = 0;
             _position = _end = position;
             _overlap = new OverlapCheck(anchor ?? new Anchor(position, null));
-            _open = true;
-            _broken = false;
-            _failureAtEnd = null;
+            _isOpen = true;
+            _isUnreadable = false;
+            _failureWhenDrained = null;
         }
     }
 
@@ -65,9 +65,9 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
     {
         lock (_sync)
         {
-            if (!_open)
+            if (!_isOpen)
                 return false;
-            if (!_overlap.Accepts(record, _end))
+            if (!_overlap.TryAccept(record, _end))
             {
                 _changed.TrySetResult();
                 return false;
@@ -81,7 +81,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
                 var queued = _writer.Add(record);
                 _overlap.Advance(queued.Offset, queued.Checksum);
                 _records.Enqueue(queued);
-                _bytes += Size(queued);
+                _bytes += EstimateBytes(queued);
                 _end = record.Offset + 1;
             }
             _changed.TrySetResult();
@@ -89,7 +89,7 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
         }
     }
 
-    bool IsFull => _records.Count >= recordsMax || _bytes >= bytesMax;
+    bool IsFull => _records.Count >= maxRecords || _bytes >= maxBytes;
 
     /// <summary>Whether <see cref="Rewind"/> must be called. For the poll thread only.</summary>
     public bool NeedsRewind => _overlap.NeedsRewind;
@@ -101,11 +101,11 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
     /// <summary>
     /// Signals that the partition can't be read from the current offset, so the worker must reacquire it.
     /// </summary>
-    public void Break()
+    public void MarkUnreadable()
     {
         lock (_sync)
         {
-            _broken = true;
+            _isUnreadable = true;
             _changed.TrySetResult();
         }
     }
@@ -115,24 +115,24 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
     {
         lock (_sync)
         {
-            _failureAtEnd = failure;
+            _failureWhenDrained = failure;
             _changed.TrySetResult();
         }
     }
 
-    public bool BelowLowMark
+    public bool IsAtMostHalfFull
     {
         get
         {
             lock (_sync)
-                return _records.Count <= recordsMax / 2 && _bytes <= bytesMax / 2;
+                return _records.Count <= maxRecords / 2 && _bytes <= maxBytes / 2;
         }
     }
 
     /// <summary>
     /// The timestamp of the oldest queued record in Unix milliseconds, or null if the queue is empty.
     /// </summary>
-    public long? OldestMs
+    public long? OldestTimestampMs
     {
         get
         {
@@ -154,24 +154,29 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
     /// Waits until there are offsets to process, and then up to <paramref name="linger"/> for a full batch.
     /// </summary>
     /// <exception cref="TopicUnavailableException">The partition has to be acquired again.</exception>
-    public async Task FilledAsync(int batchRecordsMax, long batchBytesMax, TimeSpan linger, CancellationToken stop)
+    public async Task WaitForBatchAsync(
+        int maxBatchRecords,
+        long maxBatchBytes,
+        TimeSpan linger,
+        CancellationToken cancellationToken
+    )
     {
-        var lingerEnds = long.MaxValue;
+        var lingerDeadline = long.MaxValue;
         while (true)
         {
             TaskCompletionSource changed;
             lock (_sync)
             {
-                ThrowIfBroken();
-                if (_open && _end > _position)
+                ThrowIfFailed();
+                if (_isOpen && _end > _position)
                 {
-                    if (lingerEnds == long.MaxValue)
-                        lingerEnds = clock.GetTimestamp() + (long)(linger.TotalSeconds * clock.TimestampFrequency);
+                    if (lingerDeadline == long.MaxValue)
+                        lingerDeadline = clock.GetTimestamp() + (long)(linger.TotalSeconds * clock.TimestampFrequency);
                     if (
                         IsFull
-                        || _records.Count >= batchRecordsMax
-                        || _bytes >= batchBytesMax
-                        || clock.GetTimestamp() >= lingerEnds
+                        || _records.Count >= maxBatchRecords
+                        || _bytes >= maxBatchBytes
+                        || clock.GetTimestamp() >= lingerDeadline
                     )
                         return;
                 }
@@ -179,19 +184,19 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
                     _changed = NewSignal();
                 changed = _changed;
             }
-            await WaitAsync(changed, lingerEnds, stop);
+            await WaitAsync(changed, lingerDeadline, cancellationToken);
         }
     }
 
-    /// <summary>Dequeues the largest batch that the limits allow. Call it after <see cref="FilledAsync"/>.</summary>
-    /// <param name="before">The exclusive upper bound of the batch's offsets.</param>
+    /// <summary>Dequeues the largest batch that the limits allow. Call it after <see cref="WaitForBatchAsync"/>.</summary>
+    /// <param name="offsetLimit">The exclusive upper bound of the batch's offsets.</param>
     /// <exception cref="TopicUnavailableException">The partition has to be acquired again.</exception>
-    public RecordBatch Take(int batchRecordsMax, long batchBytesMax, long before = long.MaxValue)
+    public RecordBatch Take(int maxBatchRecords, long maxBatchBytes, long offsetLimit = long.MaxValue)
     {
         lock (_sync)
         {
-            ThrowIfBroken();
-            return Dequeue(batchRecordsMax, batchBytesMax, before);
+            ThrowIfFailed();
+            return Dequeue(maxBatchRecords, maxBatchBytes, offsetLimit);
         }
     }
 
@@ -202,23 +207,23 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
             _writer.Release(_position);
     }
 
-    void ThrowIfBroken()
+    void ThrowIfFailed()
     {
-        if (_open && _overlap.HasFailed)
+        if (_isOpen && _overlap.HasFailed)
             throw new RecordsChangedException(_overlap.Anchor.Offset);
-        if (_open && _failureAtEnd is not null && _position == _end)
-            throw _failureAtEnd;
-        if (_broken)
+        if (_isOpen && _failureWhenDrained is not null && _position == _end)
+            throw _failureWhenDrained;
+        if (_isUnreadable)
             throw new TopicUnavailableException("the partition cannot be read from the current offset");
     }
 
-    async Task WaitAsync(TaskCompletionSource changed, long lingerEnds, CancellationToken stop)
+    async Task WaitAsync(TaskCompletionSource changed, long lingerDeadline, CancellationToken cancellationToken)
     {
-        if (lingerEnds == long.MaxValue)
+        if (lingerDeadline == long.MaxValue)
         {
             // Avoid Task.WaitAsync, because it goes through the thread pool, which the simulator can't schedule.
             using (
-                stop.UnsafeRegister(
+                cancellationToken.UnsafeRegister(
                     static (changed, token) => ((TaskCompletionSource)changed!).TrySetCanceled(token),
                     changed
                 )
@@ -226,35 +231,37 @@ sealed class PartitionQueue(int recordsMax, long bytesMax, TimeProvider clock)
                 await changed.Task;
             return;
         }
-        var left = TimeSpan.FromSeconds(
-            Math.Max(0, (lingerEnds - clock.GetTimestamp()) / (double)clock.TimestampFrequency)
+        var remaining = TimeSpan.FromSeconds(
+            Math.Max(0, (lingerDeadline - clock.GetTimestamp()) / (double)clock.TimestampFrequency)
         );
-        await Task.Delay(left + TimeSpan.FromMilliseconds(1), clock, stop);
+        await Task.Delay(remaining + TimeSpan.FromMilliseconds(1), clock, cancellationToken);
     }
 
-    RecordBatch Dequeue(int batchRecordsMax, long batchBytesMax, long before)
+    RecordBatch Dequeue(int maxBatchRecords, long maxBatchBytes, long offsetLimit)
     {
-        var records = new List<QueuedRecord>(Math.Min(_records.Count, batchRecordsMax));
+        var records = new List<QueuedRecord>(Math.Min(_records.Count, maxBatchRecords));
         long bytes = 0,
             from = _position;
         while (
-            records.Count < batchRecordsMax
-            && bytes < batchBytesMax
+            records.Count < maxBatchRecords
+            && bytes < maxBatchBytes
             && _records.TryPeek(out var record)
-            && record.Offset < before
+            && record.Offset < offsetLimit
         )
         {
             records.Add(_records.Dequeue());
-            bytes += Size(record);
+            bytes += EstimateBytes(record);
         }
         _bytes -= bytes;
         // If no queued record is left below the limit, the batch also covers the empty offsets after its last record.
         _position =
-            _records.TryPeek(out var next) && next.Offset < before ? records[^1].Offset + 1 : Math.Min(_end, before);
+            _records.TryPeek(out var next) && next.Offset < offsetLimit
+                ? records[^1].Offset + 1
+                : Math.Min(_end, offsetLimit);
         return new RecordBatch(new QueuedRecord.Reader(records), from, _position);
     }
 
-    static long Size(in QueuedRecord record) => RecordOverheadBytes + record.ValueBytes;
+    static long EstimateBytes(in QueuedRecord record) => RecordOverheadBytes + record.ValueBytes;
 
     static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

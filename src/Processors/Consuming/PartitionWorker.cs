@@ -16,12 +16,12 @@ sealed class PartitionWorker(
     WorkerSettings settings
 )
 {
-    static readonly TimeSpan PauseLook = TimeSpan.FromMilliseconds(200);
+    static readonly TimeSpan PausePollInterval = TimeSpan.FromMilliseconds(200);
 
-    readonly CancellationTokenSource _end = new();
-    readonly BatchLimit _limit = new();
+    readonly CancellationTokenSource _stopping = new();
+    readonly BatchLimit _batchLimit = new();
     Task _running = Task.CompletedTask;
-    long? _processingMs;
+    long? _batchTimestampMs;
     long? _failingSince;
 
     public TopicPartition Partition => partition;
@@ -32,10 +32,10 @@ sealed class PartitionWorker(
     public FetchProgress Fetch { get; } = new();
 
     /// <summary>Whether fetched records are added to the queue. For the poll thread only.</summary>
-    public bool Started { get; set; }
+    public bool IsStarted { get; set; }
 
     /// <summary>Whether the client has stopped fetching because of an error. For the poll thread only.</summary>
-    public bool Unreadable { get; set; }
+    public bool IsUnreadable { get; set; }
 
     /// <summary>The number of acquisition attempts. The poller uses it to ignore stale start requests.</summary>
     public int Attempt { get; private set; }
@@ -68,7 +68,7 @@ sealed class PartitionWorker(
     /// The timestamp of the oldest record that is queued or being processed, in Unix milliseconds, or null if there is
     /// none.
     /// </summary>
-    public long? OldestMs => _processingMs ?? Queue.OldestMs;
+    public long? OldestTimestampMs => _batchTimestampMs ?? Queue.OldestTimestampMs;
 
     public long NextOffset { get; private set; }
 
@@ -76,27 +76,27 @@ sealed class PartitionWorker(
     public Anchor Anchor { get; private set; }
 
     /// <summary>Whether <see cref="NextOffset"/> is known. It stays true after the first acquisition.</summary>
-    public bool HasPlace { get; private set; }
+    public bool HasOffset { get; private set; }
 
     /// <summary>Records that the client has started fetching from the acquired offset.</summary>
-    public void NoteRunning()
+    public void MarkRunning()
     {
         State = PartitionState.Running;
         LastError = null;
     }
 
-    public void Begin() => _running = settings.StartAsync(RunAsync);
+    public void Start() => _running = settings.StartAsync(RunAsync);
 
     /// <summary>
     /// Stops the worker after its current batch. The batch is aborted if the shutdown timeout expires.
     /// </summary>
-    public async Task EndAsync()
+    public async Task StopAsync()
     {
         // Cancel on the workers' scheduler, because cancellation callbacks can be slow and the caller is the poll
         // thread.
         await settings.StartAsync(() =>
         {
-            _end.Cancel();
+            _stopping.Cancel();
             return Task.CompletedTask;
         });
         await _running;
@@ -109,20 +109,20 @@ sealed class PartitionWorker(
     {
         try
         {
-            await LiveAsync();
+            await RunWithRetriesAsync();
         }
         catch (Exception e)
         {
             State = PartitionState.Stopped;
             LastError = e.Message;
-            settings.Fail(e);
+            settings.OnFatalError(e);
         }
     }
 
-    async Task LiveAsync()
+    async Task RunWithRetriesAsync()
     {
         var failures = 0;
-        while (!_end.IsCancellationRequested)
+        while (!_stopping.IsCancellationRequested)
         {
             try
             {
@@ -130,22 +130,22 @@ sealed class PartitionWorker(
                 Queue.Suspend();
                 source.Suspend(this);
                 Attempt++;
-                NextOffset = await processor.AcquireAsync(_end.Token);
-                HasPlace = true;
+                NextOffset = await processor.AcquireAsync(_stopping.Token);
+                HasOffset = true;
                 Anchor = processor.Verifier is { } verifier
-                    ? await verifier.StartAsync(NextOffset, _end.Token)
+                    ? await verifier.StartAsync(NextOffset, _stopping.Token)
                     : new Anchor(NextOffset, null);
-                settings.Metrics.Acquired(settings.Consumer);
+                settings.Metrics.CountAcquisition(settings.Consumer);
                 source.Start(this, NextOffset);
-                await ProcessAsync(() => failures = 0);
+                await ProcessBatchesAsync(() => failures = 0);
             }
-            catch (OperationCanceledException) when (_end.IsCancellationRequested)
+            catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
             {
                 break;
             }
             catch (Exception e)
             {
-                if (!await SurviveAsync(e, failures++))
+                if (!await HandleFailureAsync(e, failures++))
                     break;
             }
         }
@@ -156,80 +156,80 @@ sealed class PartitionWorker(
     /// Processes batches until the partition must be reacquired. Checks and maintenance run between batches, even if no
     /// records arrive.
     /// </summary>
-    async Task ProcessAsync(Action succeeded)
+    async Task ProcessBatchesAsync(Action onBatchSucceeded)
     {
-        var tended = settings.Clock.GetTimestamp();
+        var lastMaintenance = settings.Clock.GetTimestamp();
         while (true)
         {
-            var from = NextOffset;
+            var offsetAtLastCheck = NextOffset;
             // A check restarts the linger timer, so the interval includes one full linger period.
-            var interval = settings.CheckEvery + settings.Linger ?? Timeout.InfiniteTimeSpan;
-            using var due = new CancellationTokenSource(interval, settings.Clock);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(due.Token, _end.Token);
-            if (!await ProcessUntilAsync(either.Token, succeeded))
+            var interval = settings.CheckInterval + settings.Linger ?? Timeout.InfiniteTimeSpan;
+            using var checkDue = new CancellationTokenSource(interval, settings.Clock);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(checkDue.Token, _stopping.Token);
+            if (!await ProcessUntilCheckAsync(linked.Token, onBatchSucceeded))
                 return;
-            if (NextOffset == from)
-                await processor.CheckAsync(NextOffset, settings.Abort);
+            if (NextOffset == offsetAtLastCheck)
+                await processor.CheckAsync(NextOffset, settings.AbortToken);
             _failingSince = null;
-            if (settings.Clock.GetElapsedTime(tended) < settings.TendEvery)
+            if (settings.Clock.GetElapsedTime(lastMaintenance) < settings.MaintenanceInterval)
                 continue;
-            tended = settings.Clock.GetTimestamp();
-            await processor.TendAsync(settings.Abort);
+            lastMaintenance = settings.Clock.GetTimestamp();
+            await processor.MaintainAsync(settings.AbortToken);
         }
     }
 
     /// <returns>True if a periodic check is due, or false if the partition must be reacquired.</returns>
-    async Task<bool> ProcessUntilAsync(CancellationToken due, Action succeeded)
+    async Task<bool> ProcessUntilCheckAsync(CancellationToken checkDue, Action onBatchSucceeded)
     {
         var options = settings.Options;
-        var end = processor.Verifier?.End ?? long.MaxValue;
+        var generationEnd = processor.Verifier?.GenerationEnd ?? long.MaxValue;
         while (true)
         {
-            long before;
+            long offsetLimit;
             try
             {
-                due.ThrowIfCancellationRequested();
-                await WaitWhilePausedAsync(due);
+                checkDue.ThrowIfCancellationRequested();
+                await WaitWhilePausedAsync(checkDue);
                 // Records stay in the bounded queue until this partition gets a permit, so that waiting partitions use
                 // no extra memory.
-                await Queue.FilledAsync(
-                    _limit.Apply(options.BatchEventsMax),
+                await Queue.WaitForBatchAsync(
+                    _batchLimit.Apply(options.BatchEventsMax),
                     options.BatchBytesMax,
-                    processor.IsAwaited ? TimeSpan.Zero : settings.Linger,
-                    due
+                    processor.IsUrgent ? TimeSpan.Zero : settings.Linger,
+                    checkDue
                 );
-                before = Math.Min(end, await processor.LimitAsync(NextOffset, due));
+                offsetLimit = Math.Min(generationEnd, await processor.WaitForOffsetLimitAsync(NextOffset, checkDue));
                 if (settings.IsPaused(partition))
                     continue;
             }
-            catch (OperationCanceledException) when (!_end.IsCancellationRequested)
+            catch (OperationCanceledException) when (!_stopping.IsCancellationRequested)
             {
                 return true;
             }
-            if (before <= NextOffset)
+            if (offsetLimit <= NextOffset)
                 return false;
             RecordBatch batch;
-            using (await settings.Turns.TakeAsync(alone: false, _end.Token))
+            using (await settings.BatchLimiter.TakeAsync(alone: false, _stopping.Token))
             {
-                batch = Queue.Take(_limit.Apply(options.BatchEventsMax), options.BatchBytesMax, before);
-                _limit.Started(batch.Records.Count);
-                if (Queue.BelowLowMark)
+                batch = Queue.Take(_batchLimit.Apply(options.BatchEventsMax), options.BatchBytesMax, offsetLimit);
+                _batchLimit.OnStarted(batch.Records.Count);
+                if (Queue.IsAtMostHalfFull)
                     source.Resume(this);
                 // A revocation doesn't cancel the batch. It takes only milliseconds, and fencing rejects its write if
                 // the partition has a new owner.
-                _processingMs = batch.Records.Count > 0 ? batch.Records[0].Message.Timestamp.UnixTimestampMs : null;
+                _batchTimestampMs = batch.Records.Count > 0 ? batch.Records[0].Message.Timestamp.UnixTimestampMs : null;
                 NextOffset = await ProcessTimedAsync(batch);
-                _processingMs = null;
+                _batchTimestampMs = null;
                 Queue.ReleaseTaken();
             }
-            settings.Metrics.Processed(settings.Consumer, batch.Records.Count);
-            _limit.Succeeded();
-            succeeded();
+            settings.Metrics.RecordBatchSize(settings.Consumer, batch.Records.Count);
+            _batchLimit.OnSucceeded();
+            onBatchSucceeded();
             _failingSince = null;
-            source.Store(this, NextOffset);
-            if (NextOffset == end)
+            source.StoreOffset(this, NextOffset);
+            if (NextOffset == generationEnd)
                 processor.Verifier!.FinishGeneration();
-            if (NextOffset != batch.Next || NextOffset == end)
+            if (NextOffset != batch.Next || NextOffset == generationEnd)
                 return false;
         }
     }
@@ -238,17 +238,17 @@ sealed class PartitionWorker(
     {
         using var busy = Busy.Start();
         settings.Waits?.Track();
-        return await processor.ProcessAsync(batch, settings.Abort);
+        return await processor.ProcessAsync(batch, settings.AbortToken);
     }
 
     /// <summary>
     /// Waits while an operator has paused the partition. Records stay in the queue, and the client stops fetching when
     /// the queue is full.
     /// </summary>
-    async Task WaitWhilePausedAsync(CancellationToken stop)
+    async Task WaitWhilePausedAsync(CancellationToken cancellationToken)
     {
         while (settings.IsPaused(partition))
-            await Task.Delay(PauseLook, settings.Clock, stop);
+            await Task.Delay(PausePollInterval, settings.Clock, cancellationToken);
     }
 
     /// <summary>
@@ -256,51 +256,52 @@ sealed class PartitionWorker(
     /// offset.
     /// </summary>
     /// <returns>False if the failure is fatal.</returns>
-    async Task<bool> SurviveAsync(Exception e, int failures)
+    async Task<bool> HandleFailureAsync(Exception e, int failures)
     {
         // pipeline doctor chooses its advice by this code.
-        var code = e is UnreadableBatchException ? UnreadableBatchException.Code : (e as LogMismatchException)?.Code;
+        var code =
+            e is UnreadableBatchException ? UnreadableBatchException.Code : (e as PartitionMismatchException)?.Code;
         LastError = code is null ? e.Message : $"{e.Message} ({code})";
-        _processingMs = null;
+        _batchTimestampMs = null;
         _failingSince ??= settings.Clock.GetTimestamp();
         Failures = new PartitionFailures(Failures.Count + 1, e.Message, settings.Clock.GetUtcNow());
         if (e is RecordsChangedException)
-            processor.Verifier?.DistrustAnchor();
-        _limit.Failed(e);
+            processor.Verifier?.InvalidateAnchor();
+        _batchLimit.OnFailed(e);
         var failure = FailureClassifier.Classify(e);
-        settings.Metrics.Failure(settings.Consumer, failure);
+        settings.Metrics.CountFailure(settings.Consumer, failure);
         switch (failure.Kind)
         {
             case FailureKind.Stopped:
                 State = PartitionState.Stopped;
                 settings.Log.PartitionStopped(settings.Consumer, partition.ToString(), code ?? "", e.Message);
-                await PauseAsync(Backoff.Max);
+                await DelayAsync(Backoff.Max);
                 return true;
             case FailureKind.Fenced:
                 settings.Log.Fenced(settings.Consumer, partition.ToString(), e.Message);
-                await PauseAsync(Backoff.After(0, settings.Random));
+                await DelayAsync(Backoff.After(0, settings.Random));
                 return true;
             case FailureKind.Transient:
                 State = PartitionState.Waiting;
-                settings.Log.Waiting(settings.Consumer, partition.ToString(), e.Message);
-                await PauseAsync(
-                    e is DependencyUnavailableException open
-                        ? open.RetryAfter + Backoff.After(0, settings.Random)
+                settings.Log.WaitingToRetry(settings.Consumer, partition.ToString(), e.Message);
+                await DelayAsync(
+                    e is DependencyUnavailableException unavailable
+                        ? unavailable.RetryAfter + Backoff.After(0, settings.Random)
                         : Backoff.After(failures, settings.Random)
                 );
                 return true;
             default:
                 State = PartitionState.Stopped;
-                settings.Fail(e);
+                settings.OnFatalError(e);
                 return false;
         }
     }
 
-    async Task PauseAsync(TimeSpan time)
+    async Task DelayAsync(TimeSpan delay)
     {
         try
         {
-            await Task.Delay(time, settings.Clock, _end.Token);
+            await Task.Delay(delay, settings.Clock, _stopping.Token);
         }
         catch (OperationCanceledException)
         {
@@ -314,12 +315,12 @@ sealed class PartitionWorker(
         {
             // Release the partition after a fatal error too. Otherwise the exit would count as a crash, and six crashes
             // would turn a valid record into a dead letter.
-            await processor.ReleaseAsync(settings.Abort);
+            await processor.ReleaseAsync(settings.AbortToken);
         }
         catch (Exception e)
         {
             // The next owner counts this as a crash. Fencing still works.
-            settings.Log.NotReleased(settings.Consumer, partition.ToString(), e.Message);
+            settings.Log.ReleaseFailed(settings.Consumer, partition.ToString(), e.Message);
         }
         finally
         {

@@ -35,84 +35,88 @@ public enum Reading
 /// This class does no I/O. The crash count and the marks are stored in the partition's <c>offsets</c> row. See
 /// docs/failure-handling.md.
 /// </remarks>
-sealed class PoisonGuard(int batchRecordsMax)
+sealed class PoisonGuard(int maxBatchRecords)
 {
     /// <summary>The number of consecutive crashes after which an isolated record counts as a poison record.</summary>
-    public const int TriesMax = 2 * CrashMarks.TriesBeforeAlone;
+    public const int MaxCrashes = 2 * CrashMarks.CrashesBeforeIsolation;
 
     /// <summary>
     /// The size of the first batch after a crash. A new process is slow during JIT compilation, and if it is killed for
     /// another reason then, few records should become suspects.
     /// </summary>
-    readonly int _firstRecordsMax = (batchRecordsMax + 4) / 5;
+    readonly int _maxFirstBatchRecords = (maxBatchRecords + 4) / 5;
 
     /// <summary>
     /// The square root of the batch size, which minimizes the number of transactions. Each part needs one, and after
     /// another crash, so does each record of the suspected part.
     /// </summary>
-    readonly int _partRecordsMax = (int)Math.Ceiling(Math.Sqrt(batchRecordsMax));
+    readonly int _maxPartRecords = (int)Math.Ceiling(Math.Sqrt(maxBatchRecords));
 
     int _logId;
-    int _tries;
-    bool _suspectsWriting;
-    int _markedLeft;
-    long _markedBefore;
-    long _closelyBefore;
-    Reading _closely;
-    long _never = -1;
-    IReadOnlySet<long> _killed = new HashSet<long>();
+    int _crashes;
+    bool _isWriteSuspected;
+    int _recordsLeftToMark;
+    long _markingEnd;
+    long _suspectedEnd;
+    Reading _suspectedMode;
+    long _foundPoisonOffset = -1;
+    IReadOnlySet<long> _knownPoisonOffsets = new HashSet<long>();
 
     /// <summary>Initializes the search from the partition's stored crash count and marks.</summary>
     /// <param name="end">The partition's end offset. No earlier owner can have read past it.</param>
-    /// <param name="killed">The offsets of poison records that are already known.</param>
-    public void Acquired(Fence fence, long end, IReadOnlySet<long>? killed = null)
+    /// <param name="knownPoisonOffsets">The offsets of poison records that are already known.</param>
+    public void OnAcquired(Fence fence, long end, IReadOnlySet<long>? knownPoisonOffsets = null)
     {
-        _killed = killed ?? _killed;
-        var suspected = fence.Tries > 0 || fence.Trying is not null;
+        _knownPoisonOffsets = knownPoisonOffsets ?? _knownPoisonOffsets;
+        var isSuspected = fence.CrashCount > 0 || fence.MarkedOffset is not null;
         // If this process reacquires the partition after making progress, the search keeps its state.
-        if (!suspected && fence.LogId == _logId)
+        if (!isSuspected && fence.LogId == _logId)
             return;
-        (_logId, _tries, _suspectsWriting) = (fence.LogId, fence.Tries, fence.Tries >= CrashMarks.TriesBeforeWriting);
+        (_logId, _crashes, _isWriteSuspected) = (
+            fence.LogId,
+            fence.CrashCount,
+            fence.CrashCount >= CrashMarks.CrashesBeforeSuspectingWrites
+        );
         // For an unmarked batch, only the maximum size is known. It is measured in records, because a batch can span
         // any number of offsets without a record.
-        (_markedLeft, _markedBefore) = (suspected ? batchRecordsMax : 0, end);
-        _closely =
-            fence.Trying is not null || fence.Tries >= CrashMarks.TriesBeforeAlone ? Reading.Alone
-            : fence.Tries >= CrashMarks.TriesBeforeParts ? Reading.InParts
+        (_recordsLeftToMark, _markingEnd) = (isSuspected ? maxBatchRecords : 0, end);
+        _suspectedMode =
+            fence.MarkedOffset is not null || fence.CrashCount >= CrashMarks.CrashesBeforeIsolation ? Reading.Alone
+            : fence.CrashCount >= CrashMarks.CrashesBeforeSplitting ? Reading.InParts
             : Reading.Marked;
-        _closelyBefore = suspected ? Math.Max(fence.TryingBefore, fence.Trying + 1 ?? 0) : 0;
-        _never = fence.Tries >= TriesMax ? fence.Trying ?? -1 : -1;
+        _suspectedEnd = isSuspected ? Math.Max(fence.MarkedRangeEnd, fence.MarkedOffset + 1 ?? 0) : 0;
+        _foundPoisonOffset = fence.CrashCount >= MaxCrashes ? fence.MarkedOffset ?? -1 : -1;
     }
 
-    public Reading Of(long offset) =>
-        offset == _never || _killed.Contains(offset) ? Reading.Never
-        : offset < _closelyBefore ? _closely
-        : _markedLeft > 0 && offset < _markedBefore ? Reading.Marked
+    public Reading GetMode(long offset) =>
+        offset == _foundPoisonOffset || _knownPoisonOffsets.Contains(offset) ? Reading.Never
+        : offset < _suspectedEnd ? _suspectedMode
+        : _recordsLeftToMark > 0 && offset < _markingEnd ? Reading.Marked
         : Reading.Together;
 
     /// <summary>Returns whether the search for a poison record is still active at this offset.</summary>
-    public bool IsLooking(long next) => Of(next) != Reading.Together;
+    public bool IsSearching(long offset) => GetMode(offset) != Reading.Together;
 
     /// <summary>Returns the mode for the batch's first record, and how many records to parse in that mode.</summary>
-    public (Reading Reading, int Count) First(RecordBatch records)
+    public (Reading Reading, int Count) PlanNextPart(RecordBatch batch)
     {
-        if (records.Records.Count == 0)
+        if (batch.Records.Count == 0)
             return (Reading.Together, 0);
-        var reading = Of(records.Records[0].Offset);
-        var max = reading switch
+        var mode = GetMode(batch.Records[0].Offset);
+        var maxCount = mode switch
         {
             Reading.Never => 1,
-            Reading.InParts => _partRecordsMax,
-            Reading.Marked when _tries > 0 => _firstRecordsMax,
+            Reading.InParts => _maxPartRecords,
+            Reading.Marked when _crashes > 0 => _maxFirstBatchRecords,
             _ => int.MaxValue,
         };
         // Suspected records always come first, so the rest of the batch is parsed normally too.
-        if (reading == Reading.Together && _killed.Count == 0)
-            return (reading, records.Records.Count);
+        if (mode == Reading.Together && _knownPoisonOffsets.Count == 0)
+            return (mode, batch.Records.Count);
         var count = 1;
-        while (count < max && count < records.Records.Count && Of(records.Records[count].Offset) == reading)
+        while (count < maxCount && count < batch.Records.Count && GetMode(batch.Records[count].Offset) == mode)
             count++;
-        return (reading, count);
+        return (mode, count);
     }
 
     /// <summary>
@@ -120,8 +124,9 @@ sealed class PoisonGuard(int batchRecordsMax)
     /// during the write, so they shouldn't count against the records. Null if so many owners crashed without a mark
     /// that the write may be the cause. The mark then stays until the batch is stored.
     /// </summary>
-    public int? TriesOnceRead => _suspectsWriting ? null : _tries;
+    public int? CrashCountAfterParsing => _isWriteSuspected ? null : _crashes;
 
     /// <summary>Advances the search past records whose outcomes have been stored.</summary>
-    public void Passed(int records) => (_markedLeft, _tries) = (_markedLeft - Math.Min(_markedLeft, records), 0);
+    public void Advance(int records) =>
+        (_recordsLeftToMark, _crashes) = (_recordsLeftToMark - Math.Min(_recordsLeftToMark, records), 0);
 }

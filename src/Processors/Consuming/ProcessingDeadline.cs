@@ -9,30 +9,30 @@ namespace Pipeline.Processors.Consuming;
 /// <remarks>
 /// The timeout is split into consecutive intervals, so that a suspended process or machine uses up only one of them.
 /// </remarks>
-sealed class ProcessingDeadline(TimeSpan max, TimeProvider clock, Action<string>? end = null)
+sealed class ProcessingDeadline(TimeSpan timeout, TimeProvider clock, Action<string>? onExpired = null)
 {
-    const int Parts = 10;
+    const int IntervalCount = 10;
 
-    readonly Action<string> _end = end ?? EndProcess;
+    readonly Action<string> _onExpired = onExpired ?? KillProcess;
 
     /// <summary>Starts a timer that kills the process unless it is disposed before the deadline.</summary>
-    public ITimer Start(string what)
+    public ITimer Start(string description)
     {
-        var left = Parts;
+        var intervalsLeft = IntervalCount;
         ITimer? timer = null;
         timer = clock.CreateTimer(
             _ =>
             {
-                if (--left == 0)
-                    _end($"{what}: not processed within {max.TotalSeconds} s");
+                if (--intervalsLeft == 0)
+                    _onExpired($"{description}: not processed within {timeout.TotalSeconds} s");
                 else
-                    timer!.Change(max / Parts, Timeout.InfiniteTimeSpan);
+                    timer!.Change(timeout / IntervalCount, Timeout.InfiniteTimeSpan);
             },
             null,
             Timeout.InfiniteTimeSpan,
             Timeout.InfiniteTimeSpan
         );
-        timer.Change(max / Parts, Timeout.InfiniteTimeSpan);
+        timer.Change(timeout / IntervalCount, Timeout.InfiniteTimeSpan);
         return timer;
     }
 
@@ -40,9 +40,9 @@ sealed class ProcessingDeadline(TimeSpan max, TimeProvider clock, Action<string>
     /// Kills the process without releasing its partitions, so that their next owners detect a crash. The reason goes
     /// straight to the console, because the logger's background thread wouldn't have time to write it.
     /// </summary>
-    public static void EndProcess(string why)
+    public static void KillProcess(string reason)
     {
-        Console.Error.WriteLine($"pipeline: exiting immediately. {why}");
+        Console.Error.WriteLine($"pipeline: exiting immediately. {reason}");
         ProcessContext.Current.Kill();
     }
 }

@@ -64,7 +64,7 @@ readonly struct QueuedRecord
         }
         for (int i = 0, position = HeadersStart; i < HeaderCount; i++)
         {
-            var isMatch = NameOf(_chunk.ReadBytes(ref position)).SequenceEqual(name);
+            var isMatch = DecodeName(_chunk.ReadBytes(ref position)).SequenceEqual(name);
             var value = _chunk.ReadBytes(ref position);
             if (isMatch)
                 found = value;
@@ -74,7 +74,7 @@ readonly struct QueuedRecord
 
     /// <summary>Rebuilds the client's objects, which stay valid after the record is released.</summary>
     /// <exception cref="ObjectDisposedException">The record's chunk was released.</exception>
-    public ConsumeResult<byte[], byte[]> Read()
+    public ConsumeResult<byte[], byte[]> ToConsumeResult()
     {
         if (_chunk is null)
             return Original!;
@@ -87,7 +87,7 @@ readonly struct QueuedRecord
         };
         for (int i = 0, position = HeadersStart; i < HeaderCount; i++)
         {
-            var name = NameOf(_chunk.ReadBytes(ref position));
+            var name = DecodeName(_chunk.ReadBytes(ref position));
             message.Headers.Add(
                 name is Topics.IngestHeaderName ? Topics.IngestHeaderName : new string(name),
                 _chunk.ReadBytes(ref position).AsArray()
@@ -104,24 +104,24 @@ readonly struct QueuedRecord
 
     ArraySegment<byte> BytesAt(int position) => _chunk!.ReadBytes(ref position);
 
-    static ReadOnlySpan<char> NameOf(ReadOnlySpan<byte> bytes) => MemoryMarshal.Cast<byte, char>(bytes);
+    static ReadOnlySpan<char> DecodeName(ReadOnlySpan<byte> bytes) => MemoryMarshal.Cast<byte, char>(bytes);
 
     /// <summary>Copies the records of one partition.</summary>
     public sealed class Writer
     {
-        const int RecordBytesMax = RecordChunk.Size / 8;
+        const int MaxCopiedBytes = RecordChunk.Size / 8;
 
         /// <summary>
         /// The full chunks, oldest first. <c>End</c> is the exclusive upper bound of a chunk's offsets.
         /// </summary>
-        readonly Queue<(RecordChunk Chunk, long End)> _full = new();
+        readonly Queue<(RecordChunk Chunk, long End)> _fullChunks = new();
         RecordChunk? _chunk;
 
         /// <summary>Returns a full chunk to the pool if all its records are before this offset.</summary>
-        public void Release(long before)
+        public void Release(long offset)
         {
-            while (_full.TryPeek(out var oldest) && oldest.End <= before)
-                _full.Dequeue().Chunk.Release();
+            while (_fullChunks.TryPeek(out var oldest) && oldest.End <= offset)
+                _fullChunks.Dequeue().Chunk.Release();
         }
 
         public QueuedRecord Add(ConsumeResult<byte[], byte[]> record)
@@ -133,13 +133,13 @@ readonly struct QueuedRecord
                     (2 * sizeof(int))
                     + (headers[i].Key.Length * sizeof(char))
                     + (headers[i].GetValueBytes()?.Length ?? 0);
-            var checksum = RecordChecksum.Of(message);
-            if (size > RecordBytesMax)
+            var checksum = RecordChecksum.Compute(message);
+            if (size > MaxCopiedBytes)
                 return new QueuedRecord(record, null, checksum);
             if (_chunk is null || _chunk.Length + size > RecordChunk.Size)
             {
                 if (_chunk is not null)
-                    _full.Enqueue((_chunk, record.Offset));
+                    _fullChunks.Enqueue((_chunk, record.Offset));
                 _chunk = new RecordChunk(record.Topic, record.Partition);
             }
             var queued = new QueuedRecord(record, _chunk, checksum);
@@ -159,12 +159,12 @@ readonly struct QueuedRecord
     {
         public int Count => records.Count;
 
-        public ConsumeResult<byte[], byte[]> this[int index] => records[index].Read();
+        public ConsumeResult<byte[], byte[]> this[int index] => records[index].ToConsumeResult();
 
-        public QueuedRecord InPlace(int index) => records[index];
+        public QueuedRecord GetInPlace(int index) => records[index];
 
         public IEnumerator<ConsumeResult<byte[], byte[]>> GetEnumerator() =>
-            records.Select(record => record.Read()).GetEnumerator();
+            records.Select(record => record.ToConsumeResult()).GetEnumerator();
 
         IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
     }

@@ -23,7 +23,7 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
     static RdKafkaClient() => RdKafkaLibrary.Resolve(typeof(RdKafkaClient).Assembly);
 
     /// <summary>The client's last connection error, or an empty string while it is connected.</summary>
-    string _trouble = "";
+    string _lastConnectionError = "";
 
     RdKafkaClient(nint client)
         : base(ownsHandle: true) => SetHandle(client);
@@ -39,35 +39,35 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
                 .Append(new("log_level", "0"))
         )
             if (rd_kafka_conf_set(configuration, name, value, error, ErrorBytes) != 0)
-                throw new InvalidOperationException(Text(error));
+                throw new InvalidOperationException(DecodeUtf8(error));
         rd_kafka_conf_set_events(configuration, ErrorEvent);
         var client = rd_kafka_new(Producer, configuration, error, ErrorBytes);
-        return client != 0 ? new RdKafkaClient(client) : throw new InvalidOperationException(Text(error));
+        return client != 0 ? new RdKafkaClient(client) : throw new InvalidOperationException(DecodeUtf8(error));
     }
 
     /// <summary>Returns the topics' ids by name. The request never auto-creates a topic.</summary>
     /// <exception cref="KafkaException">The request timed out, or a topic doesn't exist.</exception>
-    public IReadOnlyDictionary<string, string> TopicIds(IReadOnlyCollection<string> topics, TimeSpan timeout)
+    public IReadOnlyDictionary<string, string> ReadTopicIds(IReadOnlyCollection<string> topics, TimeSpan timeout)
     {
-        var held = false;
+        var isRefAdded = false;
         // Prevent a concurrent Dispose from freeing the client during the request.
-        DangerousAddRef(ref held);
+        DangerousAddRef(ref isRefAdded);
         var queue = rd_kafka_queue_new(this);
         try
         {
             // Polling refreshes SASL/OAUTHBEARER tokens.
             _ = rd_kafka_poll(this, 0);
-            FindBrokers(timeout);
-            Ask(topics, timeout, queue);
+            RefreshBrokers(timeout);
+            SendDescribeTopics(topics, timeout, queue);
             // Wait longer than the request timeout, within which the client always returns a result.
-            var answer = rd_kafka_queue_poll(queue, (int)timeout.TotalMilliseconds * 2);
+            var response = rd_kafka_queue_poll(queue, (int)timeout.TotalMilliseconds * 2);
             try
             {
-                return Read(answer);
+                return ParseResponse(response);
             }
             finally
             {
-                rd_kafka_event_destroy(answer);
+                rd_kafka_event_destroy(response);
             }
         }
         finally
@@ -80,36 +80,38 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
     /// <summary>
     /// Refreshes the list of brokers. If a broker is gone, the client would otherwise take minutes to choose another.
     /// </summary>
-    void FindBrokers(TimeSpan timeout)
+    void RefreshBrokers(TimeSpan timeout)
     {
         if (
             rd_kafka_metadata(this, allTopics: 0, topic: 0, out var brokers, (int)timeout.TotalMilliseconds)
             is not 0
-                and var failed
+                and var errorCode
         )
-            throw new KafkaException(new Error((ErrorCode)failed, Explained(new Error((ErrorCode)failed).Reason)));
+            throw new KafkaException(
+                new Error((ErrorCode)errorCode, AppendConnectionError(new Error((ErrorCode)errorCode).Reason))
+            );
         rd_kafka_metadata_destroy(brokers);
-        _trouble = "";
+        _lastConnectionError = "";
     }
 
     /// <summary>
     /// Appends the cause of a connection failure, such as a rejected password. A failed request reports only that no
     /// broker is reachable. The client reports the cause in a separate event, and rarely repeats it.
     /// </summary>
-    string Explained(string reason)
+    string AppendConnectionError(string reason)
     {
         var queue = rd_kafka_queue_get_main(this);
-        while (rd_kafka_queue_poll(queue, 0) is not 0 and var told)
+        while (rd_kafka_queue_poll(queue, 0) is not 0 and var clientEvent)
         {
-            if (rd_kafka_event_type(told) == ErrorEvent)
-                _trouble = Text(rd_kafka_event_error_string(told));
-            rd_kafka_event_destroy(told);
+            if (rd_kafka_event_type(clientEvent) == ErrorEvent)
+                _lastConnectionError = DecodeUtf8(rd_kafka_event_error_string(clientEvent));
+            rd_kafka_event_destroy(clientEvent);
         }
         rd_kafka_queue_destroy(queue);
-        return _trouble.Length > 0 ? $"{reason}: {_trouble}" : reason;
+        return _lastConnectionError.Length > 0 ? $"{reason}: {_lastConnectionError}" : reason;
     }
 
-    void Ask(IReadOnlyCollection<string> topics, TimeSpan timeout, nint queue)
+    void SendDescribeTopics(IReadOnlyCollection<string> topics, TimeSpan timeout, nint queue)
     {
         var names = rd_kafka_TopicCollection_of_topic_names([.. topics], (nuint)topics.Count);
         var options = rd_kafka_AdminOptions_new(this, AnyRequest);
@@ -124,22 +126,27 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
         rd_kafka_TopicCollection_destroy(names);
     }
 
-    static Dictionary<string, string> Read(nint answer)
+    static Dictionary<string, string> ParseResponse(nint response)
     {
-        if (answer == 0)
+        if (response == 0)
             throw new KafkaException(ErrorCode.Local_TimedOut);
-        if (rd_kafka_event_error(answer) is not 0 and var failed)
-            throw new KafkaException(new Error((ErrorCode)failed, Text(rd_kafka_event_error_string(answer))));
+        if (rd_kafka_event_error(response) is not 0 and var errorCode)
+            throw new KafkaException(
+                new Error((ErrorCode)errorCode, DecodeUtf8(rd_kafka_event_error_string(response)))
+            );
         var ids = new Dictionary<string, string>(StringComparer.Ordinal);
-        var topics = rd_kafka_DescribeTopics_result_topics(rd_kafka_event_DescribeTopics_result(answer), out var count);
+        var topics = rd_kafka_DescribeTopics_result_topics(
+            rd_kafka_event_DescribeTopics_result(response),
+            out var count
+        );
         for (var i = 0; i < (int)count; i++)
         {
             var topic = Marshal.ReadIntPtr(topics, i * nint.Size);
             var error = rd_kafka_TopicDescription_error(topic);
             if (error != 0 && rd_kafka_error_code(error) is not 0 and var code)
-                throw new KafkaException(new Error((ErrorCode)code, Text(rd_kafka_error_string(error))));
-            var name = Text(rd_kafka_TopicDescription_name(topic));
-            var id = Text(rd_kafka_Uuid_base64str(rd_kafka_TopicDescription_topic_id(topic)));
+                throw new KafkaException(new Error((ErrorCode)code, DecodeUtf8(rd_kafka_error_string(error))));
+            var name = DecodeUtf8(rd_kafka_TopicDescription_name(topic));
+            var id = DecodeUtf8(rd_kafka_Uuid_base64str(rd_kafka_TopicDescription_topic_id(topic)));
             ids[name] = id != NoTopicId ? id : throw new NoTopicIdsException(name);
         }
         return ids;
@@ -151,9 +158,9 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
         return true;
     }
 
-    static string Text(nint text) => Marshal.PtrToStringUTF8(text) ?? "";
+    static string DecodeUtf8(nint text) => Marshal.PtrToStringUTF8(text) ?? "";
 
-    static string Text(byte[] text) => System.Text.Encoding.UTF8.GetString(text).TrimEnd('\0');
+    static string DecodeUtf8(byte[] text) => System.Text.Encoding.UTF8.GetString(text).TrimEnd('\0');
 
     [LibraryImport(RdKafkaLibrary.Name)]
     private static partial nint rd_kafka_conf_new();
@@ -227,19 +234,19 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
     private static partial void rd_kafka_DescribeTopics(RdKafkaClient client, nint topics, nint options, nint queue);
 
     [LibraryImport(RdKafkaLibrary.Name)]
-    private static partial int rd_kafka_event_type(nint answer);
+    private static partial int rd_kafka_event_type(nint response);
 
     [LibraryImport(RdKafkaLibrary.Name)]
-    private static partial int rd_kafka_event_error(nint answer);
+    private static partial int rd_kafka_event_error(nint response);
 
     [LibraryImport(RdKafkaLibrary.Name)]
-    private static partial nint rd_kafka_event_error_string(nint answer);
+    private static partial nint rd_kafka_event_error_string(nint response);
 
     [LibraryImport(RdKafkaLibrary.Name)]
-    private static partial void rd_kafka_event_destroy(nint answer);
+    private static partial void rd_kafka_event_destroy(nint response);
 
     [LibraryImport(RdKafkaLibrary.Name)]
-    private static partial nint rd_kafka_event_DescribeTopics_result(nint answer);
+    private static partial nint rd_kafka_event_DescribeTopics_result(nint response);
 
     [LibraryImport(RdKafkaLibrary.Name)]
     private static partial nint rd_kafka_DescribeTopics_result_topics(nint result, out nuint count);

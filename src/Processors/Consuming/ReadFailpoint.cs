@@ -8,9 +8,9 @@ namespace Pipeline.Processors.Consuming;
 /// </summary>
 static class ReadFailpoint
 {
-    public static Action<byte[]?>? Passed { get; set; }
+    public static Action<byte[]?>? Handler { get; set; }
 
-    public static void Pass(byte[]? value) => Passed?.Invoke(value);
+    public static void Hit(byte[]? value) => Handler?.Invoke(value);
 
-    public static void Pass(ArraySegment<byte> value) => Passed?.Invoke(value.AsArray());
+    public static void Hit(ArraySegment<byte> value) => Handler?.Invoke(value.AsArray());
 }

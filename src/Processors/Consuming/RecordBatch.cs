@@ -14,8 +14,8 @@ public sealed record RecordBatch(IReadOnlyList<ConsumeResult<byte[], byte[]>> Re
     public bool IsComplete { get; init; }
 
     /// <summary>Returns a record without copying it. Indexing <see cref="Records"/> copies a queued record.</summary>
-    internal QueuedRecord InPlace(int index) =>
-        Records is QueuedRecord.Reader queued ? queued.InPlace(index) : new QueuedRecord(Records[index]);
+    internal QueuedRecord GetInPlace(int index) =>
+        Records is QueuedRecord.Reader queued ? queued.GetInPlace(index) : new QueuedRecord(Records[index]);
 
     /// <summary>Splits the batch right after its first <paramref name="count"/> records.</summary>
     public (RecordBatch First, RecordBatch Others) Split(int count)

@@ -14,41 +14,41 @@ sealed class RecordPoller : IRecordSource, IDisposable
     static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Allows about five seconds of failed seeks before the partition is reacquired.</summary>
-    const int SeeksMax = 250;
+    const int MaxSeekRetries = 250;
 
     readonly IProcessor _processor;
-    readonly Func<TopicPartition, RecordPoller, PartitionWorker> _newWorker;
+    readonly Func<TopicPartition, RecordPoller, PartitionWorker> _createWorker;
     readonly ProcessorMetrics _metrics;
     readonly ILogger _log;
     readonly IConsumer<byte[], byte[]> _consumer;
     readonly ConcurrentQueue<Action> _commands = new();
     readonly ConcurrentDictionary<TopicPartition, PartitionWorker> _workers = new();
-    readonly ConcurrentDictionary<PartitionWorker, Task> _ending = new();
+    readonly ConcurrentDictionary<PartitionWorker, Task> _stoppingWorkers = new();
     readonly HashSet<TopicPartition> _unpaused = [];
     readonly BrokerConnections _connections = new();
-    IReadOnlyList<PartitionWorker> _last = [];
+    IReadOnlyList<PartitionWorker> _finalWorkers = [];
     volatile bool _hasStopped;
     volatile GroupState _group = GroupState.Unknown;
 
     public RecordPoller(
         IProcessor processor,
         ConsumerConfig config,
-        Func<TopicPartition, RecordPoller, PartitionWorker> newWorker,
+        Func<TopicPartition, RecordPoller, PartitionWorker> createWorker,
         ProcessorMetrics metrics,
         ILogger log
     )
     {
         _processor = processor;
         Progress = new GroupProgress(config, processor.TopicNames.First());
-        _newWorker = newWorker;
+        _createWorker = createWorker;
         _metrics = metrics;
         _log = log;
-        _consumer = new ConsumerBuilder<byte[], byte[]>(BrokerConnections.WithLog(config))
+        _consumer = new ConsumerBuilder<byte[], byte[]>(BrokerConnections.WithConnectionLogging(config))
             .SetPartitionsAssignedHandler((_, assigned) => assigned.Select(Assign).ToList())
-            .SetPartitionsRevokedHandler((_, revoked) => End(revoked))
-            .SetPartitionsLostHandler((_, lost) => End(lost))
-            .SetErrorHandler((_, error) => NoteError(error))
-            .SetStatisticsHandler((_, statistics) => _group = _group.After(statistics))
+            .SetPartitionsRevokedHandler((_, revoked) => StopWorkers(revoked))
+            .SetPartitionsLostHandler((_, lost) => StopWorkers(lost))
+            .SetErrorHandler((_, error) => ReportClientError(error))
+            .SetStatisticsHandler((_, statistics) => _group = _group.Apply(statistics))
             .SetLogHandler((_, message) => _connections.OnLog(message))
             .Build();
     }
@@ -56,19 +56,19 @@ sealed class RecordPoller : IRecordSource, IDisposable
     public IEnumerable<PartitionWorker> Workers => _workers.Values;
 
     /// <summary>The workers that were assigned when polling stopped.</summary>
-    public IReadOnlyList<PartitionWorker> Last => _last;
+    public IReadOnlyList<PartitionWorker> FinalWorkers => _finalWorkers;
 
     public GroupState Group => _group;
 
     public GroupProgress Progress { get; }
 
     /// <summary>Polls until canceled, and then stops all workers. Call it on a dedicated thread.</summary>
-    public void Run(CancellationToken stop)
+    public void Run(CancellationToken cancellationToken)
     {
         _consumer.Subscribe(_processor.TopicNames);
         try
         {
-            while (!stop.IsCancellationRequested)
+            while (!cancellationToken.IsCancellationRequested)
             {
                 while (_commands.TryDequeue(out var command))
                     command();
@@ -78,13 +78,13 @@ sealed class RecordPoller : IRecordSource, IDisposable
         finally
         {
             _hasStopped = true;
-            _last = [.. _workers.Values];
-            End(_workers.Keys.Select(p => new TopicPartitionOffset(p, Offset.Unset)));
+            _finalWorkers = [.. _workers.Values];
+            StopWorkers(_workers.Keys.Select(p => new TopicPartitionOffset(p, Offset.Unset)));
         }
     }
 
     /// <summary>Waits until all workers have stopped. Call it before <see cref="Close"/>.</summary>
-    public Task EndedAsync() => Task.WhenAll(_ending.Values);
+    public Task WaitForWorkersAsync() => Task.WhenAll(_stoppingWorkers.Values);
 
     /// <summary>
     /// Commits the final offsets and leaves the group, so that other members take over without waiting for the session
@@ -93,15 +93,15 @@ sealed class RecordPoller : IRecordSource, IDisposable
     public void Close()
     {
         // Skip partitions that were never acquired, or the client would commit offset 0 for them.
-        foreach (var worker in _last.Where(w => w.HasPlace))
-            TryStore(worker, worker.NextOffset);
+        foreach (var worker in _finalWorkers.Where(w => w.HasOffset))
+            TryStoreOffset(worker, worker.NextOffset);
         _consumer.Close();
     }
 
     public void Start(PartitionWorker worker, long offset)
     {
         var attempt = worker.Attempt;
-        _commands.Enqueue(() => TryStart(worker, offset, attempt, SeeksMax));
+        _commands.Enqueue(() => TryStart(worker, offset, attempt, MaxSeekRetries));
     }
 
     public void Suspend(PartitionWorker worker) =>
@@ -114,7 +114,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
     public void Resume(PartitionWorker worker) =>
         _commands.Enqueue(() =>
         {
-            if (!IsCurrent(worker) || !worker.Started || !_unpaused.Add(worker.Partition))
+            if (!IsCurrent(worker) || !worker.IsStarted || !_unpaused.Add(worker.Partition))
                 return;
             _consumer.Resume([worker.Partition]);
             // If all of a broker's partitions were paused, librdkafka's thread for that broker sleeps for up to a
@@ -124,14 +124,14 @@ sealed class RecordPoller : IRecordSource, IDisposable
         });
 
     /// <summary>Stores the offset in the client, which commits to Kafka every second.</summary>
-    public void Store(PartitionWorker worker, long nextOffset) =>
+    public void StoreOffset(PartitionWorker worker, long nextOffset) =>
         _commands.Enqueue(() =>
         {
             if (IsCurrent(worker))
-                TryStore(worker, nextOffset);
+                TryStoreOffset(worker, nextOffset);
         });
 
-    void TryStore(PartitionWorker worker, long nextOffset)
+    void TryStoreOffset(PartitionWorker worker, long nextOffset)
     {
         try
         {
@@ -148,14 +148,14 @@ sealed class RecordPoller : IRecordSource, IDisposable
     /// Returns the group's committed offset, or null. It waits for the coordinator, so don't call it on the poll
     /// thread.
     /// </summary>
-    public Task<long?> CommittedAsync(TopicPartition partition, CancellationToken stop) =>
+    public Task<long?> ReadCommittedOffsetAsync(TopicPartition partition, CancellationToken cancellationToken) =>
         Task.Run<long?>(
             () =>
             {
                 var committed = Progress.ReadCommits(() => _consumer.Committed([partition], TimeSpan.FromSeconds(10)));
                 return committed.Count == 1 && committed[0].Offset.Value >= 0 ? committed[0].Offset.Value : null;
             },
-            stop
+            cancellationToken
         );
 
     void Poll()
@@ -163,14 +163,14 @@ sealed class RecordPoller : IRecordSource, IDisposable
         try
         {
             var record = _consumer.Consume(PollTimeout);
-            if (_connections.TakeNew())
+            if (_connections.CheckForNewConnection())
             {
                 // The broker may have restarted with older data. The record is fetched again.
-                foreach (var started in _workers.Values.Where(w => w.Started))
+                foreach (var started in _workers.Values.Where(w => w.IsStarted))
                     Rewind(started);
                 return;
             }
-            if (record is null || !_workers.TryGetValue(record.TopicPartition, out var worker) || !worker.Started)
+            if (record is null || !_workers.TryGetValue(record.TopicPartition, out var worker) || !worker.IsStarted)
                 return;
             worker.Fetch.Receive(record);
             if (worker.Queue.Add(record) && _unpaused.Remove(worker.Partition))
@@ -180,7 +180,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
         }
         catch (ConsumeException e) when (!e.Error.IsFatal)
         {
-            Survive(e);
+            HandleConsumeError(e);
         }
     }
 
@@ -195,29 +195,29 @@ sealed class RecordPoller : IRecordSource, IDisposable
         }
         catch (KafkaException)
         {
-            Halt(worker);
+            MarkUnreadable(worker);
         }
     }
 
-    void Survive(ConsumeException e)
+    void HandleConsumeError(ConsumeException e)
     {
         // Errors of the group or its coordinator have no topic, so there is no worker to look up. The client recovers
         // from them automatically.
         if (e.ConsumerRecord?.TopicPartition is not { Topic: not null } partition)
         {
-            NoteError(e.Error);
+            ReportClientError(e.Error);
             return;
         }
         _workers.TryGetValue(partition, out var worker);
-        if (worker is { Started: false })
+        if (worker is { IsStarted: false })
         {
             // The group's committed offset is missing or out of range. The worker supplies the right offset when it
             // starts.
-            worker.Unreadable = true;
+            worker.IsUnreadable = true;
             return;
         }
         _log.ConsumeError(_processor.Name, partition.ToString(), e.Error.Code.ToString(), e.Error.Reason);
-        if (worker is not null && UnreadableBatchException.IsCause(e.Error))
+        if (worker is not null && UnreadableBatchException.IsDecodeError(e.Error))
         {
             worker.Queue.FailWhenDrained(new UnreadableBatchException(e.ConsumerRecord.TopicPartitionOffset, e.Error));
             Pause(worker);
@@ -225,13 +225,13 @@ sealed class RecordPoller : IRecordSource, IDisposable
         }
         // The offset is out of range, or the partition is unreadable. Reacquiring it finds and reports the cause.
         if (worker is not null)
-            Halt(worker);
+            MarkUnreadable(worker);
     }
 
-    void NoteError(Error error)
+    void ReportClientError(Error error)
     {
-        _group = _group.After(error);
-        _metrics.ClientError(_processor.Name, error.Code.ToString());
+        _group = _group.Apply(error);
+        _metrics.CountClientError(_processor.Name, error.Code.ToString());
         _log.ClientError(_processor.Name, error.Code.ToString(), error.Reason);
     }
 
@@ -240,7 +240,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
         // Closing the client delivers a pending assignment. A worker that started then would outlive the host.
         if (_hasStopped)
             return new TopicPartitionOffset(partition, Offset.Unset);
-        var worker = _newWorker(partition, this);
+        var worker = _createWorker(partition, this);
         _workers[partition] = worker;
         // Pause the partition after this callback, until the worker has acquired it. Assign the committed offset and
         // not a logical one, such as the end. If the lookup of a logical offset completes after a seek, librdkafka
@@ -248,10 +248,10 @@ sealed class RecordPoller : IRecordSource, IDisposable
         _unpaused.Add(partition);
         _commands.Enqueue(() =>
         {
-            if (IsCurrent(worker) && !worker.Started && _unpaused.Remove(partition))
+            if (IsCurrent(worker) && !worker.IsStarted && _unpaused.Remove(partition))
                 _consumer.Pause([partition]);
         });
-        worker.Begin();
+        worker.Start();
         return new TopicPartitionOffset(partition, Offset.Unset);
     }
 
@@ -263,7 +263,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
         try
         {
             var from = new TopicPartitionOffset(worker.Partition, worker.Anchor.Offset);
-            if (worker.Unreadable)
+            if (worker.IsUnreadable)
                 Reassign(from);
             else
                 _consumer.Seek(from);
@@ -271,9 +271,9 @@ sealed class RecordPoller : IRecordSource, IDisposable
         catch (KafkaException e)
         {
             // The client cannot seek before the assignment has reached its fetcher.
-            _log.SeekLater(_processor.Name, worker.Partition.ToString(), e.Error.Reason);
+            _log.SeekDeferred(_processor.Name, worker.Partition.ToString(), e.Error.Reason);
             if (seeksLeft == 0)
-                worker.Queue.Break();
+                worker.Queue.MarkUnreadable();
             else
                 _ = Task.Delay(PollTimeout)
                     .ContinueWith(
@@ -282,10 +282,10 @@ sealed class RecordPoller : IRecordSource, IDisposable
                     );
             return;
         }
-        worker.Unreadable = false;
+        worker.IsUnreadable = false;
         worker.Queue.Restart(offset, worker.Anchor);
-        worker.Started = true;
-        worker.NoteRunning();
+        worker.IsStarted = true;
+        worker.MarkRunning();
         // Resume only a paused partition. For a running one, the client would discard what it has fetched and restart
         // from its last seek.
         if (_unpaused.Add(worker.Partition))
@@ -303,31 +303,31 @@ sealed class RecordPoller : IRecordSource, IDisposable
         _consumer.IncrementalAssign([from]);
     }
 
-    void Halt(PartitionWorker worker)
+    void MarkUnreadable(PartitionWorker worker)
     {
-        worker.Unreadable = true;
-        worker.Queue.Break();
+        worker.IsUnreadable = true;
+        worker.Queue.MarkUnreadable();
         Pause(worker);
     }
 
     void Pause(PartitionWorker worker)
     {
-        worker.Started = false;
+        worker.IsStarted = false;
         worker.Fetch.Stop();
         if (_unpaused.Remove(worker.Partition))
             _consumer.Pause([worker.Partition]);
     }
 
-    void End(IEnumerable<TopicPartitionOffset> partitions)
+    void StopWorkers(IEnumerable<TopicPartitionOffset> partitions)
     {
         foreach (var partition in partitions)
         {
             if (!_workers.TryRemove(partition.TopicPartition, out var worker))
                 continue;
             _unpaused.Remove(partition.TopicPartition);
-            var ended = worker.EndAsync();
-            _ending[worker] = ended;
-            ended.ContinueWith(_ => _ending.TryRemove(worker, out Task? _), TaskScheduler.Default);
+            var stopTask = worker.StopAsync();
+            _stoppingWorkers[worker] = stopTask;
+            stopTask.ContinueWith(_ => _stoppingWorkers.TryRemove(worker, out Task? _), TaskScheduler.Default);
         }
     }
 

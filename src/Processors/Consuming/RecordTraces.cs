@@ -8,13 +8,13 @@ namespace Pipeline.Processors.Consuming;
 /// <summary>Reads the <c>traceparent</c> headers of records. Most records have none.</summary>
 static class RecordTraces
 {
-    public static IEnumerable<byte[]> TracesOf(this IEnumerable<KeyValuePair<string, byte[]?>> headers) =>
+    public static IEnumerable<byte[]> GetTraceParents(this IEnumerable<KeyValuePair<string, byte[]?>> headers) =>
         headers.Where(h => h.Key == Topics.TraceHeaderName).Select(h => h.Value).OfType<byte[]>();
 
     /// <summary>
     /// Returns one record's trace header, or null. It doesn't allocate, because it runs for every result.
     /// </summary>
-    public static byte[]? TraceOf(this IReadOnlyList<KeyValuePair<string, byte[]?>> headers)
+    public static byte[]? FindTraceParent(this IReadOnlyList<KeyValuePair<string, byte[]?>> headers)
     {
         for (var i = 0; i < headers.Count; i++)
             if (headers[i].Key == Topics.TraceHeaderName)
@@ -22,14 +22,14 @@ static class RecordTraces
         return null;
     }
 
-    public static IEnumerable<byte[]> TracesOf(this IEnumerable<ConsumeResult<byte[], byte[]>> records) =>
+    public static IEnumerable<byte[]> GetTraceParents(this IEnumerable<ConsumeResult<byte[], byte[]>> records) =>
         records
             .SelectMany(r => r.Message.Headers ?? [])
             .Where(h => h.Key == Topics.TraceHeaderName)
             .Select(h => h.GetValueBytes())
             .OfType<byte[]>();
 
-    /// <param name="records">The number of records that are processed together.</param>
-    public static MessageSource Traced(this ConsumerPartition log, int records) =>
-        new(log.Topic, log.Consumer, log.Partition, records);
+    /// <param name="recordCount">The number of records that are processed together.</param>
+    public static MessageSource ToTraceSource(this ConsumerPartition partition, int recordCount) =>
+        new(partition.Topic, partition.Consumer, partition.Partition, recordCount);
 }

@@ -28,7 +28,7 @@ sealed class TimestampLookup(SharedClient<IAdminClient> admin, KafkaOptions kafk
         );
         var result = response.ResultInfos[0];
         if (result.TopicPartitionOffsetError.Offset.Value is >= 0 and var offset)
-            return new TimedOffset(offset, RecordTime.Of(result.Timestamp));
+            return new TimedOffset(offset, RecordTime.FromUnixMs(result.Timestamp));
         if (!await admin.Use(client => client.IsEmbeddedBrokerAsync(Timeout)))
             return null;
         // Offset.Beginning would delay the first fetch. If offset 0 is gone, the scan starts at the earliest one.

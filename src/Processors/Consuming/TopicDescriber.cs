@@ -10,7 +10,7 @@ sealed class TopicDescriber(AdminClientConfig settings) : IDisposable
     /// find no broker for minutes although a new client would. Allowing several failures gives a slow connection time
     /// to succeed.
     /// </summary>
-    const int FailuresMax = 5;
+    const int MaxFailures = 5;
 
     readonly Lock _sync = new();
     RdKafkaClient? _client;
@@ -22,15 +22,15 @@ sealed class TopicDescriber(AdminClientConfig settings) : IDisposable
     public Task<IReadOnlyDictionary<string, string>> ReadIdsAsync(
         IReadOnlyCollection<string> topics,
         TimeSpan timeout,
-        CancellationToken stop
-    ) => Task.Run(() => ReadIds(topics, timeout), stop);
+        CancellationToken cancellationToken
+    ) => Task.Run(() => ReadIds(topics, timeout), cancellationToken);
 
     IReadOnlyDictionary<string, string> ReadIds(IReadOnlyCollection<string> topics, TimeSpan timeout)
     {
         var client = Acquire();
         try
         {
-            var ids = client.TopicIds(topics, timeout);
+            var ids = client.ReadTopicIds(topics, timeout);
             lock (_sync)
                 _failures = 0;
             return ids;
@@ -56,8 +56,8 @@ sealed class TopicDescriber(AdminClientConfig settings) : IDisposable
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             _client ??= RdKafkaClient.Open(settings);
-            var isHeld = false;
-            _client.DangerousAddRef(ref isHeld);
+            var isRefAdded = false;
+            _client.DangerousAddRef(ref isRefAdded);
             return _client;
         }
     }
@@ -66,7 +66,7 @@ sealed class TopicDescriber(AdminClientConfig settings) : IDisposable
     {
         lock (_sync)
         {
-            if (client != _client || ++_failures < FailuresMax)
+            if (client != _client || ++_failures < MaxFailures)
                 return;
             (_client, _failures) = (null, 0);
         }

@@ -25,13 +25,13 @@ sealed class TopicSetup(
     const short SafeReplicas = 3;
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10),
-        Pause = TimeSpan.FromSeconds(2);
+        RetryDelay = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Creates missing topics if that is enabled, retrying while Kafka is unavailable. Then warns about unsafe
     /// settings.
     /// </summary>
-    public async Task EnsureAsync(CancellationToken stop)
+    public async Task EnsureAsync(CancellationToken cancellationToken)
     {
         while (topics.Options.CreateTopics)
         {
@@ -45,11 +45,11 @@ sealed class TopicSetup(
                 if (await CanStartAsync(e))
                     break;
                 log.TopicsNotCreated(e.Error.Reason);
-                await Task.Delay(Pause, clock, stop);
+                await Task.Delay(RetryDelay, clock, cancellationToken);
             }
         }
-        await WarnOfSettingsAsync();
-        await WarnOfReplicasAsync();
+        await CheckTimestampTypeAsync();
+        await CheckReplicasAsync();
     }
 
     /// <summary>
@@ -59,12 +59,17 @@ sealed class TopicSetup(
     async Task CreateAsync()
     {
         var replicas = topics.Options.ReplicationFactor ?? SafeReplicas;
-        while (!await TryCreateAsync(replicas, isLast: replicas == 1 || topics.Options.ReplicationFactor is not null))
+        while (
+            !await TryCreateAsync(
+                replicas,
+                isLastAttempt: replicas == 1 || topics.Options.ReplicationFactor is not null
+            )
+        )
             replicas--;
     }
 
     /// <returns>False if the cluster has too few brokers for this replication factor.</returns>
-    async Task<bool> TryCreateAsync(short replicas, bool isLast)
+    async Task<bool> TryCreateAsync(short replicas, bool isLastAttempt)
     {
         var configuration = new Dictionary<string, string>
         {
@@ -92,13 +97,13 @@ sealed class TopicSetup(
         catch (CreateTopicsException e)
         {
             // The topics may already exist, for example because another host has just created them.
-            var failed = e
+            var errors = e
                 .Results.Select(r => r.Error.Code)
                 .Where(c => c is not (ErrorCode.NoError or ErrorCode.TopicAlreadyExists))
                 .ToList();
-            if (failed.Count > 0 && (isLast || failed.Exists(c => c != ErrorCode.InvalidReplicationFactor)))
+            if (errors.Count > 0 && (isLastAttempt || errors.Exists(c => c != ErrorCode.InvalidReplicationFactor)))
                 throw;
-            return failed.Count == 0;
+            return errors.Count == 0;
         }
     }
 
@@ -125,7 +130,7 @@ sealed class TopicSetup(
     }
 
     /// <summary>Logs a warning for each topic that doesn't use LogAppendTime. The topic is still used.</summary>
-    async Task WarnOfSettingsAsync()
+    async Task CheckTimestampTypeAsync()
     {
         try
         {
@@ -138,7 +143,7 @@ sealed class TopicSetup(
                 )
             )
                 if (topic.Entries.TryGetValue(TimestampType, out var type) && type.Value != LogAppendTime)
-                    log.TopicTakesProducersTime(topic.ConfigResource.Name, type.Value);
+                    log.TopicUsesCreateTime(topic.ConfigResource.Name, type.Value);
         }
         catch (KafkaException)
         {
@@ -149,7 +154,7 @@ sealed class TopicSetup(
     /// <summary>
     /// Logs a warning for each topic with too few replicas. Adding brokers doesn't add replicas to a topic.
     /// </summary>
-    async Task WarnOfReplicasAsync()
+    async Task CheckReplicasAsync()
     {
         try
         {
@@ -161,9 +166,13 @@ sealed class TopicSetup(
                     .Brokers.Select(b => b.BrokerId)
                     .Union(partitions.SelectMany(p => p.Replicas))
                     .Count();
-                var wanted = topics.Options.ReplicationFactor ?? Math.Min(SafeReplicas, brokers);
-                if (partitions.Count > 0 && partitions.Min(p => p.Replicas.Length) is var replicas && replicas < wanted)
-                    log.TopicHasFewReplicas(name, replicas, wanted);
+                var expectedReplicas = topics.Options.ReplicationFactor ?? Math.Min(SafeReplicas, brokers);
+                if (
+                    partitions.Count > 0
+                    && partitions.Min(p => p.Replicas.Length) is var replicas
+                    && replicas < expectedReplicas
+                )
+                    log.TopicHasFewReplicas(name, replicas, expectedReplicas);
             }
         }
         catch (KafkaException)

@@ -14,6 +14,6 @@ sealed class UnreadableBatchException(TopicPartitionOffset batch, Error error)
 {
     public const string Code = "unreadable_batch";
 
-    public static bool IsCause(Error error) =>
+    public static bool IsDecodeError(Error error) =>
         error.Code is ErrorCode.Local_BadCompression or ErrorCode.Local_BadMsg or ErrorCode.Local_NotImplemented;
 }

@@ -4,18 +4,18 @@ using Pipeline.Hosting;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>The settings and services that all workers of one consumer share.</summary>
-/// <param name="Turns">Limits the number of concurrent batches.</param>
-/// <param name="Abort">Canceled when the shutdown timeout expires.</param>
-/// <param name="Fail">Handles an error that retrying can't fix, normally by stopping the process.</param>
+/// <param name="BatchLimiter">Limits the number of concurrent batches.</param>
+/// <param name="AbortToken">Canceled when the shutdown timeout expires.</param>
+/// <param name="OnFatalError">Handles an error that retrying can't fix, normally by stopping the process.</param>
 sealed record WorkerSettings(
     string Consumer,
     ProcessorsOptions Options,
-    Turns Turns,
+    Turns BatchLimiter,
     TimeProvider Clock,
     ProcessorMetrics Metrics,
     ILogger Log,
-    CancellationToken Abort,
-    Action<Exception> Fail
+    CancellationToken AbortToken,
+    Action<Exception> OnFatalError
 )
 {
     /// <summary>
@@ -29,17 +29,17 @@ sealed record WorkerSettings(
     public Func<TopicPartition, bool> IsPaused { get; init; } = _ => false;
 
     /// <summary>How often an idle partition is checked, or null to disable the check.</summary>
-    public TimeSpan? CheckEvery { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan? CheckInterval { get; init; } = TimeSpan.FromSeconds(10);
 
-    public TimeSpan TendEvery { get; init; } = TimeSpan.FromHours(1);
+    public TimeSpan MaintenanceInterval { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>
     /// Overrides the <c>BatchLinger</c> option, which the auto-tuner may change while the consumer runs.
     /// </summary>
-    public TimeSpan? OwnLinger { get; init; }
+    public TimeSpan? LingerOverride { get; init; }
 
     /// <summary>How long a partial batch waits for more records.</summary>
-    public TimeSpan Linger => OwnLinger ?? Options.BatchLinger;
+    public TimeSpan Linger => LingerOverride ?? Options.BatchLinger;
 
     public ServerWaits? Waits { get; init; }
 

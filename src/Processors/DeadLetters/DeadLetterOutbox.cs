@@ -14,7 +14,7 @@ sealed class DeadLetterOutbox(
     UnpublishedDeadLetters unpublished,
     RabbitMqPublisher publisher,
     RabbitMqOptions options,
-    FailureWork work,
+    FailureWorkerSupervisor supervisor,
     TimeProvider clock,
     ILogger<DeadLetterOutbox> log
 ) : PeriodicWorker(clock, log), IUpkeep
@@ -23,14 +23,14 @@ sealed class DeadLetterOutbox(
     /// The header that marks a message as a copy of a stored dead letter. The receiver only acknowledges such a
     /// message, because any follow-up work was done when the dead letter was stored.
     /// </summary>
-    public const string Announced = "pipeline-announced";
+    public const string AlreadyStoredHeader = "pipeline-announced";
 
     /// <summary>The size limit of a chunk. A larger dead letter is published alone.</summary>
-    public const long BytesMax = 4 * 1024 * 1024;
+    public const long MaxChunkBytes = 4 * 1024 * 1024;
 
-    const int DeadLettersMax = 500;
-    static readonly TimeSpan TakeOverInterval = TimeSpan.FromSeconds(1),
-        IdleMax = TimeSpan.FromSeconds(20),
+    const int MaxChunkSize = 500;
+    static readonly TimeSpan LockRetryInterval = TimeSpan.FromSeconds(1),
+        MaxSessionIdleTime = TimeSpan.FromSeconds(20),
         CountInterval = TimeSpan.FromSeconds(5);
 
     long _countedAt = long.MinValue;
@@ -39,12 +39,12 @@ sealed class DeadLetterOutbox(
     /// The number of dead letters per chunk. It halves after a failure, so that a slow connection can confirm a chunk
     /// within the timeout, and doubles after a success.
     /// </summary>
-    int _chunk = DeadLettersMax;
+    int _chunkSize = MaxChunkSize;
 
     bool _hasLock,
         _isIdle;
 
-    protected override TimeSpan Interval => _hasLock ? options.OutboxInterval : TakeOverInterval;
+    protected override TimeSpan Interval => _hasLock ? options.OutboxInterval : LockRetryInterval;
 
     protected override string FailureMessage =>
         "Dead letters could not be published to RabbitMQ. They are safe in PostgreSQL, and publishing will be retried.";
@@ -64,62 +64,66 @@ sealed class DeadLetterOutbox(
             var hadLock = _hasLock;
             _hasLock = await unpublished.TryLockAsync(cancellationToken);
             if (_hasLock && !hadLock)
-                Logger.OutboxTaken();
+                Logger.OutboxAcquired();
             _isIdle = !_hasLock || await PublishNextAsync(cancellationToken) == 0;
-            _chunk = Math.Min(DeadLettersMax, _chunk * 2);
-            work.Runs(FailureWork.Outbox);
+            _chunkSize = Math.Min(MaxChunkSize, _chunkSize * 2);
+            supervisor.MarkRunning(FailureWorkerSupervisor.Outbox);
             // PostgreSQL would end the idle session during a long pause.
-            if (_isIdle && _hasLock && options.OutboxInterval > IdleMax)
+            if (_isIdle && _hasLock && options.OutboxInterval > MaxSessionIdleTime)
                 await unpublished.CloseAsync();
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            _chunk = Math.Max(1, _chunk / 2);
-            work.Failed(FailureWork.Outbox, e.Message);
+            _chunkSize = Math.Max(1, _chunkSize / 2);
+            supervisor.MarkFailed(FailureWorkerSupervisor.Outbox, e.Message);
             throw;
         }
     }
 
-    async Task<int> PublishNextAsync(CancellationToken stop)
+    async Task<int> PublishNextAsync(CancellationToken cancellationToken)
     {
         // 1. Read the oldest unpublished dead letters. After a crash before step 3, they are published again, and
         // receivers can deduplicate them by their Kafka position.
-        var next = await unpublished.NextAsync(_chunk, BytesMax * _chunk / DeadLettersMax, stop);
-        await CountAsync(next.Count, stop);
-        if (next.Count == 0)
+        var chunk = await unpublished.ReadNextAsync(
+            _chunkSize,
+            MaxChunkBytes * _chunkSize / MaxChunkSize,
+            cancellationToken
+        );
+        await UpdateBacklogMetricAsync(chunk.Count, cancellationToken);
+        if (chunk.Count == 0)
             return 0;
         // 2. Publish them. This throws unless RabbitMQ confirms all of them.
-        await publisher.PublishAsync([.. next.Select(Message)], stop);
+        await publisher.PublishAsync([.. chunk.Select(CreateMessage)], cancellationToken);
         // 3. Mark them as published in PostgreSQL.
-        await unpublished.MarkPublishedAsync(next, stop);
-        return next.Count;
+        await unpublished.MarkPublishedAsync(chunk, cancellationToken);
+        return chunk.Count;
     }
 
     /// <summary>
     /// Updates the backlog metric. A long backlog is counted only periodically, because that scans it.
     /// </summary>
-    async Task CountAsync(int next, CancellationToken stop)
+    async Task UpdateBacklogMetricAsync(int fetchedCount, CancellationToken cancellationToken)
     {
-        if (next < _chunk)
-            work.OutboxBacklog(next);
+        if (fetchedCount < _chunkSize)
+            supervisor.SetOutboxBacklog(fetchedCount);
         else if (_countedAt == long.MinValue || Clock.GetElapsedTime(_countedAt) > CountInterval)
         {
-            work.OutboxBacklog(await unpublished.CountAsync(stop));
+            supervisor.SetOutboxBacklog(await unpublished.CountAsync(cancellationToken));
             _countedAt = Clock.GetTimestamp();
         }
     }
 
-    OutgoingMessage Message(UnpublishedDeadLetter next)
+    OutgoingMessage CreateMessage(UnpublishedDeadLetter entry)
     {
-        var record = FailedRecord.Of(next.Source, next.DeadLetter);
+        var record = FailedRecord.FromDeadLetter(entry.Source, entry.DeadLetter);
         var fits = publisher.Fits(record);
         var message = Retries.RabbitMq.FailureMessage.Write(
             fits ? record : record with { Key = null, Value = null, Headers = [] },
             publisher.Names.DeadLetters,
-            dead: true,
+            isDeadLetter: true,
             publisher.FrameBytes
         );
-        message.Properties.Headers![Announced] = 1;
+        message.Properties.Headers![AlreadyStoredHeader] = 1;
         if (!fits)
             message.Properties.Headers["pipeline-body"] = "omitted";
         return message;

@@ -14,11 +14,11 @@ public sealed record Flood(string Tenant, long DeadLetters, long Records, DateTi
 public sealed class DeadLetterQuota(DeadLetterQuotaOptions options, TimeProvider clock)
 {
     /// <summary>The window advances one bucket at a time, so it covers between 11 and 12 buckets of time.</summary>
-    const int Parts = 12;
+    const int BucketCount = 12;
 
     readonly Lock _sync = new();
     readonly Dictionary<string, Window> _tenants = new(StringComparer.Ordinal);
-    readonly long _partTicks = Math.Max(1, options.Window.Ticks / Parts);
+    readonly long _bucketTicks = Math.Max(1, options.Window.Ticks / BucketCount);
 
     /// <param name="records">The number of the tenant's records in one batch, including dead letters.</param>
     public void Count(string tenant, long records, long deadLetters)
@@ -32,15 +32,15 @@ public sealed class DeadLetterQuota(DeadLetterQuotaOptions options, TimeProvider
                     _tenants.Remove(_tenants.MinBy(t => (IsFlooding(t.Value, now), t.Value.CountedAt)).Key);
                 _tenants.Add(tenant, window = new Window());
             }
-            window.Count(now, now / _partTicks, records, deadLetters);
+            window.Add(now, now / _bucketTicks, records, deadLetters);
             // A batch without dead letters neither starts nor extends a flood.
             if (
                 deadLetters > 0
-                && window.Sums() is var sums
-                && sums.DeadLetters >= options.DeadLettersMin
-                && sums.DeadLetters >= options.Ratio * sums.Records
+                && window.GetTotals() is var totals
+                && totals.DeadLetters >= options.DeadLettersMin
+                && totals.DeadLetters >= options.Ratio * totals.Records
             )
-                window.Trip = (now, sums.Records, sums.DeadLetters);
+                window.LastBreach = (now, totals.Records, totals.DeadLetters);
         }
     }
 
@@ -55,12 +55,12 @@ public sealed class DeadLetterQuota(DeadLetterQuotaOptions options, TimeProvider
                 .. from t in _tenants
                 where IsFlooding(t.Value, now)
                 orderby t.Key
-                let trip = t.Value.Trip!.Value
+                let breach = t.Value.LastBreach!.Value
                 select new Flood(
                     t.Key,
-                    trip.DeadLetters,
-                    trip.Records,
-                    time + options.Window - TimeSpan.FromTicks(now - trip.At)
+                    breach.DeadLetters,
+                    breach.Records,
+                    time + options.Window - TimeSpan.FromTicks(now - breach.At)
                 ),
             ];
         }
@@ -68,34 +68,35 @@ public sealed class DeadLetterQuota(DeadLetterQuotaOptions options, TimeProvider
 
     long Now => clock.GetElapsedTime(0).Ticks;
 
-    bool IsFlooding(Window window, long now) => window.Trip is { } trip && now - trip.At < options.Window.Ticks;
+    bool IsFlooding(Window window, long now) =>
+        window.LastBreach is { } breach && now - breach.At < options.Window.Ticks;
 
     /// <summary>One tenant's counts, in a ring buffer of time buckets.</summary>
     sealed class Window
     {
-        readonly (long Records, long DeadLetters)[] _parts = new (long, long)[Parts];
-        long _part;
+        readonly (long Records, long DeadLetters)[] _buckets = new (long, long)[BucketCount];
+        long _currentBucket;
 
         public long CountedAt { get; private set; }
 
-        public (long At, long Records, long DeadLetters)? Trip { get; set; }
+        public (long At, long Records, long DeadLetters)? LastBreach { get; set; }
 
-        public void Count(long now, long part, long records, long deadLetters)
+        public void Add(long now, long bucket, long records, long deadLetters)
         {
             // Clear the buckets that have expired since the last call.
-            for (var p = Math.Max(_part + 1, part - Parts + 1); p <= part; p++)
-                _parts[p % Parts] = default;
-            (_part, CountedAt) = (part, now);
-            ref var counts = ref _parts[part % Parts];
+            for (var b = Math.Max(_currentBucket + 1, bucket - BucketCount + 1); b <= bucket; b++)
+                _buckets[b % BucketCount] = default;
+            (_currentBucket, CountedAt) = (bucket, now);
+            ref var counts = ref _buckets[bucket % BucketCount];
             counts = (counts.Records + records, counts.DeadLetters + deadLetters);
         }
 
-        public (long Records, long DeadLetters) Sums()
+        public (long Records, long DeadLetters) GetTotals()
         {
-            (long Records, long DeadLetters) sums = default;
-            foreach (var (records, deadLetters) in _parts)
-                sums = (sums.Records + records, sums.DeadLetters + deadLetters);
-            return sums;
+            (long Records, long DeadLetters) totals = default;
+            foreach (var (records, deadLetters) in _buckets)
+                totals = (totals.Records + records, totals.DeadLetters + deadLetters);
+            return totals;
         }
     }
 }

@@ -11,7 +11,7 @@ namespace Pipeline.Processors.DeadLetters;
 /// A callback that runs after one of the consumer's dead letters has been received and stored. It is retried until it
 /// succeeds, and only then is the message acknowledged.
 /// </summary>
-sealed record DeadLetterFollower(string Consumer, Func<FailedRecord, CancellationToken, Task> FollowAsync);
+sealed record DeadLetterHook(string Consumer, Func<FailedRecord, CancellationToken, Task> RunAsync);
 
 /// <summary>
 /// Consumes the dead-letter queue and stores its messages in <c>control.dead_letters</c>. Messages from the outbox are
@@ -21,53 +21,69 @@ sealed record DeadLetterFollower(string Consumer, Func<FailedRecord, Cancellatio
 sealed class DeadLetterReceiver(
     DeadLetterStore store,
     RabbitMqReceiver receiver,
-    FailureWork work,
-    IEnumerable<DeadLetterFollower> followers,
+    FailureWorkerSupervisor supervisor,
+    IEnumerable<DeadLetterHook> hooks,
     ILogger<DeadLetterReceiver> log
 ) : BackgroundService
 {
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         receiver.RunAsync(
-            new ReceivedQueue(receiver.Names.DeadLetters, ExchangeType.Topic, IsRenewed: true),
+            new QueueSubscription(receiver.Names.DeadLetters, ExchangeType.Topic, RepublishesRedeliveries: true),
             (message, _) => StoreAsync(message),
             stoppingToken
         );
 
     async Task StoreAsync(Delivery message)
     {
-        if (message.Properties.Headers?.ContainsKey(DeadLetterOutbox.Announced) == true)
+        if (message.Properties.Headers?.ContainsKey(DeadLetterOutbox.AlreadyStoredHeader) == true)
         {
-            store.NoteKnown();
+            store.CountAlreadyStored();
             return;
         }
-        var record = DeadMessages.Read(message.Queue, message.Properties, message.Body, work.Clock.GetUtcNow());
+        var record = DeadLetterMessageReader.Read(
+            message.Queue,
+            message.Properties,
+            message.Body,
+            supervisor.Clock.GetUtcNow()
+        );
         if (record.Cause.Reason == FaultReason.UnreadableMessage)
-            log.UnreadableMessage(message.Queue, record.Log.TopicId);
-        using var trace = MessageTraces.Process(new MessageSource(message.Queue), record.Trace is { } p ? [p] : []);
-        record = record.GoingOn();
+            log.UnreadableMessage(message.Queue, record.Source.TopicId);
+        using var trace = MessageTraces.Process(
+            new MessageSource(message.Queue),
+            record.TraceParent is { } parent ? [parent] : []
+        );
+        record = record.WithCurrentSpan();
         // Store before acknowledging. After a crash in between, the redelivered message is recognized as a duplicate.
-        await work.PersistAsync(message.Queue, stop => StoreAsync(record, message, stop), message.Stopping);
-        foreach (var follower in followers.Where(f => f.Consumer == record.Log.Consumer))
-            await work.PersistAsync(message.Queue, stop => follower.FollowAsync(record, stop), message.Stopping);
+        await supervisor.RetryUntilSuccessAsync(
+            message.Queue,
+            cancellationToken => StoreAsync(record, message, cancellationToken),
+            message.Stopping
+        );
+        foreach (var hook in hooks.Where(h => h.Consumer == record.Source.Consumer))
+            await supervisor.RetryUntilSuccessAsync(
+                message.Queue,
+                cancellationToken => hook.RunAsync(record, cancellationToken),
+                message.Stopping
+            );
     }
 
-    async Task<bool> StoreAsync(FailedRecord record, Delivery message, CancellationToken stop)
+    async Task<bool> StoreAsync(FailedRecord record, Delivery message, CancellationToken cancellationToken)
     {
         try
         {
-            return await store.WriteReceivedAsync(record.Log, record.ToDeadLetter(), stop);
+            return await store.WriteReceivedAsync(record.Source, record.ToDeadLetter(), cancellationToken);
         }
-        catch (Exception e) when (PostgresFaults.Classify(e) == StoreFault.Refused)
+        catch (Exception e) when (PostgresFaults.Classify(e) == StoreFault.Rejected)
         {
             // The message has the right format, but PostgreSQL rejects its values. Store it as unreadable to keep its
             // bytes.
-            var stranger = DeadMessages.Unreadable(
+            var unreadable = DeadLetterMessageReader.CreateUnreadable(
                 message.Queue,
                 message.Properties,
                 message.Body,
-                work.Clock.GetUtcNow()
+                supervisor.Clock.GetUtcNow()
             );
-            return await store.WriteReceivedAsync(stranger.Log, stranger.ToDeadLetter(), stop);
+            return await store.WriteReceivedAsync(unreadable.Source, unreadable.ToDeadLetter(), cancellationToken);
         }
     }
 }

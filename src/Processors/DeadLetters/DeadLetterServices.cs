@@ -14,7 +14,7 @@ static class DeadLetterServices
     public static void AddFailures(this IServiceCollection services)
     {
         services.AddRabbitMq();
-        services.AddSessions(UnpublishedDeadLetters.Sessions);
+        services.AddSessions(UnpublishedDeadLetters.SessionsKey);
         services.AddSingleton<UnpublishedDeadLetters>().AddHostedService<DeadLetterOutbox>();
         services.AddHostedService<DeadLetterReceiver>();
     }

@@ -15,7 +15,7 @@ namespace Pipeline.Processors.DeadLetters;
 /// <summary>Stores dead letters in PostgreSQL through its circuit breaker, and updates the metrics.</summary>
 sealed class DeadLetterStore(
     DeadLetterWriter writer,
-    [FromKeyedServices(Dependencies.Postgres)] Breaker postgres,
+    [FromKeyedServices(Dependencies.Postgres)] Breaker breaker,
     SchemaReady schema,
     RetryMetrics metrics,
     ProcessorMetrics processorMetrics
@@ -23,56 +23,63 @@ sealed class DeadLetterStore(
 {
     /// <inheritdoc cref="DeadLetterWriter.WriteAsync(ConsumerPartition, IReadOnlyCollection{DeadLetter}, CancellationToken)"/>
     public async Task WriteAsync(
-        ConsumerPartition log,
+        ConsumerPartition partition,
         IReadOnlyCollection<DeadLetter> deadLetters,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         if (deadLetters.Count == 0)
             return;
         try
         {
-            await postgres.RunAsync(s => writer.WriteAsync(log, deadLetters, s), stop);
-            processorMetrics.DeadLettered(deadLetters);
+            await breaker.RunAsync(token => writer.WriteAsync(partition, deadLetters, token), cancellationToken);
+            processorMetrics.CountDeadLetters(deadLetters);
         }
         catch (Exception e) when (PostgresFaults.IsRejection(e) && deadLetters.Count > 1)
         {
             foreach (var deadLetter in deadLetters)
-                await WriteAsync(log, [deadLetter], stop);
+                await WriteAsync(partition, [deadLetter], cancellationToken);
         }
         catch (Exception e)
             when (PostgresFaults.IsRejection(e) && StorableText.Escape(deadLetters.First()) is { } escaped)
         {
-            await WriteAsync(log, [escaped], stop);
+            await WriteAsync(partition, [escaped], cancellationToken);
         }
     }
 
     /// <inheritdoc cref="DeadLetterWriter.CloseRedrivenAsync"/>
-    public Task SettleAsync(string consumer, IReadOnlyCollection<RedriveHeader> redriven, CancellationToken stop) =>
+    public Task CloseRedrivenAsync(
+        string consumer,
+        IReadOnlyCollection<RedriveHeader> redriven,
+        CancellationToken cancellationToken
+    ) =>
         redriven.Count == 0
             ? Task.CompletedTask
-            : postgres.RunAsync(s => writer.CloseRedrivenAsync(consumer, redriven, s), stop);
+            : breaker.RunAsync(token => writer.CloseRedrivenAsync(consumer, redriven, token), cancellationToken);
 
     /// <inheritdoc cref="DeadLetterWriter.WriteAsync(ConsumerPartition, IReadOnlyCollection{FailedJob}, string,
     /// CancellationToken)"/>
     public async Task<IReadOnlyList<FailedJob>> WriteAsync(
-        ConsumerPartition log,
+        ConsumerPartition partition,
         IReadOnlyCollection<FailedJob> failed,
         string owner,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         try
         {
-            var stored = await postgres.RunAsync(s => writer.WriteAsync(log, failed, owner, s), stop);
-            processorMetrics.DeadLettered(stored.Select(f => f.DeadLetter));
+            var stored = await breaker.RunAsync(
+                token => writer.WriteAsync(partition, failed, owner, token),
+                cancellationToken
+            );
+            processorMetrics.CountDeadLetters(stored.Select(f => f.DeadLetter));
             return stored;
         }
         catch (Exception e) when (PostgresFaults.IsRejection(e) && failed.Count > 1)
         {
             List<FailedJob> stored = [];
             foreach (var job in failed)
-                stored.AddRange(await WriteAsync(log, [job], owner, stop));
+                stored.AddRange(await WriteAsync(partition, [job], owner, cancellationToken));
             return stored;
         }
         catch (Exception e)
@@ -80,36 +87,43 @@ sealed class DeadLetterStore(
         {
             var job = failed.First();
             return await WriteAsync(
-                log,
+                partition,
                 [new FailedJob(escaped, job.Job, StorableText.Escape(job.Error))],
                 owner,
-                stop
+                cancellationToken
             );
         }
     }
 
     /// <inheritdoc cref="DeadLetterWriter.WriteReceivedAsync"/>
-    public async Task<bool> WriteReceivedAsync(ConsumerPartition log, DeadLetter deadLetter, CancellationToken stop)
+    public async Task<bool> WriteReceivedAsync(
+        ConsumerPartition partition,
+        DeadLetter deadLetter,
+        CancellationToken cancellationToken
+    )
     {
-        await schema.WaitAsync(stop);
+        await schema.WaitAsync(cancellationToken);
         bool isStored;
         try
         {
-            isStored = await postgres.RunAsync(s => writer.WriteReceivedAsync(log, deadLetter, s), stop);
+            isStored = await breaker.RunAsync(
+                token => writer.WriteReceivedAsync(partition, deadLetter, token),
+                cancellationToken
+            );
         }
         catch (PostgresException e)
             when (e.SqlState == PostgresErrorCodes.UntranslatableCharacter
                 && StorableText.Escape(deadLetter) is { } escaped
             )
         {
-            return await WriteReceivedAsync(log, escaped, stop);
+            return await WriteReceivedAsync(partition, escaped, cancellationToken);
         }
-        metrics.DeadLetterReceived(isStored);
+        metrics.RecordReceivedDeadLetter(isStored);
         if (isStored)
-            processorMetrics.DeadLettered([deadLetter]);
+            processorMetrics.CountDeadLetters([deadLetter]);
         return isStored;
     }
 
     /// <summary>Counts a received dead letter that came from the outbox and is therefore already stored.</summary>
-    public void NoteKnown() => metrics.DeadLetterReceived(stored: false);
+    public void CountAlreadyStored() => metrics.RecordReceivedDeadLetter(stored: false);
 }

@@ -13,13 +13,13 @@ namespace Pipeline.Processors.DeadLetters;
 /// </summary>
 sealed class FloodReporter(
     DeadLetterQuota quota,
-    FloodWriter floods,
+    FloodWriter writer,
     ProcessorMetrics metrics,
     TimeProvider clock,
     ILogger<FloodReporter> log
 ) : PeriodicWorker(clock, log), IUpkeep
 {
-    readonly HashSet<string> _known = [];
+    readonly HashSet<string> _loggedTenants = [];
 
     public IReadOnlyList<Flood> Flooding => quota.Flooding();
 
@@ -28,14 +28,14 @@ sealed class FloodReporter(
     {
         Dictionary<string, (long Records, long DeadLetters)>? tenants = null;
         foreach (var row in batch.Events)
-            if (row.HasHeader && row.Redriven is null)
+            if (row.HasHeader && row.RedrivenFrom is null)
                 Add(ref tenants, row.Tenant, 1, 0);
         foreach (var row in batch.Conflicting)
-            if (row.HasHeader && row.Redriven is null)
+            if (row.HasHeader && row.RedrivenFrom is null)
                 Add(ref tenants, row.Tenant, 0, 1);
         foreach (var deadLetter in batch.DeadLetters)
             if (
-                deadLetter is { Redriven: null, RuleId: null }
+                deadLetter is { RedrivenFrom: null, RuleId: null }
                 && deadLetter.Headers.Any(h => h.Key == Topics.IngestHeaderName)
             )
                 Add(ref tenants, deadLetter.Tenant, 1, 1);
@@ -51,19 +51,19 @@ sealed class FloodReporter(
 
     protected override Task PrepareAsync(CancellationToken cancellationToken)
     {
-        metrics.Watch(this);
+        metrics.Observe(this);
         return Task.CompletedTask;
     }
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var flooding = quota.Flooding();
-        foreach (var flood in flooding.Where(f => !_known.Contains(f.Tenant)))
-            Logger.Flood(flood.Tenant, flood.DeadLetters, flood.Records);
-        _known.Clear();
-        _known.UnionWith(flooding.Select(f => f.Tenant));
+        foreach (var flood in flooding.Where(f => !_loggedTenants.Contains(f.Tenant)))
+            Logger.DeadLetterQuotaExceeded(flood.Tenant, flood.DeadLetters, flood.Records);
+        _loggedTenants.Clear();
+        _loggedTenants.UnionWith(flooding.Select(f => f.Tenant));
         foreach (var (tenant, deadLetters, records, until) in flooding)
-            await floods.WriteAsync(tenant, deadLetters, records, until - Clock.GetUtcNow(), cancellationToken);
+            await writer.WriteAsync(tenant, deadLetters, records, until - Clock.GetUtcNow(), cancellationToken);
     }
 
     static void Add(

@@ -45,7 +45,7 @@ sealed partial class CompactionGaps(
                     .Command(
                         Upsert,
                         source.Topic,
-                        PartitionHistory.KafkaIdOf(source.TopicId),
+                        PartitionHistory.GetKafkaId(source.TopicId),
                         source.Partition,
                         from,
                         to

@@ -11,61 +11,66 @@ namespace Pipeline.Processors.Events;
 /// Only corrected events are looked up. Their times are cached, because events-postgres may not have stored them yet.
 /// The cache also recognizes a copy that arrives so late that the sender's clock no longer looks wrong.
 /// </remarks>
-/// <param name="start">The offset at which this owner started to read the partition.</param>
-sealed class CorrectedTimes(EventsPostgresState postgres, TimeProvider clock, ConsumerPartition log, long start)
+/// <param name="startOffset">The offset at which this owner started to read the partition.</param>
+sealed class CorrectedTimes(
+    EventsPostgresState postgres,
+    TimeProvider clock,
+    ConsumerPartition partition,
+    long startOffset
+)
 {
-    const int RememberedMax = 10_000;
+    const int MaxCachedTimes = 10_000;
 
     /// <summary>Limits the wait for events-postgres, so that its lag can't block writes to InfluxDB.</summary>
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(10);
 
     readonly Dictionary<(string Tenant, Guid EventId), long> _times = [];
 
     /// <summary>The events whose time must be looked up, each with the time of its first copy in this batch.</summary>
-    readonly Dictionary<(string Tenant, Guid EventId), long> _asked = [];
+    readonly Dictionary<(string Tenant, Guid EventId), long> _pending = [];
 
     /// <summary>The cache contains all corrected events from this offset on.</summary>
-    long _since = start;
+    long _cachedFromOffset = startOffset;
 
-    /// <summary>Whether the wait for events-postgres to reach <see cref="_since"/> is over.</summary>
-    bool _isPassed;
+    /// <summary>Whether the wait for events-postgres to reach <see cref="_cachedFromOffset"/> is over.</summary>
+    bool _hasWaited;
 
     /// <summary>Clears the pending lookups, which may be left over from a failed attempt at the same batch.</summary>
-    public void Begin() => _asked.Clear();
+    public void BeginBatch() => _pending.Clear();
 
     /// <summary>Sets the current event's time to that of its first copy, if necessary.</summary>
-    /// <returns>False if the time must first be looked up with <see cref="FindAsync"/>.</returns>
-    public bool TryResolve(EventRecord record)
+    /// <returns>False if the time must first be looked up with <see cref="LookUpPendingAsync"/>.</returns>
+    public bool TryResolve(EventRecordReader reader)
     {
-        var origin = record.Origin;
-        if (!origin.Corrected && (origin.SentAtUs is null || _times.Count + _asked.Count == 0))
+        var origin = reader.Origin;
+        if (!origin.IsTimeCorrected && (origin.SentAtUs is null || _times.Count + _pending.Count == 0))
             return true;
         var id = (origin.Tenant, origin.EventId);
         if (_times.TryGetValue(id, out var occurredAtUs))
         {
-            record.TakeTime(occurredAtUs);
+            reader.SetCorrectedTime(occurredAtUs);
             return true;
         }
-        if (origin.Corrected)
-            _asked.TryAdd(id, origin.OccurredAtUs);
-        return !_asked.ContainsKey(id);
+        if (origin.IsTimeCorrected)
+            _pending.TryAdd(id, origin.OccurredAtUs);
+        return !_pending.ContainsKey(id);
     }
 
     /// <summary>Looks up the times that <see cref="TryResolve"/> didn't find in the cache.</summary>
     /// <param name="from">The offset at which the batch begins.</param>
-    public async Task FindAsync(long from, CancellationToken stop)
+    public async Task LookUpPendingAsync(long from, CancellationToken cancellationToken)
     {
-        if (_times.Count + _asked.Count > RememberedMax)
-            Forget(from);
-        await AskAsync(stop);
-        if (!_isPassed && _asked.Keys.Any(id => !_times.ContainsKey(id)))
+        if (_times.Count + _pending.Count > MaxCachedTimes)
+            ClearCache(from);
+        await LoadStoredTimesAsync(cancellationToken);
+        if (!_hasWaited && _pending.Keys.Any(id => !_times.ContainsKey(id)))
         {
-            await PassedAsync(stop);
-            _isPassed = true;
-            await AskAsync(stop);
+            await WaitForCatchUpAsync(cancellationToken);
+            _hasWaited = true;
+            await LoadStoredTimesAsync(cancellationToken);
         }
         // If an event isn't stored yet, this copy is the first, and events-postgres will compute the same time for it.
-        foreach (var (id, occurredAtUs) in _asked)
+        foreach (var (id, occurredAtUs) in _pending)
             _times.TryAdd(id, occurredAtUs);
     }
 
@@ -73,45 +78,45 @@ sealed class CorrectedTimes(EventsPostgresState postgres, TimeProvider clock, Co
     /// Reloads the cached times, which may change when another revision becomes live. No entry is removed, because only
     /// the cache can recognize a copy whose clock no longer looks wrong.
     /// </summary>
-    public async Task RenewAsync(CancellationToken stop)
+    public async Task RefreshAsync(CancellationToken cancellationToken)
     {
         if (_times.Count == 0)
             return;
-        foreach (var (id, occurredAtUs) in await postgres.TimesAsync([.. _times.Keys], stop))
+        foreach (var (id, occurredAtUs) in await postgres.ReadTimesAsync([.. _times.Keys], cancellationToken))
             _times[id] = occurredAtUs;
     }
 
     /// <param name="from">The offset at which the next batch begins.</param>
-    void Forget(long from)
+    void ClearCache(long from)
     {
         _times.Clear();
-        (_since, _isPassed) = (from, false);
+        (_cachedFromOffset, _hasWaited) = (from, false);
     }
 
     /// <summary>
     /// Waits briefly for events-postgres to reach the cached range. It doesn't wait for a whole backlog, because the
     /// batch holds one of the few batch permits.
     /// </summary>
-    async Task PassedAsync(CancellationToken stop)
+    async Task WaitForCatchUpAsync(CancellationToken cancellationToken)
     {
-        using var late = new CancellationTokenSource(Patience, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
+        using var timeout = new CancellationTokenSource(CatchUpTimeout, clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            await postgres.PassedAsync(log, _since, Patience, clock, either.Token);
+            await postgres.WaitUntilPassedAsync(partition, _cachedFromOffset, CatchUpTimeout, clock, linked.Token);
         }
-        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             // Fall back to the time that was computed from the record itself.
         }
     }
 
-    async Task AskAsync(CancellationToken stop)
+    async Task LoadStoredTimesAsync(CancellationToken cancellationToken)
     {
-        var ids = _asked.Keys.Where(id => !_times.ContainsKey(id)).ToList();
+        var ids = _pending.Keys.Where(id => !_times.ContainsKey(id)).ToList();
         if (ids.Count == 0)
             return;
-        foreach (var (id, occurredAtUs) in await postgres.TimesAsync(ids, stop))
+        foreach (var (id, occurredAtUs) in await postgres.ReadTimesAsync(ids, cancellationToken))
             _times.Add(id, occurredAtUs);
     }
 }

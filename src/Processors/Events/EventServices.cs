@@ -22,25 +22,25 @@ namespace Pipeline.Processors.Events;
 
 static class EventServices
 {
-    public const string Sessions = "events-postgres";
+    public const string DataSourceKey = "events-postgres";
 
     /// <summary>Adds the events-postgres role, with the background workers that maintain its tables.</summary>
     public static void AddEventsPostgres(this IServiceCollection services)
     {
         services.AddFloodReporter();
-        services.AddSessions(Sessions);
-        services.AddSingleton<NewEventStore>(p => StoreOf(p));
-        services.AddSingleton<LiveWork>().AddSingleton<StoredBatchReporter>().AddConsumer<EventsPostgresProcessor>();
+        services.AddSessions(DataSourceKey);
+        services.AddSingleton<EventStoreFactory>(p => CreateStoreFactory(p));
+        services.AddSingleton<LiveLoad>().AddSingleton<StoredBatchReporter>().AddConsumer<EventsPostgresProcessor>();
         services.AddSingleton<CompactionGaps>();
         services.AddErasure<PostgresErasureTarget>();
         services.AddHostedService<Operations.Erasure.Postgres.MissedErasureWorker>();
         services.AddUndo();
         services.AddSingleton<ReadReplayRevisions>(
-            (session, lagMax, cancellationToken) => FollowedReplays.ReadAsync(session, cancellationToken, lagMax)
+            (session, maxLag, cancellationToken) => FollowedReplays.ReadAsync(session, cancellationToken, maxLag)
         );
         services.AddDailyRollup(p => p.GetRequiredService<ProcessorsOptions>().DaysInterval);
         services.AddTaskFollower(p => p.GetRequiredService<ProcessorsOptions>().TaskTimesInterval);
-        services.AddHostedService<ConservationWatch>().AddHostedService<ChecksumCleanupWorker>();
+        services.AddHostedService<ConservationMonitor>().AddHostedService<ChecksumCleanupWorker>();
         services.AddSingleton<StoredForecasts>().AddHostedService<ForecastWorker>();
         services.AddRetention();
         services.AddSingleton<PoisonRecords>().AddSingleton<LiveOutcomes>();
@@ -51,22 +51,25 @@ static class EventServices
     /// Creates a factory for event stores, with a unique owner name. Each partition is owned through one PostgreSQL
     /// session.
     /// </summary>
-    /// <param name="replay">The revision that a replay writes to, or null for the live revision.</param>
-    public static NewEventStore StoreOf(IServiceProvider services, string? replay = null)
+    /// <param name="replayRevision">The revision that a replay writes to, or null for the live revision.</param>
+    public static EventStoreFactory CreateStoreFactory(IServiceProvider services, string? replayRevision = null)
     {
-        var (sessions, kafka, armed) = (
-            services.GetRequiredKeyedService<Npgsql.NpgsqlDataSource>(Sessions),
+        var (sessions, kafka, failpoint) = (
+            services.GetRequiredKeyedService<Npgsql.NpgsqlDataSource>(DataSourceKey),
             services.GetRequiredService<KafkaOptions>(),
-            services.GetRequiredService<Failpoints>().Of<ArmedPoint>()
+            services.GetRequiredService<Failpoints>().Of<WriteFailpoint>()
         );
-        var (owner, seal) = (ProcessName.New(), services.GetRequiredService<DeadLetterCipher>());
+        var (owner, cipher) = (ProcessName.Create(), services.GetRequiredService<DeadLetterCipher>());
         return topic => new PostgresEventStore(
             sessions,
             new PartitionOwnership(
-                new OwnershipRules(owner, kafka.AcceptNewLogs || replay is not null, topic.Tenant) { Replay = replay }
+                new OwnershipRules(owner, kafka.AcceptNewLogs || replayRevision is not null, topic.Tenant)
+                {
+                    Replay = replayRevision,
+                }
             ),
-            armed,
-            seal
+            failpoint,
+            cipher
         );
     }
 
@@ -89,6 +92,6 @@ static class EventServices
         services.AddSingleton<PointWriter>().AddConsumer<EventsInfluxProcessor>();
         services.AddSingleton<InfluxErasure>().AddErasure<InfluxErasureTarget>();
         services.AddPointRetention();
-        services.AddPointRewrites<RowPoints>();
+        services.AddPointRewrites<RowPointWriter>();
     }
 }

@@ -12,11 +12,11 @@ namespace Pipeline.Processors.Events;
 /// </summary>
 sealed class EventsInfluxProcessor(
     KafkaOptions kafka,
-    [FromKeyedServices(Roles.EventsInflux)] CommittedPlace place,
-    NewPartitionVerifier newVerifier,
+    [FromKeyedServices(Roles.EventsInflux)] GroupOffsets offsets,
+    PartitionVerifierFactory createVerifier,
     PointWriter points,
     EventsPostgresState postgres,
-    RecordReading reading,
+    ParseGuard parseGuard,
     TrafficRuleMonitor rules,
     TimeProvider clock
 ) : IProcessor
@@ -33,16 +33,16 @@ sealed class EventsInfluxProcessor(
             partition,
             kafka.Events.First(t => t.Name == partition.Topic),
             source,
-            place,
-            newVerifier(partition, BeyondHead.Continue),
+            offsets,
+            createVerifier(partition, BeyondHead.Continue),
             points,
             _idleBatches,
             postgres,
-            reading,
+            parseGuard,
             rules,
             clock
         );
 
-    public Task KeepPlaceAsync(TopicPartition partition, long nextOffset, CancellationToken stop) =>
-        place.KeepAsync(partition, nextOffset, stop);
+    public Task SaveOffsetAsync(TopicPartition partition, long nextOffset, CancellationToken cancellationToken) =>
+        offsets.SaveAsync(partition, nextOffset, cancellationToken);
 }

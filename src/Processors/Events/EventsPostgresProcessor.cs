@@ -15,19 +15,19 @@ namespace Pipeline.Processors.Events;
 /// </summary>
 /// <param name="postgres">The circuit breaker that every use of PostgreSQL goes through.</param>
 /// <param name="reporter">Null for a replay, whose batches don't count in any metric.</param>
-/// <param name="newVerifier">Null for a replay, which verifies only the records that it reads from Kafka.</param>
+/// <param name="createVerifier">Null for a replay, which verifies only the records that it reads from Kafka.</param>
 sealed class EventsPostgresProcessor(
     KafkaOptions kafka,
-    ITopicLogs logs,
-    NewEventStore newStore,
+    ITopicMetadata metadata,
+    EventStoreFactory createStore,
     [FromKeyedServices(Dependencies.Postgres)] Breaker postgres,
-    RecordReading reader,
+    ParseGuard parseGuard,
     ProcessorsOptions options,
     TimeProvider clock,
     ILogger<EventsPostgresProcessor> logger,
     StoredBatchReporter? reporter = null,
     TrafficRuleMonitor? rules = null,
-    NewPartitionVerifier? newVerifier = null,
+    PartitionVerifierFactory? createVerifier = null,
     CompactionGaps? compaction = null
 ) : IProcessor
 {
@@ -39,35 +39,38 @@ sealed class EventsPostgresProcessor(
     public LiveOutcomes? Live { get; init; }
 
     /// <summary>Creates a processor that stores the same events in a replay's revision.</summary>
-    public EventsPostgresProcessor ForReplay(NewEventStore replayStore, LiveOutcomes live) =>
-        new(kafka, logs, replayStore, postgres, reader.Apart(clock), options, clock, logger) { Live = live };
+    public EventsPostgresProcessor ForReplay(EventStoreFactory replayStore, LiveOutcomes live) =>
+        new(kafka, metadata, replayStore, postgres, parseGuard.ForReplay(clock), options, clock, logger)
+        {
+            Live = live,
+        };
 
-    public IPartitionProcessor Open(TopicPartition partition, IRecordSource source) => OpenWith(logs, partition);
+    public IPartitionProcessor Open(TopicPartition partition, IRecordSource source) => OpenWith(metadata, partition);
 
-    public IPartitionProcessor OpenWith(ITopicLogs topicLogs, TopicPartition partition)
+    public IPartitionProcessor OpenWith(ITopicMetadata topicMetadata, TopicPartition partition)
     {
         // A replay also stores the live revision's events from topics that are no longer configured.
         var topic = kafka.Events.FirstOrDefault(t => t.Name == partition.Topic)
             ?? new TopicOptions { Name = partition.Topic };
-        var writer = new EventWriter(newStore(topic));
+        var writer = new EventWriter(createStore(topic));
         return new PostgresPartition(
             partition,
             topic,
-            topicLogs,
+            topicMetadata,
             writer,
             postgres,
-            reader,
+            parseGuard,
             options,
             clock,
             logger,
             reporter,
             rules,
             Live,
-            newVerifier?.Invoke(partition, BeyondHead.Reacquire),
+            createVerifier?.Invoke(partition, BeyondHead.Reacquire),
             compaction
         );
     }
 }
 
 /// <summary>Creates the store for one partition of a topic.</summary>
-delegate IEventStore NewEventStore(TopicOptions topic);
+delegate IEventStore EventStoreFactory(TopicOptions topic);

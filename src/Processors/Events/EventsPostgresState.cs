@@ -12,7 +12,7 @@ namespace Pipeline.Processors.Events;
 /// Reads the data that events-influx needs from PostgreSQL: poison records, erasures and the stored times of events.
 /// </summary>
 sealed class EventsPostgresState(
-    PoisonRecords killed,
+    PoisonRecords poisonRecords,
     TombstoneReader erasures,
     StoredTimes times,
     [FromKeyedServices(Dependencies.Postgres)] Breaker postgres,
@@ -20,7 +20,7 @@ sealed class EventsPostgresState(
 )
 {
     /// <summary>How long to wait after a crash if events-postgres makes no progress.</summary>
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// Returns the offsets of the poison records to skip. After a crash, it first waits until events-postgres in this
@@ -28,62 +28,67 @@ sealed class EventsPostgresState(
     /// events-influx always parsed the record first. The wait has a timeout, so that PostgreSQL can't block writes to
     /// InfluxDB.
     /// </summary>
-    public async Task<IReadOnlySet<long>> KilledAsync(
-        ConsumerPartition log,
-        (long From, long End) stretch,
+    public async Task<IReadOnlySet<long>> ReadPoisonOffsetsAsync(
+        ConsumerPartition partition,
+        (long From, long End) range,
         bool isSuspected,
         TimeProvider clock,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
-        if (options.RoleSet.Contains(Roles.EventsPostgres) && (isSuspected || await killed.IsSuspectedAsync(log, stop)))
-            await killed.WaitUntilPassedAsync(log, stretch.End, Patience, clock, stop);
-        return await killed.ReadAsync(log, stretch.From, stop);
+        if (
+            options.RoleSet.Contains(Roles.EventsPostgres)
+            && (isSuspected || await poisonRecords.IsSuspectedAsync(partition, cancellationToken))
+        )
+            await poisonRecords.WaitUntilPassedAsync(partition, range.End, StallTimeout, clock, cancellationToken);
+        return await poisonRecords.ReadAsync(partition, range.From, cancellationToken);
     }
 
     /// <summary>
     /// Waits until events-postgres has passed every offset before <paramref name="end"/>, or has made no progress for
-    /// <paramref name="patience"/>.
+    /// <paramref name="stallTimeout"/>.
     /// </summary>
-    public Task PassedAsync(
-        ConsumerPartition log,
+    public Task WaitUntilPassedAsync(
+        ConsumerPartition partition,
         long end,
-        TimeSpan patience,
+        TimeSpan stallTimeout,
         TimeProvider clock,
-        CancellationToken stop
-    ) => killed.WaitUntilPassedAsync(log, end, patience, clock, stop);
+        CancellationToken cancellationToken
+    ) => poisonRecords.WaitUntilPassedAsync(partition, end, stallTimeout, clock, cancellationToken);
 
     /// <inheritdoc cref="TombstoneReader.RefreshAsync"/>
-    public Task<bool> RefreshAsync(Tombstones tombstones, CancellationToken stop) =>
-        postgres.RunAsync(s => erasures.RefreshAsync(tombstones, s), stop);
+    public Task<bool> RefreshTombstonesAsync(Tombstones tombstones, CancellationToken cancellationToken) =>
+        postgres.RunAsync(token => erasures.RefreshAsync(tombstones, token), cancellationToken);
 
     /// <inheritdoc cref="TombstoneReader.FindErasedAsync"/>
-    public Task<IReadOnlySet<Guid>> ErasedAsync(
+    public Task<IReadOnlySet<Guid>> FindErasedAsync(
         string tenant,
         IReadOnlyCollection<(Guid EventId, DateTime LoggedAt)> events,
-        CancellationToken stop
-    ) => postgres.RunAsync(s => erasures.FindErasedAsync(tenant, events, s), stop);
+        CancellationToken cancellationToken
+    ) => postgres.RunAsync(token => erasures.FindErasedAsync(tenant, events, token), cancellationToken);
 
     /// <inheritdoc cref="TombstoneReader.FindUndoneAsync"/>
-    public Task<List<int>> UndoneAsync(IReadOnlyCollection<EventCopy> copies, CancellationToken cancellationToken) =>
-        postgres.RunAsync(s => erasures.FindUndoneAsync(copies, s), cancellationToken);
+    public Task<List<int>> FindUndoneAsync(
+        IReadOnlyCollection<EventCopy> copies,
+        CancellationToken cancellationToken
+    ) => postgres.RunAsync(token => erasures.FindUndoneAsync(copies, token), cancellationToken);
 
     /// <inheritdoc cref="StoredTimes.ReadAsync"/>
-    public async Task<Dictionary<(string Tenant, Guid EventId), long>> TimesAsync(
+    public async Task<Dictionary<(string Tenant, Guid EventId), long>> ReadTimesAsync(
         IReadOnlyCollection<(string Tenant, Guid EventId)> events,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         try
         {
-            return await postgres.RunAsync(s => times.ReadAsync(events, s), stop);
+            return await postgres.RunAsync(token => times.ReadAsync(events, token), cancellationToken);
         }
         catch (Exception e) when (PostgresFaults.IsRejection(e))
         {
             // A tenant whose name PostgreSQL rejects has no stored events.
             Dictionary<(string Tenant, Guid EventId), long> found = [];
             foreach (var tenant in events.GroupBy(id => id.Tenant).Where(ids => ids.Count() < events.Count))
-            foreach (var (id, time) in await TimesAsync([.. tenant], stop))
+            foreach (var (id, time) in await ReadTimesAsync([.. tenant], cancellationToken))
                 found[id] = time;
             return found;
         }

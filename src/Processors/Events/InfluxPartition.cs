@@ -19,28 +19,28 @@ sealed class InfluxPartition(
     TopicPartition partition,
     TopicOptions topic,
     IRecordSource source,
-    CommittedPlace place,
+    GroupOffsets offsets,
     PartitionVerifier verifier,
     PointWriter points,
     ConcurrentStack<PointBatch> idleBatches,
     EventsPostgresState postgres,
-    RecordReading reading,
+    ParseGuard parseGuard,
     TrafficRuleMonitor rules,
     TimeProvider clock
 ) : IPartitionProcessor
 {
-    ConsumerPartition? _log;
-    EventRecord? _record;
-    IReadOnlySet<long> _killed = new HashSet<long>();
-    IReadOnlyList<EventRule> _switches = [];
+    ConsumerPartition? _consumerPartition;
+    EventRecordReader? _reader;
+    IReadOnlySet<long> _poisonOffsets = new HashSet<long>();
+    IReadOnlyList<EventRule> _trafficRules = [];
     readonly Tombstones _tombstones = new();
-    readonly List<(int Index, string Tenant, Guid EventId, DateTime LoggedAt)> _suspects = [];
+    readonly List<(int Index, string Tenant, Guid EventId, DateTime LoggedAt)> _maybeErased = [];
     readonly List<(int Index, EventCopy Copy)> _maybeUndone = [];
     readonly HashSet<int> _erased = [];
     readonly List<DeadLetter> _deadLetters = [];
 
     /// <summary>The indexes of the records whose time must be looked up before their points are written.</summary>
-    readonly List<int> _untimed = [];
+    readonly List<int> _pendingTimeLookups = [];
     CorrectedTimes? _times;
 
     public PartitionCounts Counts { get; private set; } = PartitionCounts.None;
@@ -49,15 +49,20 @@ sealed class InfluxPartition(
 
     public async Task<long> AcquireAsync(CancellationToken cancellationToken)
     {
-        var (topicId, offset, end, lost) = await place.FindAsync(partition, source, verifier, cancellationToken);
+        var (topicId, offset, end, lost) = await offsets.FindStartAsync(partition, source, verifier, cancellationToken);
         Counts += new PartitionCounts(LostOffsets: lost);
-        _log = new ConsumerPartition(Roles.EventsInflux, partition.Topic, topicId, partition.Partition.Value);
-        _record = new EventRecord(topic, topicId, clock);
-        _times = new CorrectedTimes(postgres, clock, _log, offset);
-        _killed = await postgres.KilledAsync(
-            _log,
+        _consumerPartition = new ConsumerPartition(
+            Roles.EventsInflux,
+            partition.Topic,
+            topicId,
+            partition.Partition.Value
+        );
+        _reader = new EventRecordReader(topic, topicId, clock);
+        _times = new CorrectedTimes(postgres, clock, _consumerPartition, offset);
+        _poisonOffsets = await postgres.ReadPoisonOffsetsAsync(
+            _consumerPartition,
             (offset, end),
-            reading.IsSuspected(partition),
+            parseGuard.IsSuspected(partition),
             clock,
             cancellationToken
         );
@@ -76,107 +81,117 @@ sealed class InfluxPartition(
 
     async Task WriteAsync(RecordBatch records, PointBatch batch, CancellationToken cancellationToken)
     {
-        using var trace = MessageTraces.Process(_log!.Traced(records.Records.Count), records.Records.TracesOf());
+        using var trace = MessageTraces.Process(
+            _consumerPartition!.ToTraceSource(records.Records.Count),
+            records.Records.GetTraceParents()
+        );
         await verifier.VerifyAsync(records, cancellationToken);
         // A tombstone may be added after this refresh. The erasure then waits for one write timeout, so it also deletes
         // the points of the next write.
-        if (await postgres.RefreshAsync(_tombstones, cancellationToken))
-            await _times!.RenewAsync(cancellationToken);
-        _switches = rules.Events;
-        await reading.TogetherAsync(_log!.ToString(), () => Read(records, batch), cancellationToken);
-        if (_untimed.Count > 0)
+        if (await postgres.RefreshTombstonesAsync(_tombstones, cancellationToken))
+            await _times!.RefreshAsync(cancellationToken);
+        _trafficRules = rules.Events;
+        await parseGuard.RunAsync(_consumerPartition!.ToString(), () => BuildPoints(records, batch), cancellationToken);
+        if (_pendingTimeLookups.Count > 0)
         {
-            await _times!.FindAsync(records.From, cancellationToken);
-            await reading.TogetherAsync(_log!.ToString(), () => ReadUntimed(records, batch), cancellationToken);
+            await _times!.LookUpPendingAsync(records.From, cancellationToken);
+            await parseGuard.RunAsync(
+                _consumerPartition!.ToString(),
+                () => BuildPendingPoints(records, batch),
+                cancellationToken
+            );
         }
-        foreach (var (i, stretch) in (await ArrangedAsync(batch, cancellationToken)).Index())
+        foreach (var (i, range) in (await FilterAndGroupAsync(batch, cancellationToken)).Index())
         {
             // An erasure waits for only one write, and this write may start long after the refresh above. If the
             // tombstones have changed, restart the batch. Points that are written twice overwrite themselves.
-            if ((i > 0 || _untimed.Count > 0) && await postgres.RefreshAsync(_tombstones, cancellationToken))
+            if (
+                (i > 0 || _pendingTimeLookups.Count > 0)
+                && await postgres.RefreshTombstonesAsync(_tombstones, cancellationToken)
+            )
             {
-                await _times!.RenewAsync(cancellationToken);
+                await _times!.RefreshAsync(cancellationToken);
                 await WriteAsync(records, batch, cancellationToken);
                 return;
             }
             await points.WriteAsync(
-                _log!,
+                _consumerPartition!,
                 batch,
-                stretch,
+                range,
                 counts => Counts += counts,
                 cancellationToken,
-                UnerasedAsync
+                ThrowIfTombstonesChangedAsync
             );
         }
         foreach (var deadLetter in _deadLetters)
         {
-            await points.WriteDeadLetterAsync(_log!, deadLetter, cancellationToken);
+            await points.WriteDeadLetterAsync(_consumerPartition!, deadLetter, cancellationToken);
             Counts += new PartitionCounts(DeadLetters: 1);
         }
-        CountUntrusted(records);
+        CountUntrustedHeaders(records);
     }
 
-    async Task UnerasedAsync(CancellationToken cancellationToken)
+    async Task ThrowIfTombstonesChangedAsync(CancellationToken cancellationToken)
     {
-        if (await postgres.RefreshAsync(_tombstones, cancellationToken))
+        if (await postgres.RefreshTombstonesAsync(_tombstones, cancellationToken))
             throw new FencedException(
-                $"events were erased or undone while a batch of {_log} was being written in parts; the batch will be retried"
+                $"events were erased or undone while a batch of {_consumerPartition} was being written in parts; the batch will be retried"
             );
     }
 
     /// <summary>Counts ignored headers. It runs last, so that a retried batch isn't counted twice.</summary>
-    void CountUntrusted(RecordBatch records)
+    void CountUntrustedHeaders(RecordBatch records)
     {
-        var untrusted = topic.TrustHeaders ? 0 : records.Records.Count(_record!.IgnoresHeaderOf);
+        var untrusted = topic.TrustHeaders ? 0 : records.Records.Count(_reader!.HasUntrustedHeader);
         Counts += new PartitionCounts(UntrustedHeaders: untrusted);
-        points.UntrustedHeaders(topic.Name, untrusted);
+        points.CountUntrustedHeaders(topic.Name, untrusted);
     }
 
-    int Read(RecordBatch records, PointBatch batch)
+    int BuildPoints(RecordBatch records, PointBatch batch)
     {
         batch.Reset(records.Records);
         _deadLetters.Clear();
-        _suspects.Clear();
+        _maybeErased.Clear();
         _maybeUndone.Clear();
         _erased.Clear();
-        _untimed.Clear();
-        _times!.Begin();
+        _pendingTimeLookups.Clear();
+        _times!.BeginBatch();
         for (var index = 0; index < records.Records.Count; index++)
-            Read(records.InPlace(index), index, batch);
+            BuildPoint(records.GetInPlace(index), index, batch);
         return batch.Count;
     }
 
-    int ReadUntimed(RecordBatch records, PointBatch batch)
+    int BuildPendingPoints(RecordBatch records, PointBatch batch)
     {
-        foreach (var index in _untimed)
-            Read(records.InPlace(index), index, batch);
-        return _untimed.Count;
+        foreach (var index in _pendingTimeLookups)
+            BuildPoint(records.GetInPlace(index), index, batch);
+        return _pendingTimeLookups.Count;
     }
 
     /// <summary>
     /// Parses a record and adds its point. A parsing error is skipped, because events-postgres stores its dead letter.
     /// An exception while the point is built becomes a dead letter here.
     /// </summary>
-    void Read(in QueuedRecord record, int index, PointBatch batch)
+    void BuildPoint(in QueuedRecord record, int index, PointBatch batch)
     {
-        if (_killed.Contains(record.Offset))
+        if (_poisonOffsets.Contains(record.Offset))
         {
-            points.Skipped(new EventFault(FaultReason.KilledProcessor));
+            points.CountSkipped(new EventFault(FaultReason.KilledProcessor));
             return;
         }
-        var read = false;
+        var isParsed = false;
         try
         {
-            var fault = _record!.Read(record);
-            read = true;
+            var fault = _reader!.Read(record);
+            isParsed = true;
             if (fault.Exists)
-                points.Skipped(fault);
-            else if (_record.Parsed.Type == EventType.Label)
+                points.CountSkipped(fault);
+            else if (_reader.Parsed.Type == EventType.Label)
                 return;
             else if (IsBlockedByRule())
-                points.Skipped(new EventFault(FaultReason.SwitchedOff));
-            else if (!_times!.TryResolve(_record))
-                _untimed.Add(index);
+                points.CountSkipped(new EventFault(FaultReason.SwitchedOff));
+            else if (!_times!.TryResolve(_reader))
+                _pendingTimeLookups.Add(index);
             else if (!_tombstones.Any)
                 Add(index, batch);
             else
@@ -184,59 +199,63 @@ sealed class InfluxPartition(
         }
         catch (Exception e)
         {
-            reading.Threw(record.Read().TopicPartitionOffset, e, _record!.Origin.Redriven is not null);
-            if (read)
+            parseGuard.ReportException(
+                record.ToConsumeResult().TopicPartitionOffset,
+                e,
+                _reader!.Origin.RedrivenFrom is not null
+            );
+            if (isParsed)
                 _deadLetters.Add(
-                    PostgresBatchBuilder.DeadLetter(
-                        record.Read(),
+                    PostgresBatchBuilder.CreateDeadLetter(
+                        record.ToConsumeResult(),
                         new EventFault(FaultReason.ProcessorFailed),
-                        _record!.Origin,
+                        _reader!.Origin,
                         e.ToString(),
                         "sending",
                         "fatal"
                     )
                 );
             else
-                points.Skipped(new EventFault(FaultReason.ProcessorFailed));
+                points.CountSkipped(new EventFault(FaultReason.ProcessorFailed));
         }
     }
 
     bool IsBlockedByRule() =>
-        _switches.Count > 0
+        _trafficRules.Count > 0
         && TrafficRuleFilter.FindBlockingRule(
-            _switches,
-            EventReading.AttributesOf(
-                _record!.Parsed,
-                _record.Bytes,
-                _record.Origin.EventId,
-                _record.Origin.Tenant,
-                _record.Origin.Tool
+            _trafficRules,
+            EventRowFactory.ReadAttributes(
+                _reader!.Parsed,
+                _reader.Bytes,
+                _reader.Origin.EventId,
+                _reader.Origin.Tenant,
+                _reader.Origin.Tool
             )
         )
             is not null;
 
     void Add(int index, PointBatch batch)
     {
-        batch.Add(index, _record!);
-        var (id, receivedUs) = (_record!.Origin.EventId, _record.Origin.ReceivedAtUs);
+        batch.Add(index, _reader!);
+        var (id, receivedUs) = (_reader!.Origin.EventId, _reader.Origin.ReceivedAtUs);
         if (_tombstones.MayBeUndone(id, receivedUs))
-            _maybeUndone.Add((batch.Count - 1, new(_record.Origin.Tenant, id, EventStatements.Time(receivedUs))));
+            _maybeUndone.Add((batch.Count - 1, new(_reader.Origin.Tenant, id, EventStatements.ToDateTime(receivedUs))));
     }
 
     void AddUnlessErased(int index, PointBatch batch)
     {
-        var value = _record!.Bytes;
+        var value = _reader!.Bytes;
         Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
-        JsonStrings.TryDecodeKey(_record.Parsed.UserId, _record.Parsed.Text(value), scratch, out var user);
-        var (origin, userId) = (_record.Origin, System.Text.Encoding.UTF8.GetString(user));
+        JsonStrings.TryDecodeKey(_reader.Parsed.UserId, _reader.Parsed.Text(value), scratch, out var user);
+        var (origin, userId) = (_reader.Origin, System.Text.Encoding.UTF8.GetString(user));
         if (_tombstones.Covers(origin.Tenant, userId, origin.ReceivedAtUs, origin.OccurredAtUs))
         {
-            points.Erased();
+            points.CountErased();
             return;
         }
         Add(index, batch);
         if (_tombstones.Contains(origin.Tenant, userId))
-            _suspects.Add(
+            _maybeErased.Add(
                 (batch.Count - 1, origin.Tenant, origin.EventId, DateTime.UnixEpoch.AddTicks(origin.LoggedAtUs * 10))
             );
     }
@@ -246,11 +265,11 @@ sealed class InfluxPartition(
     /// after the tombstone, only a lookup of its id shows whether it is new or was sent again.
     /// </summary>
     /// <returns>One range of points for each tenant's bucket.</returns>
-    async Task<IReadOnlyList<PointStretch>> ArrangedAsync(PointBatch batch, CancellationToken cancellationToken)
+    async Task<IReadOnlyList<PointRange>> FilterAndGroupAsync(PointBatch batch, CancellationToken cancellationToken)
     {
-        foreach (var tenant in _suspects.GroupBy(s => s.Tenant))
+        foreach (var tenant in _maybeErased.GroupBy(s => s.Tenant))
         {
-            var erased = await postgres.ErasedAsync(
+            var erased = await postgres.FindErasedAsync(
                 tenant.Key,
                 [.. tenant.Select(t => (t.EventId, t.LoggedAt))],
                 cancellationToken
@@ -258,10 +277,10 @@ sealed class InfluxPartition(
             _erased.UnionWith(tenant.Where(t => erased.Contains(t.EventId)).Select(t => t.Index));
         }
         if (_maybeUndone.Count > 0)
-            foreach (var i in await postgres.UndoneAsync(_maybeUndone.ConvertAll(m => m.Copy), cancellationToken))
+            foreach (var i in await postgres.FindUndoneAsync(_maybeUndone.ConvertAll(m => m.Copy), cancellationToken))
                 _erased.Add(_maybeUndone[i].Index);
         foreach (var _ in _erased)
-            points.Erased();
-        return batch.Arrange(_erased);
+            points.CountErased();
+        return batch.GroupByTenant(_erased);
     }
 }

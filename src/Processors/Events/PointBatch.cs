@@ -15,7 +15,7 @@ namespace Pipeline.Processors.Events;
 sealed class PointBatch
 {
     LineProtocol _lines = new(),
-        _arranged = new();
+        _groupedLines = new();
 
     /// <summary>
     /// A scratch buffer for the current line, so that a failure can't leave a partial line in the batch.
@@ -34,67 +34,70 @@ sealed class PointBatch
         _points.Clear();
     }
 
-    public void Add(int recordIndex, EventRecord read) => Add(recordIndex, read.Bytes, read.Parsed, read.Origin);
+    public void Add(int recordIndex, EventRecordReader reader) =>
+        Add(recordIndex, reader.Bytes, reader.Parsed, reader.Origin);
 
     /// <param name="value">The event's bytes, without the record's envelopes.</param>
     public void Add(int recordIndex, ReadOnlySpan<byte> value, in ParsedEvent parsed, in EventOrigin origin)
     {
-        Write(value, parsed, origin, contractOnly: false);
-        _lines.Raw(_line.Bytes.Span);
+        WriteLine(value, parsed, origin, omitCustomFields: false);
+        _lines.WriteRaw(_line.Bytes.Span);
         _points.Add((_lines.Length, recordIndex, origin));
     }
 
-    void Write(ReadOnlySpan<byte> value, in ParsedEvent parsed, in EventOrigin origin, bool contractOnly)
+    void WriteLine(ReadOnlySpan<byte> value, in ParsedEvent parsed, in EventOrigin origin, bool omitCustomFields)
     {
         var tool = origin.Tool is { } text ? System.Text.Encoding.UTF8.GetBytes(text) : default;
-        long? corrected = origin.OccurredAtUs - parsed.TimestampUs is var by and not 0 ? by : null;
+        long? correctionUs = origin.OccurredAtUs - parsed.TimestampUs is var differenceUs and not 0
+            ? differenceUs
+            : null;
         _line.Clear();
         EventPoint.Write(
             _line,
             parsed,
             parsed.Text(value),
-            new EventPoint.Context(origin.EventId, tool, corrected),
-            contractOnly
+            new EventPoint.Context(origin.EventId, tool, correctionUs),
+            omitCustomFields
         );
-        _line.Raw("\n"u8);
+        _line.WriteRaw("\n"u8);
     }
 
     /// <summary>
     /// Returns a point's line without its custom fields. The memory is valid until the next line is written.
     /// </summary>
-    public ReadOnlyMemory<byte> Reduced(int index)
+    public ReadOnlyMemory<byte> GetLineWithoutCustomFields(int index)
     {
         var (record, origin) = (_records[_points[index].RecordIndex], _points[index].Origin);
         var parsed = default(ParsedEvent);
-        var value = RecordParser.Parse(record.Message.Value, EventRecord.HeadersOf(record), ref parsed).Event;
-        Write(value, parsed, origin, contractOnly: true);
+        var value = RecordParser.Parse(record.Message.Value, EventRecordReader.GetHeaders(record), ref parsed).Event;
+        WriteLine(value, parsed, origin, omitCustomFields: true);
         return _line.Bytes;
     }
 
-    public ReadOnlyMemory<byte> Lines(PointStretch stretch) =>
-        _lines.Bytes[BeginOf(stretch.First)..BeginOf(stretch.Last)];
+    public ReadOnlyMemory<byte> GetLines(PointRange range) =>
+        _lines.Bytes[GetLineStart(range.Start)..GetLineStart(range.End)];
 
-    int BeginOf(int index) => index == 0 ? 0 : _points[index - 1].End;
+    int GetLineStart(int index) => index == 0 ? 0 : _points[index - 1].End;
 
     /// <summary>
     /// Removes the excluded points and groups the rest by tenant. The <c>default</c> tenant comes first, so that its
     /// points never wait for another bucket.
     /// </summary>
     /// <returns>One range for each tenant.</returns>
-    public IReadOnlyList<PointStretch> Arrange(IReadOnlySet<int> without)
+    public IReadOnlyList<PointRange> GroupByTenant(IReadOnlySet<int> excluded)
     {
         if (_points.Count == 0)
             return [];
         var tenant = _points[0].Origin.Tenant;
-        if (without.Count == 0 && _points.TrueForAll(p => p.Origin.Tenant == tenant))
+        if (excluded.Count == 0 && _points.TrueForAll(p => p.Origin.Tenant == tenant))
             return [new(tenant, 0, _points.Count)];
-        var stretches = new List<PointStretch>();
+        var ranges = new List<PointRange>();
         var points = new List<(int, int, EventOrigin)>(_points.Count);
-        _arranged.Clear();
+        _groupedLines.Clear();
         foreach (
             var group in Enumerable
                 .Range(0, _points.Count)
-                .Where(i => !without.Contains(i))
+                .Where(i => !excluded.Contains(i))
                 .GroupBy(i => _points[i].Origin.Tenant)
                 .OrderBy(g => g.Key != Topics.DefaultTenant)
         )
@@ -102,29 +105,29 @@ sealed class PointBatch
             var first = points.Count;
             foreach (var i in group)
             {
-                _arranged.Raw(_lines.Bytes.Span[BeginOf(i)..BeginOf(i + 1)]);
-                points.Add((_arranged.Length, _points[i].RecordIndex, _points[i].Origin));
+                _groupedLines.WriteRaw(_lines.Bytes.Span[GetLineStart(i)..GetLineStart(i + 1)]);
+                points.Add((_groupedLines.Length, _points[i].RecordIndex, _points[i].Origin));
             }
-            stretches.Add(new(group.Key, first, points.Count));
+            ranges.Add(new(group.Key, first, points.Count));
         }
-        (_lines, _arranged, _points) = (_arranged, _lines, points);
-        return stretches;
+        (_lines, _groupedLines, _points) = (_groupedLines, _lines, points);
+        return ranges;
     }
 
     /// <summary>Returns the redrive headers of the range's points that came from dead letters.</summary>
-    public IReadOnlyList<RedriveHeader> Redriven(PointStretch stretch)
+    public IReadOnlyList<RedriveHeader> GetRedriveHeaders(PointRange range)
     {
         var headers = new List<RedriveHeader>();
-        for (var i = stretch.First; i < stretch.Last; i++)
-            if (_points[i].Origin.Redriven is { } header)
+        for (var i = range.Start; i < range.End; i++)
+            if (_points[i].Origin.RedrivenFrom is { } header)
                 headers.Add(header);
         return headers;
     }
 
-    public DeadLetter DeadLetter(int index, string message)
+    public DeadLetter CreateDeadLetter(int index, string message)
     {
         var (record, origin) = (_records[_points[index].RecordIndex], _points[index].Origin);
-        return PostgresBatchBuilder.DeadLetter(
+        return PostgresBatchBuilder.CreateDeadLetter(
             record,
             new EventFault(FaultReason.InfluxRefused),
             origin,

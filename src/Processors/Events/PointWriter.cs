@@ -16,99 +16,121 @@ sealed class PointWriter(InfluxPoints influx, DeadLetterStore deadLetters, Proce
     /// Writes a range of points. One invalid line makes InfluxDB reject the whole request, so a rejected range is
     /// bisected to find that line. InfluxDB may have stored the other lines, but sending them again is harmless.
     /// </summary>
-    /// <param name="count">
+    /// <param name="addCounts">
     /// Called immediately for each dead letter and each split, because a later write may fail.
     /// </param>
-    /// <param name="unerased">
+    /// <param name="throwIfErased">
     /// Throws if events were erased since the points were built. It is called before each additional write, because an
     /// erasure waits for only one write.
     /// </param>
     public async Task WriteAsync(
-        ConsumerPartition place,
+        ConsumerPartition partition,
         PointBatch points,
-        PointStretch stretch,
-        Action<PartitionCounts> count,
-        CancellationToken stop,
-        Func<CancellationToken, Task>? unerased = null
+        PointRange range,
+        Action<PartitionCounts> addCounts,
+        CancellationToken cancellationToken,
+        Func<CancellationToken, Task>? throwIfErased = null
     )
     {
-        if (stretch.Count == 0)
+        if (range.Count == 0)
             return;
         try
         {
             if (
-                Count(await influx.WriteAsync(stretch.Tenant, points.Lines(stretch), stop), stretch.Count) is { } stored
+                CountResult(
+                    await influx.WriteAsync(range.Tenant, points.GetLines(range), cancellationToken),
+                    range.Count
+                ) is
+                { } stored
             )
             {
-                metrics.Points(Consumer, stored);
-                await deadLetters.SettleAsync(Consumer, points.Redriven(stretch), stop);
+                metrics.CountPoints(Consumer, stored);
+                await deadLetters.CloseRedrivenAsync(Consumer, points.GetRedriveHeaders(range), cancellationToken);
             }
         }
-        catch (InfluxRefusedException e)
+        catch (InfluxRejectedException e)
         {
-            if (stretch.Count == 1)
+            if (range.Count == 1)
             {
-                if (unerased is not null)
-                    await unerased(stop);
-                if (await TryReducedAsync(stretch.Tenant, points.Reduced(stretch.First), stop))
+                if (throwIfErased is not null)
+                    await throwIfErased(cancellationToken);
+                if (
+                    await TryWriteWithoutCustomFieldsAsync(
+                        range.Tenant,
+                        points.GetLineWithoutCustomFields(range.Start),
+                        cancellationToken
+                    )
+                )
                 {
-                    await deadLetters.SettleAsync(Consumer, points.Redriven(stretch), stop);
+                    await deadLetters.CloseRedrivenAsync(Consumer, points.GetRedriveHeaders(range), cancellationToken);
                     return;
                 }
-                await WriteDeadLetterAsync(place, points.DeadLetter(stretch.First, e.Message), stop);
-                count(new PartitionCounts(DeadLetters: 1));
+                await WriteDeadLetterAsync(
+                    partition,
+                    points.CreateDeadLetter(range.Start, e.Message),
+                    cancellationToken
+                );
+                addCounts(new PartitionCounts(DeadLetters: 1));
                 return;
             }
-            metrics.Halved(Consumer);
-            count(new PartitionCounts(HalvedWrites: 1));
-            var (first, second) = stretch.Halves();
-            foreach (var half in (PointStretch[])[first, second])
+            metrics.CountSplitWrite(Consumer);
+            addCounts(new PartitionCounts(HalvedWrites: 1));
+            var (first, second) = range.SplitInHalf();
+            foreach (var half in (PointRange[])[first, second])
             {
-                if (unerased is not null)
-                    await unerased(stop);
-                await WriteAsync(place, points, half, count, stop, unerased);
+                if (throwIfErased is not null)
+                    await throwIfErased(cancellationToken);
+                await WriteAsync(partition, points, half, addCounts, cancellationToken, throwIfErased);
             }
         }
     }
 
     /// <returns>The number of stored points, or null if the tenant has no usable bucket.</returns>
-    int? Count(WrittenPoints written, int sent)
+    int? CountResult(PointWriteResult result, int sent)
     {
-        if (written.Refusal is not null)
+        if (result.SkipReason is not null)
         {
-            metrics.WithoutBucket(Consumer, sent);
+            metrics.CountWithoutBucket(Consumer, sent);
             return null;
         }
-        metrics.Expired(Consumer, written.Expired);
-        return sent - written.Expired;
+        metrics.CountExpired(Consumer, result.Expired);
+        return sent - result.Expired;
     }
 
     /// <summary>
     /// Retries a point without its custom fields, so that a rejected custom field doesn't lose the standard fields.
     /// </summary>
-    async Task<bool> TryReducedAsync(string tenant, ReadOnlyMemory<byte> line, CancellationToken stop)
+    async Task<bool> TryWriteWithoutCustomFieldsAsync(
+        string tenant,
+        ReadOnlyMemory<byte> line,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
-            if (Count(await influx.WriteAsync(tenant, line, stop), 1) is { } stored)
-                metrics.Reduced(Consumer, stored);
+            if (CountResult(await influx.WriteAsync(tenant, line, cancellationToken), 1) is { } stored)
+                metrics.CountWithoutCustomFields(Consumer, stored);
             return true;
         }
-        catch (InfluxRefusedException)
+        catch (InfluxRejectedException)
         {
             return false;
         }
     }
 
-    public async Task WriteDeadLetterAsync(ConsumerPartition place, DeadLetter deadLetter, CancellationToken stop)
+    public async Task WriteDeadLetterAsync(
+        ConsumerPartition partition,
+        DeadLetter deadLetter,
+        CancellationToken cancellationToken
+    )
     {
-        await deadLetters.WriteAsync(place, [deadLetter], stop);
-        metrics.Refused(Consumer);
+        await deadLetters.WriteAsync(partition, [deadLetter], cancellationToken);
+        metrics.CountRejected(Consumer);
     }
 
-    public void UntrustedHeaders(string topic, int count) => metrics.UntrustedHeaders(Consumer, topic, count);
+    public void CountUntrustedHeaders(string topic, int count) => metrics.CountUntrustedHeaders(Consumer, topic, count);
 
-    public void Skipped(EventFault fault) => metrics.Skipped(Consumer, fault);
+    public void CountSkipped(EventFault fault) => metrics.CountSkipped(Consumer, fault);
 
-    public void Erased() => metrics.Erased(Consumer);
+    public void CountErased() => metrics.CountErased(Consumer);
 }

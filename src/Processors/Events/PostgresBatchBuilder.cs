@@ -11,30 +11,30 @@ namespace Pipeline.Processors.Events;
 /// Converts a partition's records to a batch for PostgreSQL. Valid events become rows, and other records become dead
 /// letters.
 /// </summary>
-sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordReading reading, TimeProvider clock)
+sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, ParseGuard parseGuard, TimeProvider clock)
 {
-    readonly EventRecord _record = new(topic, topicId, clock);
-    readonly TextOf _textOf = new Utf8Strings().Get;
+    readonly EventRecordReader _reader = new(topic, topicId, clock);
+    readonly Utf8Decoder _getString = new Utf8StringPool().Get;
 
     /// <returns>Rows that refer to the records' memory, so they are valid only as long as the records are.</returns>
     public EventBatch Build(RecordBatch records)
     {
-        var batch = new EventBatch(records.From, topic.Tenant) { Next = records.Next };
+        var batch = new EventBatch(records.From, topic.Tenant) { NextOffset = records.Next };
         batch.Events.Capacity = records.Records.Count;
         for (var i = 0; i < records.Records.Count; i++)
-            Add(batch, records.InPlace(i));
+            Add(batch, records.GetInPlace(i));
         return batch;
     }
 
     /// <summary>Builds a batch that stores a single poison record as a dead letter, without parsing it.</summary>
-    public EventBatch Unread(RecordBatch records, string message)
+    public EventBatch BuildForPoisonRecord(RecordBatch records, string message)
     {
-        var batch = new EventBatch(records.From, topic.Tenant) { Next = records.Next };
+        var batch = new EventBatch(records.From, topic.Tenant) { NextOffset = records.Next };
         batch.DeadLetters.Add(
-            DeadLetter(
+            CreateDeadLetter(
                 records.Records.Single(),
                 new EventFault(FaultReason.KilledProcessor),
-                _record.OriginUnread(records.InPlace(0)),
+                _reader.GetDefaultOrigin(records.GetInPlace(0)),
                 message,
                 kind: "fatal"
             )
@@ -43,35 +43,42 @@ sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordRead
     }
 
     /// <summary>Counts the batch's records whose <c>ingest</c> header was ignored.</summary>
-    public int UntrustedHeaders(EventBatch batch) =>
+    public int CountUntrustedHeaders(EventBatch batch) =>
         topic.TrustHeaders
             ? 0
-            : batch.Events.Count(e => Untrusted(e.OtherHeaders)) + batch.DeadLetters.Count(l => Untrusted(l.Headers));
+            : batch.Events.Count(e => HasIngestHeader(e.OtherHeaders))
+                + batch.DeadLetters.Count(l => HasIngestHeader(l.Headers));
 
-    static bool Untrusted(IReadOnlyList<KeyValuePair<string, byte[]?>> headers) =>
+    static bool HasIngestHeader(IReadOnlyList<KeyValuePair<string, byte[]?>> headers) =>
         headers.Any(h => h.Key == Topics.IngestHeaderName);
 
     void Add(EventBatch batch, in QueuedRecord record)
     {
         try
         {
-            var fault = _record.Read(record);
+            var fault = _reader.Read(record);
             if (fault.Exists)
-                batch.DeadLetters.Add(DeadLetter(record.Read(), fault, _record.Origin, _record.FaultMessage));
+                batch.DeadLetters.Add(
+                    CreateDeadLetter(record.ToConsumeResult(), fault, _reader.Origin, _reader.FaultMessage)
+                );
             else
-                batch.Events.Add(Row(record));
+                batch.Events.Add(CreateRow(record));
         }
         catch (Exception e)
         {
             // A bug that one record triggers must not block the other records.
-            reading.Threw(record.Read().TopicPartitionOffset, e, _record.Origin.Redriven is not null);
+            parseGuard.ReportException(
+                record.ToConsumeResult().TopicPartitionOffset,
+                e,
+                _reader.Origin.RedrivenFrom is not null
+            );
             batch.DeadLetters.Add(
-                DeadLetter(
-                    record.Read(),
+                CreateDeadLetter(
+                    record.ToConsumeResult(),
                     new EventFault(FaultReason.ProcessorFailed),
-                    _record.OriginUnread(record) with
+                    _reader.GetDefaultOrigin(record) with
                     {
-                        Redriven = _record.Origin.Redriven,
+                        RedrivenFrom = _reader.Origin.RedrivenFrom,
                     },
                     e.ToString(),
                     kind: "fatal"
@@ -80,7 +87,7 @@ sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordRead
         }
     }
 
-    public static DeadLetter DeadLetter(
+    public static DeadLetter CreateDeadLetter(
         ConsumeResult<byte[], byte[]> record,
         EventFault fault,
         in EventOrigin origin,
@@ -98,20 +105,20 @@ sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordRead
             Kind = kind,
             Key = record.Message.Key,
             Value = record.Message.Value,
-            Headers = EventRecord.HeadersOf(record),
+            Headers = EventRecordReader.GetHeaders(record),
             HeadersTrusted = origin.HeadersTrusted,
-            Redriven = origin.Redriven,
+            RedrivenFrom = origin.RedrivenFrom,
             // Erasures compare this time, so a redriven event uses its original time of receipt.
-            LoggedAtUs = origin.Redriven is null ? origin.LoggedAtUs : origin.ReceivedAtUs,
+            LoggedAtUs = origin.RedrivenFrom is null ? origin.LoggedAtUs : origin.ReceivedAtUs,
         };
 
-    EventRow Row(in QueuedRecord record)
+    EventRow CreateRow(in QueuedRecord record)
     {
-        var origin = _record.Origin;
-        var row = EventReading.Row(
-            _record.Parsed,
-            _record.Bytes,
-            new EventOccasion(
+        var origin = _reader.Origin;
+        var row = EventRowFactory.Create(
+            _reader.Parsed,
+            _reader.Bytes,
+            new EventContext(
                 record.Offset,
                 origin.EventId,
                 origin.OccurredAtUs,
@@ -122,25 +129,25 @@ sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, RecordRead
                 origin.Header
             )
             {
-                GrownUs = (record.Original as StoredResult)?.GrownUs,
+                IncreaseUs = (record.Original as StoredConsumeResult)?.IncreaseUs,
             },
-            _textOf
+            _getString
         );
         row.SentAtUs = origin.SentAtUs;
         row.AttemptSentAtMs = origin.AttemptSentAtMs;
-        row.Corrected = origin.Corrected;
-        row.Redriven = origin.Redriven;
+        row.IsTimeCorrected = origin.IsTimeCorrected;
+        row.RedrivenFrom = origin.RedrivenFrom;
         row.RecordKey = record.Key;
-        if (_record.Bytes != record.Value)
+        if (_reader.Bytes != record.Value)
             row.WrappedValue = record.Value.AsArray();
         if (record.HeaderCount > (row.HasHeader ? 1 : 0))
-            row.OtherHeaders = OtherHeaders(record, row);
+            row.OtherHeaders = GetOtherHeaders(record, row);
         return row;
     }
 
-    static List<KeyValuePair<string, byte[]?>> OtherHeaders(in QueuedRecord record, EventRow row)
+    static List<KeyValuePair<string, byte[]?>> GetOtherHeaders(in QueuedRecord record, EventRow row)
     {
-        var headers = EventRecord.HeadersOf(record.Read()).ToList();
+        var headers = EventRecordReader.GetHeaders(record.ToConsumeResult()).ToList();
         if (row.HasHeader)
             headers.RemoveAt(headers.FindLastIndex(h => h.Key == Topics.IngestHeaderName));
         return headers;

@@ -19,10 +19,10 @@ namespace Pipeline.Processors.Events;
 sealed class PostgresPartition(
     TopicPartition partition,
     TopicOptions topic,
-    ITopicLogs logs,
+    ITopicMetadata metadata,
     EventWriter writer,
     Breaker postgres,
-    RecordReading reader,
+    ParseGuard parseGuard,
     ProcessorsOptions options,
     TimeProvider clock,
     ILogger logger,
@@ -33,9 +33,9 @@ sealed class PostgresPartition(
     CompactionGaps? compaction
 ) : IPartitionProcessor
 {
-    readonly PoisonGuard _guard = new(options.BatchEventsMax);
+    readonly PoisonGuard _poisonGuard = new(options.BatchEventsMax);
     PostgresBatchBuilder? _builder;
-    ConsumerPartition? _log;
+    ConsumerPartition? _consumerPartition;
 
     /// <summary>The offset of an unconfirmed gap. If a second read finds it too, all later gaps are trusted.</summary>
     long? _firstGap;
@@ -45,110 +45,138 @@ sealed class PostgresPartition(
 
     public PartitionVerifier? Verifier => verifier;
 
-    public async Task<long> AcquireAsync(CancellationToken stop)
+    public async Task<long> AcquireAsync(CancellationToken cancellationToken)
     {
-        var topicId = await logs.ReadIdAsync(partition.Topic);
+        var topicId = await metadata.ReadIdAsync(partition.Topic);
         (PartitionHistory? history, var extent) = verifier is null
-            ? (null, await logs.ReadExtentAsync(partition))
-            : await verifier.OpenAsync(topicId, stop);
-        int? partitions = history is { StoredTo: 0 } ? await logs.CountPartitionsAsync(partition.Topic) : null;
+            ? (null, await metadata.ReadExtentAsync(partition))
+            : await verifier.OpenAsync(topicId, cancellationToken);
+        int? partitionCount = history is { StoredTo: 0 } ? await metadata.CountPartitionsAsync(partition.Topic) : null;
         // Read the id again, to make sure that the offsets don't belong to a topic that was recreated in between.
-        await AssertIsTopicsAsync(topicId);
-        var log = new ConsumerPartition(Roles.EventsPostgres, partition.Topic, topicId, partition.Partition.Value);
+        await EnsureTopicIdAsync(topicId);
+        var consumerPartition = new ConsumerPartition(
+            Roles.EventsPostgres,
+            partition.Topic,
+            topicId,
+            partition.Partition.Value
+        );
         if (history?.Losses.FirstOrDefault(loss => loss.StopsPartition) is { } unsafeLoss)
-            throw new LogMismatchException(
-                log,
+            throw new PartitionMismatchException(
+                consumerPartition,
                 "ledger_expired",
-                $"{log}: Kafka has lost records. Those from offset {unsafeLoss.FromOffset} on must be read again, "
+                $"{consumerPartition}: Kafka has lost records. Those from offset {unsafeLoss.FromOffset} on must be read again, "
                     + "but retention has removed their ids or rows, so some may be stored twice."
             );
-        var fence = await AcquireAsync(log with { History = history, TopicPartitions = partitions }, extent, stop);
-        _log = log with { TopicId = fence.Log.TopicId };
-        _builder = new PostgresBatchBuilder(topic, _log.TopicId, reader, clock);
-        _guard.Acquired(
+        var fence = await AcquireFenceAsync(
+            consumerPartition with
+            {
+                History = history,
+                PartitionCount = partitionCount,
+            },
+            extent,
+            cancellationToken
+        );
+        _consumerPartition = consumerPartition with { TopicId = fence.Source.TopicId };
+        _builder = new PostgresBatchBuilder(topic, _consumerPartition.TopicId, parseGuard, clock);
+        _poisonGuard.OnAcquired(
             fence,
             extent.End,
-            live is not null ? await live.KilledAsync(_log, fence.NextOffset, stop) : null
+            live is not null
+                ? await live.ReadPoisonOffsetsAsync(_consumerPartition, fence.NextOffset, cancellationToken)
+                : null
         );
-        reader.Suspect(partition, _guard.IsLooking(fence.NextOffset));
+        parseGuard.SetSuspected(partition, _poisonGuard.IsSearching(fence.NextOffset));
         return fence.NextOffset;
     }
 
-    async Task<Fence> AcquireAsync(ConsumerPartition log, PartitionExtent extent, CancellationToken stop)
+    async Task<Fence> AcquireFenceAsync(
+        ConsumerPartition consumerPartition,
+        PartitionExtent extent,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
-            return await postgres.RunAsync(s => writer.AcquireAsync(log, extent, s), stop);
+            return await postgres.RunAsync(
+                token => writer.AcquireAsync(consumerPartition, extent, token),
+                cancellationToken
+            );
         }
-        catch (LogMismatchException e) when (e.Code == "offset_beyond_end")
+        catch (PartitionMismatchException e) when (e.Code == "offset_beyond_end")
         {
             // While this process waited for the row lock, the previous owner may have passed the end offset that was
             // read.
-            extent = await logs.ReadExtentAsync(partition);
-            return await postgres.RunAsync(s => writer.AcquireAsync(log, extent, s), stop);
+            extent = await metadata.ReadExtentAsync(partition);
+            return await postgres.RunAsync(
+                token => writer.AcquireAsync(consumerPartition, extent, token),
+                cancellationToken
+            );
         }
-        catch (LogMismatchException e) when (e.StoredTopicId is { } stored)
+        catch (PartitionMismatchException e) when (e.StoredTopicId is { } storedTopicId)
         {
             // The stored topic id differs. Check that this process has the current id before replacing the stored one.
             // If this process was slow, its own id may belong to the deleted topic.
-            await AssertIsTopicsAsync(log.TopicId);
-            return await postgres.RunAsync(s => writer.AcquireAsync(log with { Replaces = stored }, extent, s), stop);
+            await EnsureTopicIdAsync(consumerPartition.TopicId);
+            return await postgres.RunAsync(
+                token => writer.AcquireAsync(consumerPartition with { ReplacesTopicId = storedTopicId }, extent, token),
+                cancellationToken
+            );
         }
     }
 
-    async Task AssertIsTopicsAsync(string topicId)
+    async Task EnsureTopicIdAsync(string topicId)
     {
-        if (await logs.ReadIdAsync(partition.Topic) != topicId)
+        if (await metadata.ReadIdAsync(partition.Topic) != topicId)
             throw new TopicUnavailableException($"{partition.Topic} was just recreated");
     }
 
-    public async Task<long> ProcessAsync(RecordBatch records, CancellationToken stop)
+    public async Task<long> ProcessAsync(RecordBatch records, CancellationToken cancellationToken)
     {
         // The id is requested after the last record was fetched. If it is unchanged, the topic wasn't recreated.
-        var topicId = logs.ReadIdAsync(partition.Topic);
+        var topicIdTask = metadata.ReadIdAsync(partition.Topic);
         if (records is { HasGaps: true, IsComplete: false })
-            records = await ReadableAsync(records);
+            records = await TruncateAtUnconfirmedGapAsync(records);
         if (verifier is not null)
-            await verifier.VerifyAsync(records, stop);
-        if (PartitionHistory.KafkaIdOf(await topicId) != PartitionHistory.KafkaIdOf(_log!.TopicId))
+            await verifier.VerifyAsync(records, cancellationToken);
+        if (PartitionHistory.GetKafkaId(await topicIdTask) != PartitionHistory.GetKafkaId(_consumerPartition!.TopicId))
             throw new TopicUnavailableException($"{partition.Topic} was recreated");
         if (records.HasGaps && compaction is not null)
-            await compaction.RecordAsync(_log, records, stop);
+            await compaction.RecordAsync(_consumerPartition, records, cancellationToken);
         for (var rest = records; rest.From < rest.Next; )
         {
-            var (reading, count) = _guard.First(rest);
+            var (mode, count) = _poisonGuard.PlanNextPart(rest);
             (var first, rest) = rest.Split(count);
-            await ProcessAsync(first, reading, stop);
-            _guard.Passed(count);
+            await ProcessPartAsync(first, mode, cancellationToken);
+            _poisonGuard.Advance(count);
         }
-        if (!_guard.IsLooking(records.Next))
-            reader.Suspect(partition, false);
+        if (!_poisonGuard.IsSearching(records.Next))
+            parseGuard.SetSuspected(partition, false);
         return records.Next;
     }
 
     /// <summary>Parses and stores records that all have the same <see cref="Reading"/> mode.</summary>
-    async Task ProcessAsync(RecordBatch records, Reading reading, CancellationToken stop)
+    async Task ProcessPartAsync(RecordBatch records, Reading mode, CancellationToken cancellationToken)
     {
-        if (reading == Reading.Never)
+        if (mode == Reading.Never)
         {
             await WriteAsync(
-                _builder!.Unread(
+                _builder!.BuildForPoisonRecord(
                     records,
-                    $"{PoisonGuard.TriesMax} processes in a row crashed while reading this record, and the last one was reading nothing else"
+                    $"{PoisonGuard.MaxCrashes} processes in a row crashed while reading this record, and the last one was reading nothing else"
                 ),
-                stop
+                cancellationToken
             );
-            logger.RecordKills(Roles.EventsPostgres, _log!.ToString(), records.Records[0].Offset);
+            logger.PoisonRecordFound(Roles.EventsPostgres, _consumerPartition!.ToString(), records.Records[0].Offset);
         }
         else
         {
             // The permit is held until the records are stored, because writing them can also crash the process. A
             // worker that reads records one at a time waits for the other workers only once.
-            using var turn = await reader.TurnAsync(alone: reading == Reading.Alone, stop);
+            using var permit = await parseGuard.AcquireAsync(exclusive: mode == Reading.Alone, cancellationToken);
             for (var rest = records; rest.From < rest.Next; )
             {
-                (var next, rest) = rest.Split(reading == Reading.Alone ? 1 : rest.Records.Count);
-                await WriteAsync(await ReadAsync(next, reading, stop), stop);
+                (var next, rest) = rest.Split(mode == Reading.Alone ? 1 : rest.Records.Count);
+                await WriteAsync(await BuildBatchAsync(next, mode, cancellationToken), cancellationToken);
             }
         }
     }
@@ -157,54 +185,66 @@ sealed class PostgresPartition(
     /// Builds the batch, after marking its records if they are suspected. The caller must hold a permit. Records that
     /// were marked while waiting for a permit could be blamed for another partition's crash.
     /// </summary>
-    async Task<EventBatch> ReadAsync(RecordBatch records, Reading reading, CancellationToken stop)
+    async Task<EventBatch> BuildBatchAsync(RecordBatch records, Reading mode, CancellationToken cancellationToken)
     {
         // 1. Mark the records. A crash counts against them until step 3 or their commit clears the mark.
-        if (reading == Reading.Alone)
-            await postgres.RunAsync(s => writer.MarkTryingAsync(records.Records[0].Offset, s), stop);
-        else if (reading != Reading.Together)
+        if (mode == Reading.Alone)
             await postgres.RunAsync(
-                s =>
+                token => writer.MarkTryingAsync(records.Records[0].Offset, token),
+                cancellationToken
+            );
+        else if (mode != Reading.Together)
+            await postgres.RunAsync(
+                token =>
                     writer.MarkTryingBeforeAsync(
                         records.Next,
-                        reading == Reading.InParts ? CrashMarks.TriesBeforeParts : CrashMarks.TriesBeforeMarks,
-                        s
+                        mode == Reading.InParts ? CrashMarks.CrashesBeforeSplitting : CrashMarks.CrashesBeforeMarking,
+                        token
                     ),
-                stop
+                cancellationToken
             );
         // 2. Parse the records and apply the traffic rules.
-        var batch = reader.WithinDeadline($"{_log}@{records.From}", () => _builder!.Build(records));
-        TrafficRuleFilter.Apply(batch, await TrafficRulesAsync(batch, stop));
+        var batch = parseGuard.RunWithDeadline($"{_consumerPartition}@{records.From}", () => _builder!.Build(records));
+        TrafficRuleFilter.Apply(batch, await GetTrafficRulesAsync(batch, cancellationToken));
         if (live is not null)
-            await live.ApplyAsync(_log!, batch, stop);
+            await live.ApplyAsync(_consumerPartition!, batch, cancellationToken);
         // 3. Clear the mark, so that a crash during the write isn't blamed on records that were parsed successfully.
-        if (reading == Reading.Marked && _guard.TriesOnceRead is { } tries)
-            await postgres.RunAsync(s => writer.MarkTryingBeforeAsync(records.From, tries, s), stop);
+        if (mode == Reading.Marked && _poisonGuard.CrashCountAfterParsing is { } crashCount)
+            await postgres.RunAsync(
+                token => writer.MarkTryingBeforeAsync(records.From, crashCount, token),
+                cancellationToken
+            );
         return batch;
     }
 
     /// <summary>
     /// Returns the current traffic rules or, for a replay, the rules that the live consumer applied to these offsets.
     /// </summary>
-    async Task<IReadOnlyList<TrafficRuleRange>> TrafficRulesAsync(EventBatch batch, CancellationToken stop) =>
+    async Task<IReadOnlyList<TrafficRuleRange>> GetTrafficRulesAsync(
+        EventBatch batch,
+        CancellationToken cancellationToken
+    ) =>
         live is not null
-            ? await live.TrafficRulesAsync(_log!, batch, stop)
-            : [.. rules?.Events.Select(s => new TrafficRuleRange(s, batch.From, batch.Next)) ?? []];
+            ? await live.ReadTrafficRulesAsync(_consumerPartition!, batch, cancellationToken)
+            : [.. rules?.Events.Select(rule => new TrafficRuleRange(rule, batch.FirstOffset, batch.NextOffset)) ?? []];
 
     /// <summary>
     /// Stores the batch. If PostgreSQL rejects the data, the batch is bisected to find the invalid record, which
     /// becomes a dead letter.
     /// </summary>
-    async Task WriteAsync(EventBatch batch, CancellationToken stop)
+    async Task WriteAsync(EventBatch batch, CancellationToken cancellationToken)
     {
         using var trace = MessageTraces.Process(
-            _log!.Traced(batch.Events.Count + batch.DeadLetters.Count),
-            batch.Events.SelectMany(e => e.OtherHeaders).Concat(batch.DeadLetters.SelectMany(d => d.Headers)).TracesOf()
+            _consumerPartition!.ToTraceSource(batch.Events.Count + batch.DeadLetters.Count),
+            batch
+                .Events.SelectMany(e => e.OtherHeaders)
+                .Concat(batch.DeadLetters.SelectMany(d => d.Headers))
+                .GetTraceParents()
         );
         try
         {
-            var outcome = await postgres.RunAsync(s => writer.WriteAsync(batch, s), stop);
-            var untrusted = _builder!.UntrustedHeaders(batch);
+            var outcome = await postgres.RunAsync(token => writer.WriteAsync(batch, token), cancellationToken);
+            var untrusted = _builder!.CountUntrustedHeaders(batch);
             Counts += new PartitionCounts(
                 DeadLetters: outcome.DeadLettered,
                 Duplicates: outcome.Duplicates,
@@ -217,16 +257,19 @@ sealed class PostgresPartition(
             if (batch.TrySplit(out var first, out var second))
             {
                 Counts += new PartitionCounts(HalvedWrites: 1);
-                await WriteAsync(first, stop);
-                await WriteAsync(second, stop);
+                await WriteAsync(first, cancellationToken);
+                await WriteAsync(second, cancellationToken);
             }
             else if (batch.Events.Count == 1)
             {
-                await WriteAsync(batch.Refused(new EventFault(FaultReason.StoreRefused), e.MessageText), stop);
+                await WriteAsync(
+                    batch.WithEventDeadLettered(new EventFault(FaultReason.StoreRefused), e.MessageText),
+                    cancellationToken
+                );
             }
             else if (StorableText.TryEscape(batch))
             {
-                await WriteAsync(batch, stop);
+                await WriteAsync(batch, cancellationToken);
             }
             else
             {
@@ -244,24 +287,27 @@ sealed class PostgresPartition(
     /// partitions have no gaps, so the first gap must be seen twice. Otherwise, a record that the client skipped would
     /// be lost silently.
     /// </remarks>
-    async Task<RecordBatch> ReadableAsync(RecordBatch records)
+    async Task<RecordBatch> TruncateAtUnconfirmedGapAsync(RecordBatch records)
     {
-        var whole = 0;
-        while (whole < records.Records.Count && records.Records[whole].Offset == records.From + whole)
-            whole++;
-        var gap = records.From + whole;
-        var extent = await logs.ReadExtentAsync(partition);
-        var removed = extent.Start > gap;
-        if (!removed && (_hasGaps || _firstGap == gap))
+        var contiguousCount = 0;
+        while (
+            contiguousCount < records.Records.Count
+            && records.Records[contiguousCount].Offset == records.From + contiguousCount
+        )
+            contiguousCount++;
+        var gap = records.From + contiguousCount;
+        var extent = await metadata.ReadExtentAsync(partition);
+        var isExpired = extent.Start > gap;
+        if (!isExpired && (_hasGaps || _firstGap == gap))
         {
             _hasGaps = true;
             return records;
         }
         _firstGap = gap;
-        if (whole > 0)
-            return new RecordBatch([.. records.Records.Take(whole)], records.From, gap);
+        if (contiguousCount > 0)
+            return new RecordBatch([.. records.Records.Take(contiguousCount)], records.From, gap);
         throw new TopicUnavailableException(
-            removed
+            isExpired
                 ? $"{partition.Topic}[{partition.Partition.Value}] now starts at offset {extent.Start}; offset {gap} may have been deleted before it was read"
                 : $"offset {gap} appears to have no record; reading it again to confirm"
         );
@@ -270,13 +316,14 @@ sealed class PostgresPartition(
     public Task CheckAsync(long nextOffset, CancellationToken cancellationToken) =>
         postgres.RunAsync(writer.CheckAsync, cancellationToken);
 
-    public Task TendAsync(CancellationToken stop) => postgres.RunAsync(writer.TendAsync, stop);
+    public Task MaintainAsync(CancellationToken cancellationToken) =>
+        postgres.RunAsync(writer.VacuumAsync, cancellationToken);
 
-    public Task ReleaseAsync(CancellationToken stop) => writer.ReleaseAsync(stop);
+    public Task ReleaseAsync(CancellationToken cancellationToken) => writer.ReleaseAsync(cancellationToken);
 
     public ValueTask DisposeAsync()
     {
-        reader.Suspect(partition, false);
+        parseGuard.SetSuspected(partition, false);
         return writer.DisposeAsync();
     }
 }

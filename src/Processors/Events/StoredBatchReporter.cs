@@ -12,7 +12,7 @@ sealed class StoredBatchReporter(
     ProcessorsOptions options,
     TimeProvider clock,
     FloodReporter? floods = null,
-    LiveWork? work = null,
+    LiveLoad? work = null,
     TenantCounter? tenants = null
 )
 {
@@ -21,14 +21,14 @@ sealed class StoredBatchReporter(
         floods?.Count(batch);
         foreach (var (tenant, events) in batch.Events.CountBy(e => e.Tenant))
             tenants?.Add(tenant, events);
-        work?.Note(batch.Next - batch.From, IsFull(batch, options));
-        metrics.Written(Roles.EventsPostgres, outcome, clock.GetUtcNow(), batch);
-        metrics.UntrustedHeaders(Roles.EventsPostgres, topic, untrustedHeaders);
+        work?.RecordBatch(batch.NextOffset - batch.FirstOffset, IsFull(batch, options));
+        metrics.RecordCommit(Roles.EventsPostgres, outcome, clock.GetUtcNow(), batch);
+        metrics.CountUntrustedHeaders(Roles.EventsPostgres, topic, untrustedHeaders);
     }
 
     /// <summary>Whether the batch reached one of its limits. The margin allows for envelopes and dead letters.</summary>
     internal static bool IsFull(EventBatch batch, ProcessorsOptions options) =>
-        batch.Next - batch.From >= Math.Min(options.BatchEventsMax, options.QueueRecordsMax)
+        batch.NextOffset - batch.FirstOffset >= Math.Min(options.BatchEventsMax, options.QueueRecordsMax)
         || batch.Events.Sum(e => (long)e.Value.Count + PartitionQueue.RecordOverheadBytes)
             >= 0.9 * Math.Min(options.BatchBytesMax, options.QueueBytesMax);
 }

@@ -19,7 +19,7 @@ namespace Pipeline.Processors.Health;
 /// </param>
 sealed class HealthDetails(
     Readiness readiness,
-    DependencyWatch watch,
+    DependencyWatch dependencyMonitor,
     Breakers breakers,
     ClientWatchdog watchdog,
     ClockSkew skew,
@@ -33,7 +33,7 @@ sealed class HealthDetails(
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.SnakeCaseLower) },
     };
 
-    public bool IsProbed => watch.Dependencies.All(d => d.State is not null);
+    public bool IsProbed => dependencyMonitor.Dependencies.All(d => d.State is not null);
 
     public List<ConsumerHost> Consumers => [.. services.GetServices<IHostedService>().OfType<ConsumerHost>()];
 
@@ -41,7 +41,7 @@ sealed class HealthDetails(
     public (string Status, object Details) Describe(EngineState? analysis = null)
     {
         var consumers = Consumers;
-        var partitions = consumers.ToDictionary(c => c.Name, PartitionsOf);
+        var partitions = consumers.ToDictionary(c => c.Name, DescribePartitions);
         var stuck = watchdog.Stuck;
         var isHealthy =
             readiness.IsReady
@@ -54,7 +54,7 @@ sealed class HealthDetails(
             status = isHealthy ? "healthy" : "unhealthy",
             instance = Heartbeat.OwnName,
             open_to_all = services.GetRequiredService<Exposure>().IsOpenToAll,
-            dependencies = watch.Dependencies.ToDictionary(d => d.Name, d => d.State),
+            dependencies = dependencyMonitor.Dependencies.ToDictionary(d => d.Name, d => d.State),
             not_configured = missing,
             missing_topics = services.GetRequiredService<KafkaProbe>().Missing,
             clock_skew_s = skew.Seconds,
@@ -73,20 +73,20 @@ sealed class HealthDetails(
             shared_groups = services.GetRequiredService<SharedGroupMonitor>().Groups,
             // The partitions of each consumer. The field's name is part of the released API.
             roads = partitions,
-            failures = services.GetService<FailureWork>()?.States,
+            failures = services.GetService<FailureWorkerSupervisor>()?.States,
             retention = services.GetService<RetentionStatus>()?.State,
-            point_troubles = services.GetService<PointTroubles>()?.All,
+            point_troubles = services.GetService<BucketFailures>()?.All,
             analysis,
         };
         return (details.status, details);
     }
 
-    static List<PartitionHealth> PartitionsOf(ConsumerHost consumer) =>
+    static List<PartitionHealth> DescribePartitions(ConsumerHost consumer) =>
         [
             .. consumer
                 .Workers.OrderBy(w => w.Partition.Topic, StringComparer.Ordinal)
                 .ThenBy(w => w.Partition.Partition.Value)
-                .Select(PartitionHealth.Of),
+                .Select(PartitionHealth.From),
         ];
 
     sealed record PartitionHealth(
@@ -100,7 +100,7 @@ sealed class HealthDetails(
         PartitionFailures Failures
     )
     {
-        public static PartitionHealth Of(PartitionWorker worker) =>
+        public static PartitionHealth From(PartitionWorker worker) =>
             new(
                 worker.Partition.Topic,
                 worker.Partition.Partition.Value,

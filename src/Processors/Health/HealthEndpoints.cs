@@ -45,7 +45,7 @@ static class HealthEndpoints
 
     static IResult GetHealth(HttpContext http, HealthDetails health, IServiceProvider services)
     {
-        var (status, details) = health.Describe(StateOf(services));
+        var (status, details) = health.Describe(GetEngineState(services));
         return TypedResults.Json(
             http.MayWatch() ? details : new { status },
             Json,
@@ -56,35 +56,47 @@ static class HealthEndpoints
     static void MapServers(IEndpointRouteBuilder app) =>
         app.MapGet(
                 "health/servers",
-                async (IEnumerable<IServerStates> servers, TimeProvider clock, CancellationToken stop) =>
-                    TypedResults.Json(new { servers = await ServerStates.ReadAsync(servers, clock, stop) }, Json)
+                async (
+                    IEnumerable<IServerStateReader> servers,
+                    TimeProvider clock,
+                    CancellationToken cancellationToken
+                ) =>
+                    TypedResults.Json(
+                        new { servers = await ServerStates.ReadAsync(servers, clock, cancellationToken) },
+                        Json
+                    )
             )
             .Needs(Scope.Metrics, forAllTenants: true);
 
     /// <summary>Maps the endpoints from which Ingest reads the state of this engine's workers and queues.</summary>
     public static void MapEngineState(this IEndpointRouteBuilder app)
     {
-        app.MapGet("analysis/workers", (IServiceProvider services) => TypedResults.Json(StateOf(services), Json));
-        app.MapGet("analysis/queues", ([FromServices] FairJobLimiter? turns, RetryMetrics metrics) =>
+        app.MapGet("analysis/workers", (IServiceProvider services) =>
+            TypedResults.Json(GetEngineState(services), Json)
+        );
+        app.MapGet("analysis/queues", ([FromServices] FairJobLimiter? limiter, RetryMetrics metrics) =>
             TypedResults.Json(
                 new EngineQueues(
-                    turns is not null ? FairJobLimiter.Shares.Keys.ToDictionary(p => p.Name(), turns.Waiting) : null,
-                    metrics.LastQueueMessages
+                    limiter is not null
+                        ? FairJobLimiter.Shares.Keys.ToDictionary(p => p.Name(), limiter.CountWaiting)
+                        : null,
+                    metrics.QueueLengths
                 ),
                 Json
             )
         );
     }
 
-    static EngineState? StateOf(IServiceProvider services) =>
-        EngineState.Of(services, services.GetService<RunningJobs>()?.Count);
+    static EngineState? GetEngineState(IServiceProvider services) =>
+        EngineState.Capture(services, services.GetService<RunningJobs>()?.Count);
 }
 
 /// <summary>
 /// The readiness check. The process is ready if it isn't stopping, its dependencies are healthy, and the schema is
 /// current.
 /// </summary>
-sealed class Readiness(DependencyWatch watch, SchemaReady schema, IHostApplicationLifetime lifetime) : IHealthCheck
+sealed class Readiness(DependencyWatch dependencyMonitor, SchemaReady schema, IHostApplicationLifetime lifetime)
+    : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken) =>
         Task.FromResult(IsReady ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy());
@@ -92,5 +104,5 @@ sealed class Readiness(DependencyWatch watch, SchemaReady schema, IHostApplicati
     public bool IsReady =>
         !lifetime.ApplicationStopping.IsCancellationRequested
         && schema.IsReady
-        && watch.Dependencies.All(d => d.State is { Healthy: true });
+        && dependencyMonitor.Dependencies.All(d => d.State is { Healthy: true });
 }

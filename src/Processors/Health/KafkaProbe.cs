@@ -6,7 +6,7 @@ namespace Pipeline.Processors.Health;
 /// <summary>
 /// Checks that Kafka responds and has the required topics. It stops the process if the broker has no topic ids.
 /// </summary>
-sealed class KafkaProbe(TopicDescriber describer, NeededTopics topics, ProcessEnd end)
+sealed class KafkaProbe(TopicDescriber describer, NeededTopics topics, FatalErrorHandler fatalErrors)
 {
     /// <summary>Describes the missing topics that the process can work without.</summary>
     public IReadOnlyList<string> Missing { get; private set; } = [];
@@ -26,7 +26,7 @@ sealed class KafkaProbe(TopicDescriber describer, NeededTopics topics, ProcessEn
         }
         catch (NoTopicIdsException e)
         {
-            end.RejectBroker(e.Message);
+            fatalErrors.RejectBroker(e.Message);
             throw;
         }
     }

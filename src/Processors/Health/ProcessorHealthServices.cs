@@ -11,9 +11,11 @@ static class ProcessorHealthServices
     {
         services.AddSingleton<KafkaProbe>().AddSingleton<ClockSkew>().AddSingleton<TopicSettingChecks>();
         services.AddDependency(Dependencies.Kafka, p => p.GetRequiredService<KafkaProbe>().ProbeAsync);
-        services.AddDependency(Dependencies.Postgres, p => p.GetRequiredService<ClockSkew>().AskAsync);
+        services.AddDependency(Dependencies.Postgres, p => p.GetRequiredService<ClockSkew>().ProbeAsync);
         services.AddDependencyWatch();
-        services.AddSingleton<IServerStates, KafkaStates>().AddSingleton<IServerStates, PostgresState>();
+        services
+            .AddSingleton<IServerStateReader, KafkaStateReader>()
+            .AddSingleton<IServerStateReader, PostgresStateReader>();
         services.AddSingleton<Readiness>().AddHealthChecks().AddCheck<Readiness>("ready");
         services.AddSingleton<HealthDetails>().AddSingleton<ProgressMeter>();
         services.AddSingleton<ServerStateMonitor>().AddHostedService(p => p.GetRequiredService<ServerStateMonitor>());

@@ -11,10 +11,13 @@ static class ProcessorSnapshots
         var options = services.GetRequiredService<ProcessorsOptions>();
         var servers = services.GetRequiredService<ServerStateMonitor>();
         var roles = string.Join(',', options.RoleSet.Order(StringComparer.Ordinal));
-        return new SnapshotHost(ProcessorsHost.Version, roles, () => Disks(servers.States)) { Settings = options };
+        return new SnapshotHost(ProcessorsHost.Version, roles, () => DescribeDisks(servers.States))
+        {
+            Settings = options,
+        };
     }
 
-    static IEnumerable<Reserve> Disks(IEnumerable<ServerState> servers) =>
+    static IEnumerable<Reserve> DescribeDisks(IEnumerable<ServerState> servers) =>
         servers
             .Where(s => (s.FreeBytes ?? s.DataBytes) is not null)
             .Select(s => new Reserve(

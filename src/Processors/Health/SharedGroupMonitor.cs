@@ -24,12 +24,13 @@ sealed class SharedGroupMonitor(
     /// <summary>
     /// A crash, a rebalance or a new partition also looks like a shared group, but not for this many checks in a row.
     /// </summary>
-    const int ChecksMin = 4;
+    const int MinConsecutiveChecks = 4;
 
     Dictionary<string, int> _checks = [];
 
     /// <summary>The names of the shared groups.</summary>
-    public List<string> Groups => [.. _checks.Where(group => group.Value >= ChecksMin).Select(group => group.Key)];
+    public List<string> Groups =>
+        [.. _checks.Where(group => group.Value >= MinConsecutiveChecks).Select(group => group.Key)];
 
     protected override TimeSpan Interval => kafka.SessionTimeout;
 
@@ -48,14 +49,17 @@ sealed class SharedGroupMonitor(
                 continue;
             var group = kafka.GroupOf(consumer.Name);
             foreach (var topic in consumer.TopicNames)
-                if (members.Sum(owned => owned.Count(p => (string?)p!["topic"] == topic)) < await CountAsync(topic))
+                if (
+                    members.Sum(owned => owned.Count(p => (string?)p!["topic"] == topic))
+                    < await CountPartitionsAsync(topic)
+                )
                     checks[group] = _checks.GetValueOrDefault(group) + 1;
         }
         _checks = checks;
     }
 
     /// <returns>0 for a missing topic or an outage, which have their own findings.</returns>
-    async Task<int> CountAsync(string topic)
+    async Task<int> CountPartitionsAsync(string topic)
     {
         try
         {

@@ -1,4 +1,3 @@
-using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.History;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Sinks.Offsets;
@@ -8,64 +7,76 @@ using Pipeline.Sinks.TrafficRules;
 namespace Pipeline.Processors.Replays;
 
 /// <summary>Reads the outcomes that a replay's records had in the live revision.</summary>
-sealed class LiveOutcomes(StoredRecords records, PoisonRecords killed, TrafficRuleReader switches, LiveCopies copies)
+sealed class LiveOutcomes(
+    StoredRecords records,
+    PoisonRecords poisonRecords,
+    TrafficRuleReader trafficRules,
+    LiveCopies copies
+)
 {
     /// <summary>Applies the outcomes that can't be derived from the records themselves.</summary>
-    public async Task ApplyAsync(ConsumerPartition log, EventBatch batch, CancellationToken cancellationToken)
+    public async Task ApplyAsync(ConsumerPartition partition, EventBatch batch, CancellationToken cancellationToken)
     {
-        await DropErasedAsync(log, batch, cancellationToken);
-        await copies.ApplyAsync(log, batch, cancellationToken);
-        await KeepGrowthAsync(log, batch, cancellationToken);
+        await DropErasedAsync(partition, batch, cancellationToken);
+        await copies.ApplyAsync(partition, batch, cancellationToken);
+        await CopyDurationsAsync(partition, batch, cancellationToken);
     }
 
     /// <summary>Returns the offsets of known poison records, which a replay doesn't parse again.</summary>
-    public Task<IReadOnlySet<long>> KilledAsync(ConsumerPartition log, long from, CancellationToken stop) =>
-        killed.ReadAsync(log, from, stop);
+    public Task<IReadOnlySet<long>> ReadPoisonOffsetsAsync(
+        ConsumerPartition partition,
+        long from,
+        CancellationToken cancellationToken
+    ) => poisonRecords.ReadAsync(partition, from, cancellationToken);
 
     /// <summary>Returns the traffic rules that the live consumer applied when it stored the batch's offsets.</summary>
-    public Task<IReadOnlyList<TrafficRuleRange>> TrafficRulesAsync(
-        ConsumerPartition log,
+    public Task<IReadOnlyList<TrafficRuleRange>> ReadTrafficRulesAsync(
+        ConsumerPartition partition,
         EventBatch batch,
-        CancellationToken stop
-    ) => switches.ReadRangesAsync(log, batch.From, batch.Next, stop);
+        CancellationToken cancellationToken
+    ) => trafficRules.ReadRangesAsync(partition, batch.FirstOffset, batch.NextOffset, cancellationToken);
 
     /// <summary>
     /// Copies the live revision's durations to events that report a running total. They can't be recomputed, because
     /// the row with the previous total may have been deleted.
     /// </summary>
-    async Task KeepGrowthAsync(ConsumerPartition log, EventBatch batch, CancellationToken stop)
+    async Task CopyDurationsAsync(ConsumerPartition partition, EventBatch batch, CancellationToken cancellationToken)
     {
-        var totals = batch.Events.Where(e => e.TotalUs is not null && !e.IsGrown).ToList();
+        var totals = batch.Events.Where(e => e.TotalUs is not null && !e.HasStoredIncrease).ToList();
         if (totals.Count == 0)
             return;
-        var grown = await records.ReadGrowthAsync(log, totals.Select(e => e.Offset), stop);
+        var increases = await records.ReadGrowthAsync(partition, totals.Select(e => e.Offset), cancellationToken);
         foreach (var row in totals)
-            if (grown.TryGetValue(row.Offset, out var us))
-                row.KeepGrowth(us);
+            if (increases.TryGetValue(row.Offset, out var increaseUs))
+                row.RestoreIncrease(increaseUs);
     }
 
     /// <summary>
     /// Keeps erased dead letters erased. The user of an invalid record can't be determined, so the record counts as
     /// erased if the live revision has neither a row nor a dead letter for it.
     /// </summary>
-    async Task DropErasedAsync(ConsumerPartition log, EventBatch batch, CancellationToken stop)
+    async Task DropErasedAsync(ConsumerPartition partition, EventBatch batch, CancellationToken cancellationToken)
     {
         if (batch.DeadLetters.Count == 0)
             return;
-        var gone = await records.FindUnstoredAsync(log, batch.DeadLetters.Select(d => d.Offset), stop);
-        foreach (var deadLetter in batch.DeadLetters.Where(d => gone.Contains(d.Offset)))
+        var unstoredOffsets = await records.FindUnstoredAsync(
+            partition,
+            batch.DeadLetters.Select(d => d.Offset),
+            cancellationToken
+        );
+        foreach (var deadLetter in batch.DeadLetters.Where(d => unstoredOffsets.Contains(d.Offset)))
             deadLetter.IsErased =
-                deadLetter.Redriven is not { } first
+                deadLetter.RedrivenFrom is not { } original
                 // If a redriven record failed again, its dead letter is stored under its original offset.
                 || (
                     await records.FindUnstoredAsync(
-                        log with
+                        partition with
                         {
-                            TopicId = first.TopicId,
-                            Partition = first.Partition,
+                            TopicId = original.TopicId,
+                            Partition = original.Partition,
                         },
-                        [first.Offset],
-                        stop
+                        [original.Offset],
+                        cancellationToken
                     )
                 ).Count > 0;
     }

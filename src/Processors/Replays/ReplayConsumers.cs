@@ -15,18 +15,18 @@ sealed class ReplayConsumers(
     IServiceProvider services,
     ReplayStore replays,
     SchemaReady schema,
-    ProcessEnd end,
+    FatalErrorHandler fatalErrors,
     TimeProvider clock,
     ILogger<ReplayConsumers> log
 ) : PeriodicWorker(clock, log), IUpkeep
 {
-    static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(1),
-        AfterPromotion = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan DelayAfterFailure = TimeSpan.FromMinutes(1),
+        DelayAfterPromotion = TimeSpan.FromSeconds(2);
 
-    readonly Dictionary<string, Running> _running = [];
+    readonly Dictionary<string, RunningReplay> _running = [];
     readonly Dictionary<string, long> _failedAt = [];
 
-    sealed class Running(ConsumerHost host, ReplayProcessor processor)
+    sealed class RunningReplay(ConsumerHost host, ReplayProcessor processor)
     {
         public ConsumerHost Host => host;
         public ReplayProcessor Processor => processor;
@@ -45,7 +45,7 @@ sealed class ReplayConsumers(
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        var wanted = (await replays.RunningAsync(cancellationToken)).ToDictionary(r => r.Revision);
+        var activeReplays = (await replays.RunningAsync(cancellationToken)).ToDictionary(r => r.Revision);
         foreach (var (revision, running) in _running.ToList())
         {
             if (running.Failure is { } failure)
@@ -54,49 +54,49 @@ sealed class ReplayConsumers(
                 await replays.SetErrorAsync(revision, failure.Message, cancellationToken);
                 _failedAt[revision] = Clock.GetTimestamp();
             }
-            if (running.Failure is null && wanted.ContainsKey(revision))
+            if (running.Failure is null && activeReplays.ContainsKey(revision))
                 continue;
             _running.Remove(revision);
             await StopAsync(running);
         }
-        foreach (var replay in wanted.Values.Where(r => !_running.ContainsKey(r.Revision) && !IsResting(r)))
+        foreach (var replay in activeReplays.Values.Where(r => !_running.ContainsKey(r.Revision) && !IsStartDelayed(r)))
         {
             // Clear the error before starting, because a partition may report a new error immediately.
             await replays.SetErrorAsync(replay.Revision, null, cancellationToken);
             _running.Add(replay.Revision, await StartAsync(replay, cancellationToken));
         }
         foreach (var running in _running.Values)
-            await running.Processor.ShareAsync(running.Host.Workers.Count());
+            await running.Processor.UpdateRateShareAsync(running.Host.Workers.Count());
     }
 
     /// <summary>
     /// Returns whether the replay failed or was replaced too recently to start. After a promotion, the live consumers
     /// switch to the new revision first.
     /// </summary>
-    bool IsResting(Replay replay) =>
-        _failedAt.TryGetValue(replay.Revision, out var at) && Clock.GetElapsedTime(at) < AfterFailure
-        || replay.ReplacedAt is { } replaced && (Clock.GetUtcNow() - replaced).Duration() < AfterPromotion;
+    bool IsStartDelayed(Replay replay) =>
+        _failedAt.TryGetValue(replay.Revision, out var failedAt) && Clock.GetElapsedTime(failedAt) < DelayAfterFailure
+        || replay.ReplacedAt is { } replacedAt && (Clock.GetUtcNow() - replacedAt).Duration() < DelayAfterPromotion;
 
-    async Task<Running> StartAsync(Replay replay, CancellationToken cancellationToken)
+    async Task<RunningReplay> StartAsync(Replay replay, CancellationToken cancellationToken)
     {
-        Running? running = null;
-        Action<Exception> failed = e =>
+        RunningReplay? running = null;
+        Action<Exception> onFatalError = e =>
         {
             if (e is OutOfMemoryException)
-                end.OnFailure("replay")(e);
+                fatalErrors.ForConsumer("replay")(e);
             running!.Failure ??= e;
         };
-        var store = EventServices.StoreOf(services, replay.Revision);
-        var processor = ActivatorUtilities.CreateInstance<ReplayProcessor>(services, replay, store, failed);
-        running = new Running(ActivatorUtilities.CreateInstance<ConsumerHost>(services, processor), processor);
+        var store = EventServices.CreateStoreFactory(services, replay.Revision);
+        var processor = ActivatorUtilities.CreateInstance<ReplayProcessor>(services, replay, store, onFatalError);
+        running = new RunningReplay(ActivatorUtilities.CreateInstance<ConsumerHost>(services, processor), processor);
         await running.Host.StartAsync(cancellationToken);
         Logger.Replaying(replay.Name, replay.Revision);
         return running;
     }
 
-    static async Task StopAsync(Running running)
+    static async Task StopAsync(RunningReplay running)
     {
-        running.Processor.End();
+        running.Processor.StopThrottling();
         await running.Host.StopAsync(CancellationToken.None);
         running.Host.Dispose();
     }

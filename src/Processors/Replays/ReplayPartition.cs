@@ -15,65 +15,70 @@ namespace Pipeline.Processors.Replays;
 /// records that have expired in Kafka. It then continues from Kafka. All records go through the same processor as live
 /// records.
 /// </summary>
-/// <param name="open">Opens the processor for this partition, or for a partition that is no longer consumed.</param>
+/// <param name="openProcessor">Opens the processor for this partition, or for a partition that is no longer consumed.</param>
 /// <param name="topics">The configured event topics.</param>
-/// <param name="rowBatches">Limits the batches of rows in flight, across the replay's partitions.</param>
+/// <param name="rowBatchLimiter">Limits the batches of rows in flight, across the replay's partitions.</param>
 sealed class ReplayPartition(
     TopicPartition partition,
-    ReplayedLogs logs,
-    Func<TopicPartition, IPartitionProcessor> open,
+    ReplayTopicMetadata metadata,
+    Func<TopicPartition, IPartitionProcessor> openProcessor,
     Replay replay,
     IReadOnlyList<string> topics,
     StoredRecords rows,
     ReplayPositions positions,
-    ReplayPace pace,
-    Turns rowBatches,
+    ReplayThrottle throttle,
+    Turns rowBatchLimiter,
     TimeProvider clock,
     PartitionVerifier verifier
 ) : IPartitionProcessor
 {
-    static readonly TimeSpan Look = TimeSpan.FromMilliseconds(50),
+    static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50),
         // Used while the live consumer is waiting for the replay.
-        LookWhenAwaited = TimeSpan.FromMilliseconds(10),
-        LookWhenDone = TimeSpan.FromSeconds(5);
+        UrgentPollInterval = TimeSpan.FromMilliseconds(10),
+        IdlePollInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>How often to check for new rows from topics that are no longer configured.</summary>
-    public static readonly TimeSpan LookForLate = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan OrphanCheckInterval = TimeSpan.FromMinutes(1);
 
-    readonly IPartitionProcessor _events = open(partition);
+    readonly IPartitionProcessor _events = openProcessor(partition);
     string _topicId = "";
-    long _startsAt;
+    long _startOffset;
 
     public PartitionCounts Counts => _events.Counts;
 
-    public bool IsAwaited => pace.IsAwaited;
+    public bool IsUrgent => throttle.IsUrgent;
 
     public PartitionVerifier Verifier => verifier;
 
-    public async Task<long> AcquireAsync(CancellationToken stop)
+    public async Task<long> AcquireAsync(CancellationToken cancellationToken)
     {
-        await WhileOverAsync(stop);
-        var kafkaId = await logs.Kafka.ReadIdAsync(partition.Topic);
-        var stored = (await rows.PartitionsAsync(partition.Topic, stop))
-            .Where(l => l.Partition == partition.Partition.Value)
+        await WaitWhileStoppedAsync(cancellationToken);
+        var kafkaId = await metadata.Kafka.ReadIdAsync(partition.Topic);
+        var generations = (await rows.PartitionsAsync(partition.Topic, cancellationToken))
+            .Where(p => p.Partition == partition.Partition.Value)
             .ToList();
         // Earlier generations are read from their rows, which include the records that Kafka has lost.
-        var log = stored.FindLast(l => PartitionHistory.KafkaIdOf(l.TopicId) == kafkaId);
+        var generation = generations.FindLast(p => PartitionHistory.GetKafkaId(p.TopicId) == kafkaId);
         // Register the partition before reading anything, so that retention keeps its rows in the live revision.
-        var span = log is null ? default : await positions.ReadAsync(replay, log, stop);
-        await ReadEarlierAsync(_events, partition.Topic, stored.TakeWhile(l => l != log), stop);
-        await ReadAbandonedAsync(stop);
-        if (log is null)
+        var bounds = generation is null ? default : await positions.ReadAsync(replay, generation, cancellationToken);
+        await ReplayGenerationsAsync(
+            _events,
+            partition.Topic,
+            generations.TakeWhile(p => p != generation),
+            cancellationToken
+        );
+        await ReplayOrphanedAsync(cancellationToken);
+        if (generation is null)
             throw new TopicUnavailableException(
                 $"The replay is waiting for the live consumer to start storing {partition}."
             );
-        (_topicId, _startsAt) = (log.TopicId, span.StartsAt ?? log.FirstOffset);
-        logs.ReadKafkas(_topicId, _startsAt);
-        var next = await _events.AcquireAsync(stop);
-        next = await ReadLostAsync(log, next, span.EndsAt ?? long.MaxValue, stop);
-        await UntilMoreAsync(log, next, stop);
-        var (history, _) = await verifier.OpenAsync(kafkaId, stop);
-        return history.IdAt(next) == _topicId
+        (_topicId, _startOffset) = (generation.TopicId, bounds.StartsAt ?? generation.FirstOffset);
+        metadata.UseCurrentGeneration(_topicId, _startOffset);
+        var next = await _events.AcquireAsync(cancellationToken);
+        next = await ReplayExpiredAsync(generation, next, bounds.EndsAt ?? long.MaxValue, cancellationToken);
+        await WaitForMoreRecordsAsync(generation, next, cancellationToken);
+        var (history, _) = await verifier.OpenAsync(kafkaId, cancellationToken);
+        return history.GetGenerationId(next) == _topicId
             ? next
             : throw new TopicUnavailableException(
                 $"The replay is waiting for the live consumer to recover {partition}."
@@ -84,54 +89,61 @@ sealed class ReplayPartition(
     /// Waits without opening a session if the replay has been promoted or discarded, so that it doesn't compete with
     /// the live consumer.
     /// </summary>
-    async Task WhileOverAsync(CancellationToken stop)
+    async Task WaitWhileStoppedAsync(CancellationToken cancellationToken)
     {
-        while (await positions.IsStoppedAsync(replay, stop))
-            await Task.Delay(Look, clock, stop);
+        while (await positions.IsStoppedAsync(replay, cancellationToken))
+            await Task.Delay(PollInterval, clock, cancellationToken);
     }
 
     /// <summary>
     /// Waits while the replay has reached its end, is on hold, or has caught up with the live consumer.
     /// </summary>
-    async Task UntilMoreAsync(StoredPartition log, long next, CancellationToken stop)
+    async Task WaitForMoreRecordsAsync(StoredPartition generation, long next, CancellationToken cancellationToken)
     {
-        var looked = clock.GetTimestamp();
+        var lastCheck = clock.GetTimestamp();
         while (true)
         {
-            var span = await positions.ReadAsync(replay, log, stop);
-            if (span.IsClosed)
+            var bounds = await positions.ReadAsync(replay, generation, cancellationToken);
+            if (bounds.IsClosed)
                 throw new TopicUnavailableException($"Topic {partition.Topic} was recreated or has lost records.");
-            if (span.Limit > next)
+            if (bounds.Limit > next)
                 return;
-            await Task.Delay(next >= span.EndsAt ? LookWhenDone : Look, clock, stop);
-            if (clock.GetElapsedTime(looked) < LookForLate)
+            await Task.Delay(next >= bounds.EndsAt ? IdlePollInterval : PollInterval, clock, cancellationToken);
+            if (clock.GetElapsedTime(lastCheck) < OrphanCheckInterval)
                 continue;
-            await _events.CheckAsync(next, stop);
-            await ReadLateAsync(stop);
-            looked = clock.GetTimestamp();
+            await _events.CheckAsync(next, cancellationToken);
+            await RecheckOrphanedAsync(cancellationToken);
+            lastCheck = clock.GetTimestamp();
         }
     }
 
-    async Task ReadEarlierAsync(
-        IPartitionProcessor to,
+    async Task ReplayGenerationsAsync(
+        IPartitionProcessor processor,
         string topic,
-        IEnumerable<StoredPartition> earlier,
-        CancellationToken stop
+        IEnumerable<StoredPartition> generations,
+        CancellationToken cancellationToken
     )
     {
-        foreach (var log in earlier)
+        foreach (var generation in generations)
         {
             if (
-                await positions.FindUnreadAsync(replay, log, stop) is { } lacking
+                await positions.FindUnreadAsync(replay, generation, cancellationToken) is { } unread
                 // Skip a generation whose first rows were dropped. Reading the rest would make it look complete, while
                 // skipping it prevents the replay's promotion.
-                && await positions.TryPinRowsAsync(replay, log, stop)
+                && await positions.TryPinRowsAsync(replay, generation, cancellationToken)
             )
             {
-                logs.ReadEarlier(lacking);
-                await ReadRowsAsync(to, topic, lacking, await to.AcquireAsync(stop), lacking.NextOffset, stop);
+                metadata.UseEarlierGeneration(unread);
+                await ReplayRowsAsync(
+                    processor,
+                    topic,
+                    unread,
+                    await processor.AcquireAsync(cancellationToken),
+                    unread.NextOffset,
+                    cancellationToken
+                );
             }
-            await positions.UnpinRowsAsync(replay, log, stop);
+            await positions.UnpinRowsAsync(replay, generation, cancellationToken);
         }
     }
 
@@ -140,25 +152,29 @@ sealed class ReplayPartition(
     /// disappeared when the topic was recreated with fewer partitions. Partition 0 of the first topic also handles the
     /// topics that are no longer configured.
     /// </summary>
-    async Task ReadAbandonedAsync(CancellationToken stop)
+    async Task ReplayOrphanedAsync(CancellationToken cancellationToken)
     {
         if (partition.Partition.Value != 0)
             return;
-        await ReadAbandonedAsync(partition.Topic, await logs.Kafka.CountPartitionsAsync(partition.Topic), stop);
+        await ReplayOrphanedAsync(
+            partition.Topic,
+            await metadata.Kafka.CountPartitionsAsync(partition.Topic),
+            cancellationToken
+        );
         if (partition.Topic == topics[0] && !replay.IsPartial)
-            foreach (var topic in await rows.OtherTopicsAsync(topics, stop))
-                await ReadAbandonedAsync(topic, 0, stop);
+            foreach (var topic in await rows.OtherTopicsAsync(topics, cancellationToken))
+                await ReplayOrphanedAsync(topic, 0, cancellationToken);
     }
 
-    /// <param name="partitions">The number of the topic's partitions that are still consumed.</param>
-    async Task ReadAbandonedAsync(string topic, int partitions, CancellationToken stop)
+    /// <param name="consumedCount">The number of the topic's partitions that are still consumed.</param>
+    async Task ReplayOrphanedAsync(string topic, int consumedCount, CancellationToken cancellationToken)
     {
-        var all = await rows.PartitionsAsync(topic, stop);
-        foreach (var abandoned in all.Where(l => l.Partition >= partitions).GroupBy(l => l.Partition))
+        var generations = await rows.PartitionsAsync(topic, cancellationToken);
+        foreach (var orphaned in generations.Where(p => p.Partition >= consumedCount).GroupBy(p => p.Partition))
         {
-            await using var other = open(new TopicPartition(topic, abandoned.Key));
-            await ReadEarlierAsync(other, topic, abandoned, stop);
-            await other.ReleaseAsync(stop);
+            await using var processor = openProcessor(new TopicPartition(topic, orphaned.Key));
+            await ReplayGenerationsAsync(processor, topic, orphaned, cancellationToken);
+            await processor.ReleaseAsync(cancellationToken);
         }
     }
 
@@ -166,64 +182,80 @@ sealed class ReplayPartition(
     /// Replays the records that have expired in Kafka from their rows. If the live consumer hasn't passed them yet, it
     /// throws so that the worker retries.
     /// </summary>
-    async Task<long> ReadLostAsync(StoredPartition log, long next, long end, CancellationToken stop)
+    async Task<long> ReplayExpiredAsync(
+        StoredPartition generation,
+        long next,
+        long end,
+        CancellationToken cancellationToken
+    )
     {
-        var start = Math.Min(end, (await logs.Kafka.ReadExtentAsync(partition.Topic, partition.Partition)).Start);
+        var start = Math.Min(end, (await metadata.Kafka.ReadExtentAsync(partition.Topic, partition.Partition)).Start);
         if (next < start)
         {
-            if (!await positions.TryPinRowsAsync(replay, log, stop))
+            if (!await positions.TryPinRowsAsync(replay, generation, cancellationToken))
             {
-                await positions.UnpinRowsAsync(replay, log, stop);
+                await positions.UnpinRowsAsync(replay, generation, cancellationToken);
                 throw new TopicUnavailableException(
                     $"The replay needs {partition} from offset {next}, but it has expired in both Kafka and PostgreSQL."
                 );
             }
-            next = await ReadRowsAsync(_events, partition.Topic, log, next, Math.Min(start, log.NextOffset), stop);
+            next = await ReplayRowsAsync(
+                _events,
+                partition.Topic,
+                generation,
+                next,
+                Math.Min(start, generation.NextOffset),
+                cancellationToken
+            );
             if (next < start)
                 throw new TopicUnavailableException(
                     $"The replay is waiting for the live consumer to reach the first offset that Kafka has of {partition}."
                 );
         }
-        await positions.UnpinRowsAsync(replay, log, stop);
+        await positions.UnpinRowsAsync(replay, generation, cancellationToken);
         return next;
     }
 
-    async Task<long> ReadRowsAsync(
-        IPartitionProcessor to,
+    async Task<long> ReplayRowsAsync(
+        IPartitionProcessor processor,
         string topic,
-        StoredPartition log,
+        StoredPartition generation,
         long next,
         long end,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
-        var (place, isConfigured) = (new TopicPartition(topic, log.Partition), topics.Contains(topic));
+        var (topicPartition, isConfigured) = (new TopicPartition(topic, generation.Partition), topics.Contains(topic));
         while (next < end)
         {
-            using var turn = await rowBatches.TakeAsync(alone: false, stop);
-            var (records, upTo) = await ReadAsync(log, next, end, stop);
+            using var permit = await rowBatchLimiter.TakeAsync(alone: false, cancellationToken);
+            var (records, pageEnd) = await ReadPageAsync(generation, next, end, cancellationToken);
             next = await StoreAsync(
-                to,
-                new RecordBatch([.. records.Select(r => StoredResult.Of(place, r, isConfigured))], next, upTo)
+                processor,
+                new RecordBatch(
+                    [.. records.Select(r => StoredConsumeResult.Create(topicPartition, r, isConfigured))],
+                    next,
+                    pageEnd
+                )
                 {
                     IsComplete = true,
                 },
-                stop
+                cancellationToken
             );
         }
         return next;
     }
 
-    async Task<(IReadOnlyList<StoredRecord> Records, long Next)> ReadAsync(
-        StoredPartition log,
+    async Task<(IReadOnlyList<StoredRecord> Records, long Next)> ReadPageAsync(
+        StoredPartition generation,
         long next,
         long end,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         try
         {
-            return await rows.ReadAsync(log, next, end, stop);
+            return await rows.ReadAsync(generation, next, end, cancellationToken);
         }
         catch (DecryptionException e)
         {
@@ -232,10 +264,10 @@ sealed class ReplayPartition(
         }
     }
 
-    public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop)
+    public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken)
     {
-        await verifier.VerifyAsync(batch, stop);
-        return await StoreAsync(_events, batch, stop);
+        await verifier.VerifyAsync(batch, cancellationToken);
+        return await StoreAsync(_events, batch, cancellationToken);
     }
 
     /// <summary>
@@ -248,18 +280,18 @@ sealed class ReplayPartition(
     }
 
     /// <summary>Stores a batch through the throttle, which may split it into parts.</summary>
-    async Task<long> StoreAsync(IPartitionProcessor to, RecordBatch batch, CancellationToken stop)
+    async Task<long> StoreAsync(IPartitionProcessor processor, RecordBatch batch, CancellationToken cancellationToken)
     {
         var next = batch.From;
         for (var rest = batch; next == rest.From && rest.From < rest.Next; )
-            await pace.StoreAsync(
+            await throttle.StoreAsync(
                 rest.Records.Count,
                 async count =>
                 {
                     (var part, rest) = rest.Split(count);
-                    next = await to.ProcessAsync(part, stop);
+                    next = await processor.ProcessAsync(part, cancellationToken);
                 },
-                stop
+                cancellationToken
             );
         return next;
     }
@@ -268,37 +300,41 @@ sealed class ReplayPartition(
     /// Waits until the live consumer has passed this offset, which is usually imminent, and until no hold blocks it. If
     /// the live consumer makes no progress for a while, the method returns so that the partition is reacquired.
     /// </summary>
-    public async Task<long> LimitAsync(long from, CancellationToken stop)
+    public async Task<long> WaitForOffsetLimitAsync(long from, CancellationToken cancellationToken)
     {
-        for (var began = clock.GetTimestamp(); ; )
+        for (var startedAt = clock.GetTimestamp(); ; )
         {
-            var limit = await positions.LimitAsync(replay, _topicId, partition.Partition.Value, stop);
-            pace.IsAwaited = limit.IsAwaited;
-            if (limit.Offset > from || !limit.IsHeld && clock.GetElapsedTime(began) > LookWhenDone)
+            var limit = await positions.LimitAsync(replay, _topicId, partition.Partition.Value, cancellationToken);
+            throttle.IsUrgent = limit.IsAwaited;
+            if (limit.Offset > from || !limit.IsHeld && clock.GetElapsedTime(startedAt) > IdlePollInterval)
                 return limit.Offset;
-            await Task.Delay(limit.IsAwaited && !limit.IsHeld ? LookWhenAwaited : Look, clock, stop);
+            await Task.Delay(
+                limit.IsAwaited && !limit.IsHeld ? UrgentPollInterval : PollInterval,
+                clock,
+                cancellationToken
+            );
         }
     }
 
-    public async Task TendAsync(CancellationToken stop)
+    public async Task MaintainAsync(CancellationToken cancellationToken)
     {
-        await ReadLateAsync(stop);
-        await _events.TendAsync(stop);
+        await RecheckOrphanedAsync(cancellationToken);
+        await _events.MaintainAsync(cancellationToken);
     }
 
     /// <summary>
     /// Replays rows that were added to orphaned partitions since the last check. During a rolling update, an older host
     /// may still consume a topic that this host isn't configured with.
     /// </summary>
-    async Task ReadLateAsync(CancellationToken stop)
+    async Task RecheckOrphanedAsync(CancellationToken cancellationToken)
     {
         if (replay.IsPartial)
             return;
-        await ReadAbandonedAsync(stop);
-        logs.ReadKafkas(_topicId, _startsAt);
+        await ReplayOrphanedAsync(cancellationToken);
+        metadata.UseCurrentGeneration(_topicId, _startOffset);
     }
 
-    public Task ReleaseAsync(CancellationToken stop) => _events.ReleaseAsync(stop);
+    public Task ReleaseAsync(CancellationToken cancellationToken) => _events.ReleaseAsync(cancellationToken);
 
     public ValueTask DisposeAsync() => _events.DisposeAsync();
 }

@@ -17,22 +17,22 @@ namespace Pipeline.Processors.Replays;
 /// <param name="live">The processor that stores live events.</param>
 sealed class ReplayProcessor(
     Replay replay,
-    NewEventStore store,
-    Action<Exception> failed,
+    EventStoreFactory createStore,
+    Action<Exception> onFatalError,
     EventsPostgresProcessor live,
     LiveOutcomes liveOutcomes,
-    LiveWork liveWork,
+    LiveLoad liveWork,
     ITopicCatalog catalog,
-    NewPartitionVerifier newVerifier,
+    PartitionVerifierFactory createVerifier,
     StoredRecords records,
     ReplayPositions positions,
     ProcessorsOptions options,
     TimeProvider clock
 ) : IProcessor
 {
-    readonly EventsPostgresProcessor _events = live.ForReplay(store, liveOutcomes);
-    readonly ReplayPace _pace = new(clock, liveWork);
-    readonly Turns _rowBatches = new(1);
+    readonly EventsPostgresProcessor _events = live.ForReplay(createStore, liveOutcomes);
+    readonly ReplayThrottle _throttle = new(clock, liveWork);
+    readonly Turns _rowBatchLimiter = new(1);
 
     public string Name => "replay";
 
@@ -46,9 +46,9 @@ sealed class ReplayProcessor(
     /// <summary>
     /// Shorter than the default, because a promotion waits for late rows from topics that are no longer configured.
     /// </summary>
-    public TimeSpan? TendEvery => ReplayPartition.LookForLate;
+    public TimeSpan? MaintenanceInterval => ReplayPartition.OrphanCheckInterval;
 
-    public Action<Exception>? OnFailure => failed;
+    public Action<Exception>? OnFatalError => onFatalError;
 
     public Replay Replay => replay;
 
@@ -56,33 +56,33 @@ sealed class ReplayProcessor(
     /// Sets this process's share of the replay's rate limit, in proportion to its share of the partitions.
     /// </summary>
     /// <param name="assigned">The number of assigned partitions, which is 0 before the first assignment.</param>
-    public async Task ShareAsync(int assigned)
+    public async Task UpdateRateShareAsync(int assigned)
     {
         if (replay.RateMax is not { } rate)
             return;
-        var all = 0;
+        var totalPartitions = 0;
         foreach (var topic in TopicNames)
-            all += await catalog.CountPartitionsAsync(topic);
-        _pace.Rate = assigned == 0 ? rate : (double)rate * assigned / all;
+            totalPartitions += await catalog.CountPartitionsAsync(topic);
+        _throttle.Rate = assigned == 0 ? rate : (double)rate * assigned / totalPartitions;
     }
 
-    public void End() => _pace.End();
+    public void StopThrottling() => _throttle.Stop();
 
     public IPartitionProcessor Open(TopicPartition partition, IRecordSource source)
     {
-        var logs = new ReplayedLogs(catalog);
+        var metadata = new ReplayTopicMetadata(catalog);
         return new ReplayPartition(
             partition,
-            logs,
-            p => _events.OpenWith(logs, p),
+            metadata,
+            p => _events.OpenWith(metadata, p),
             replay,
             TopicNames,
             records,
             positions,
-            _pace,
-            _rowBatches,
+            _throttle,
+            _rowBatchLimiter,
             clock,
-            newVerifier(partition, BeyondHead.Continue)
+            createVerifier(partition, BeyondHead.Continue)
         );
     }
 }

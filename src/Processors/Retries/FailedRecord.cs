@@ -28,7 +28,7 @@ sealed record FailureCause(string Stage, string Kind, FaultReason Reason, string
 /// </summary>
 sealed record FailedRecord
 {
-    public required ConsumerPartition Log { get; init; }
+    public required ConsumerPartition Source { get; init; }
     public required long Offset { get; init; }
     public required string Tenant { get; init; }
     public byte[]? Key { get; init; }
@@ -36,11 +36,11 @@ sealed record FailedRecord
     public IReadOnlyList<KeyValuePair<string, byte[]?>> Headers { get; init; } = [];
 
     /// <summary>The broker's append time or, if the record has none, the time of its first failure.</summary>
-    public required DateTimeOffset LoggedAt { get; init; }
+    public required DateTimeOffset AppendedAt { get; init; }
 
     public required FailureCause Cause { get; init; }
-    public required DateTimeOffset FailedFirst { get; init; }
-    public required DateTimeOffset FailedLast { get; init; }
+    public required DateTimeOffset FirstFailedAt { get; init; }
+    public required DateTimeOffset LastFailedAt { get; init; }
 
     /// <summary>The number of attempts so far. It is 0 for a job that is queued for its first attempt.</summary>
     public int Attempt { get; init; } = 1;
@@ -52,32 +52,33 @@ sealed record FailedRecord
     /// The <c>traceparent</c> for the record's next attempt, result or dead letter. It refers to the span of the last
     /// attempt, or else to the producer's span.
     /// </summary>
-    public byte[]? Trace
+    public byte[]? TraceParent
     {
-        get => field ?? Headers.TraceOf();
+        get => field ?? Headers.FindTraceParent();
         init;
     }
 
     /// <summary>
     /// Returns a copy whose trace parent is the current span, if that span belongs to the record's trace.
     /// </summary>
-    public FailedRecord GoingOn() => Activity.Current is null ? this : this with { Trace = Traces.Next(Trace) };
+    public FailedRecord WithCurrentSpan() =>
+        Activity.Current is null ? this : this with { TraceParent = Traces.Next(TraceParent) };
 
     /// <inheritdoc cref="MessageTraces.ProcessOne"/>
-    public Activity? ProcessOne() =>
-        Activity.Current is null ? null : MessageTraces.ProcessOne(Log.Traced(records: 1), Trace);
+    public Activity? StartProcessSpan() =>
+        Activity.Current is null ? null : MessageTraces.ProcessOne(Source.ToTraceSource(recordCount: 1), TraceParent);
 
     /// <summary>Creates a failed record from a Kafka record after its first attempt.</summary>
-    public static FailedRecord Of(
+    public static FailedRecord FromKafka(
         ConsumeResult<byte[], byte[]> record,
-        ConsumerPartition log,
+        ConsumerPartition source,
         string tenant,
         FailureCause cause,
         DateTimeOffset now
     ) =>
         new()
         {
-            Log = log,
+            Source = source,
             Offset = record.Offset.Value,
             Tenant = tenant,
             Key = record.Message.Key,
@@ -85,39 +86,39 @@ sealed record FailedRecord
             Headers = record.Message.Headers is { Count: > 0 } headers
                 ? [.. headers.Select(h => new KeyValuePair<string, byte[]?>(h.Key, h.GetValueBytes()))]
                 : [],
-            LoggedAt =
+            AppendedAt =
                 record.Message.Timestamp.Type == TimestampType.LogAppendTime
                     ? record.Message.Timestamp.UtcDateTime
                     : now,
             Cause = cause,
-            FailedFirst = now,
-            FailedLast = now,
+            FirstFailedAt = now,
+            LastFailedAt = now,
         };
 
-    public string Identity => $"{Log.Consumer}/{Log.TopicId}/{Log.Partition}/{Offset}";
+    public string Identity => $"{Source.Consumer}/{Source.TopicId}/{Source.Partition}/{Offset}";
 
     public string Fingerprint => Cause.Fingerprint ?? new EventFault(Cause.Reason).Code;
 
     /// <summary>Returns a copy that counts one more failed attempt.</summary>
-    public FailedRecord Again(FailureCause cause, DateTimeOffset now) =>
+    public FailedRecord WithFailedAttempt(FailureCause cause, DateTimeOffset now) =>
         this with
         {
             Cause = cause,
             Attempt = Attempt + 1,
-            FailedLast = now,
+            LastFailedAt = now,
         };
 
     /// <summary>Creates a failed record from a stored dead letter.</summary>
-    public static FailedRecord Of(ConsumerPartition log, DeadLetter deadLetter) =>
+    public static FailedRecord FromDeadLetter(ConsumerPartition source, DeadLetter deadLetter) =>
         new()
         {
-            Log = log,
+            Source = source,
             Offset = deadLetter.Offset,
             Tenant = deadLetter.Tenant,
             Key = deadLetter.Key,
             Value = deadLetter.Value,
             Headers = deadLetter.Headers,
-            LoggedAt = DateTimeOffset.UnixEpoch.AddTicks(deadLetter.LoggedAtUs * TimeSpan.TicksPerMicrosecond),
+            AppendedAt = DateTimeOffset.UnixEpoch.AddTicks(deadLetter.LoggedAtUs * TimeSpan.TicksPerMicrosecond),
             Cause = new FailureCause(
                 deadLetter.Stage,
                 deadLetter.Kind,
@@ -125,8 +126,8 @@ sealed record FailedRecord
                 deadLetter.Message ?? "",
                 deadLetter.Fingerprint
             ),
-            FailedFirst = deadLetter.FailedFirst!.Value,
-            FailedLast = deadLetter.FailedLast!.Value,
+            FirstFailedAt = deadLetter.FailedFirst!.Value,
+            LastFailedAt = deadLetter.FailedLast!.Value,
             Attempt = deadLetter.Attempts,
             Algorithm = deadLetter.Algorithm,
             AlgorithmVersion = deadLetter.AlgorithmVersion,
@@ -145,9 +146,9 @@ sealed record FailedRecord
             Key = Key,
             Value = Value,
             Headers = Headers,
-            LoggedAtUs = (LoggedAt - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
-            FailedFirst = FailedFirst,
-            FailedLast = FailedLast,
+            LoggedAtUs = (AppendedAt - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
+            FailedFirst = FirstFailedAt,
+            FailedLast = LastFailedAt,
             Attempts = Attempt,
             Algorithm = Algorithm,
             AlgorithmVersion = AlgorithmVersion,

@@ -13,7 +13,7 @@ sealed class IsolationGate(TimeProvider clock)
     public static readonly TimeSpan QuietPeriod = TimeSpan.FromSeconds(1);
 
     /// <summary>A move can't finish while the isolation queue is full, so that queue must keep draining.</summary>
-    public static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     readonly Lock _lock = new();
     int _movesInProgress;
@@ -36,11 +36,11 @@ sealed class IsolationGate(TimeProvider clock)
         }
     }
 
-    /// <summary>Returns when the gate is open, after <see cref="WaitMax"/>, or when the receiver stops.</summary>
+    /// <summary>Returns when the gate is open, after <see cref="MaxWait"/>, or when the receiver stops.</summary>
     public async Task WaitAsync(CancellationToken stopping)
     {
         var started = clock.GetTimestamp();
-        while (!stopping.IsCancellationRequested && clock.GetElapsedTime(started) < WaitMax && !IsOpen())
+        while (!stopping.IsCancellationRequested && clock.GetElapsedTime(started) < MaxWait && !IsOpen())
             await Task.Delay(QuietPeriod / 10, clock, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

@@ -6,14 +6,14 @@ namespace Pipeline.Processors.Retries;
 sealed class RetryMetrics
 {
     readonly Counter<long> _published,
-        _handedOver,
+        _forwarded,
         _returned,
-        _deadlines,
-        _rebuilds,
+        _publishTimeouts,
+        _droppedConnections,
         _received,
-        _workRestarts,
+        _workerRestarts,
         _retries;
-    volatile IReadOnlyDictionary<string, long> _queueMessages = new Dictionary<string, long>();
+    volatile IReadOnlyDictionary<string, long> _queueLengths = new Dictionary<string, long>();
     long _outboxBacklog;
 
     public RetryMetrics(IMeterFactory meters)
@@ -23,7 +23,7 @@ sealed class RetryMetrics
             "pipeline_publish_messages",
             description: "Messages that RabbitMQ confirmed."
         );
-        _handedOver = meter.CreateCounter<long>(
+        _forwarded = meter.CreateCounter<long>(
             "pipeline_publish_hand_overs",
             description: "Failed records handed to RabbitMQ, by consumer and outcome: retry, alone (retried in isolation after a crash) or dead_letter."
         );
@@ -35,15 +35,15 @@ sealed class RetryMetrics
             "pipeline_publish_returns",
             description: "Messages that RabbitMQ returned as unroutable."
         );
-        _deadlines = meter.CreateCounter<long>(
+        _publishTimeouts = meter.CreateCounter<long>(
             "pipeline_publish_deadlines_passed",
             description: "Publishes that were not confirmed in time."
         );
-        _workRestarts = meter.CreateCounter<long>(
+        _workerRestarts = meter.CreateCounter<long>(
             "pipeline_failures_work_restarts",
             description: "Restarts of a queue's receiver or of the outbox after a failure, by name."
         );
-        _rebuilds = meter.CreateCounter<long>(
+        _droppedConnections = meter.CreateCounter<long>(
             "pipeline_publish_connections_given_up",
             description: "Publisher connections that were reopened after a failure or a timeout."
         );
@@ -53,7 +53,7 @@ sealed class RetryMetrics
         );
         meter.CreateObservableGauge(
             "pipeline_failures_queue_messages",
-            () => _queueMessages.Select(q => new Measurement<long>(q.Value, Label("queue", q.Key))),
+            () => _queueLengths.Select(q => new Measurement<long>(q.Value, Label("queue", q.Key))),
             description: "Messages in each RabbitMQ retry, work and dead-letter queue at the last poll."
         );
         meter.CreateObservableGauge(
@@ -64,42 +64,43 @@ sealed class RetryMetrics
     }
 
     /// <summary>Publishes a consumer's counters as 0, so that <c>increase()</c> sees their first increment.</summary>
-    public void Begin(string consumer, int attemptsMax)
+    public void InitializeCounters(string consumer, int maxAttempts)
     {
         foreach (var outcome in (string[])["retry", "alone", "dead_letter"])
-            _handedOver.Add(0, Label("road", consumer), Label("outcome", outcome));
-        for (var attempt = 1; attempt < attemptsMax; attempt++)
+            _forwarded.Add(0, Label("road", consumer), Label("outcome", outcome));
+        for (var attempt = 1; attempt < maxAttempts; attempt++)
             _retries.Add(0, Label("consumer", consumer), Label("attempt", $"{attempt}"));
     }
 
-    public void Published(int messages) => _published.Add(messages);
+    public void RecordPublished(int messages) => _published.Add(messages);
 
-    public void HandedOver(string consumer, string outcome) =>
-        _handedOver.Add(1, Label("road", consumer), Label("outcome", outcome));
+    public void RecordForwarded(string consumer, string outcome) =>
+        _forwarded.Add(1, Label("road", consumer), Label("outcome", outcome));
 
-    public void Retried(string consumer, int attempt) =>
+    public void RecordRetry(string consumer, int attempt) =>
         _retries.Add(
             1,
             Label("consumer", consumer),
             Label("attempt", attempt.ToString(System.Globalization.CultureInfo.InvariantCulture))
         );
 
-    public void Returned() => _returned.Add(1);
+    public void RecordReturned() => _returned.Add(1);
 
-    public void PublishDeadlinePassed() => _deadlines.Add(1);
+    public void RecordPublishTimeout() => _publishTimeouts.Add(1);
 
-    public void QueueMessages(IReadOnlyDictionary<string, long> messages) => _queueMessages = messages;
+    public void SetQueueLengths(IReadOnlyDictionary<string, long> messages) => _queueLengths = messages;
 
     /// <summary>The number of messages in each RabbitMQ queue at the last poll.</summary>
-    public IReadOnlyDictionary<string, long> LastQueueMessages => _queueMessages;
+    public IReadOnlyDictionary<string, long> QueueLengths => _queueLengths;
 
-    public void WorkRestarted(string work) => _workRestarts.Add(1, Label("work", work));
+    public void RecordWorkerRestart(string worker) => _workerRestarts.Add(1, Label("work", worker));
 
-    public void PublisherRebuilt() => _rebuilds.Add(1);
+    public void RecordDroppedConnection() => _droppedConnections.Add(1);
 
-    public void DeadLetterReceived(bool stored) => _received.Add(1, Label("outcome", stored ? "stored" : "known"));
+    public void RecordReceivedDeadLetter(bool stored) =>
+        _received.Add(1, Label("outcome", stored ? "stored" : "known"));
 
-    public void OutboxBacklog(long deadLetters) => Interlocked.Exchange(ref _outboxBacklog, deadLetters);
+    public void SetOutboxBacklog(long deadLetters) => Interlocked.Exchange(ref _outboxBacklog, deadLetters);
 
     static KeyValuePair<string, object?> Label(string name, string value) => new(name, value);
 }

@@ -10,56 +10,69 @@ namespace Pipeline.Processors.Retries;
 sealed class RetryQueues(RabbitMqPublisher publisher, RetrySchedule schedule, RetryMetrics metrics)
 {
     /// <exception cref="RabbitMqUnavailableException">The publish failed or was not confirmed.</exception>
-    public async Task<RetryStep> FailAsync(FailedRecord record, CancellationToken stop)
+    public async Task<RetryStep> RetryOrDeadLetterAsync(FailedRecord record, CancellationToken cancellationToken)
     {
-        var step = schedule.Next(record.Attempt, record.Cause);
-        await publisher.PublishAsync([Message(record, step)], stop);
-        Count(record, step);
+        var step = schedule.GetNextStep(record.Attempt, record.Cause);
+        await publisher.PublishAsync([CreateMessage(record, step)], cancellationToken);
+        RecordMetrics(record, step);
         return step;
     }
 
     /// <summary>Publishes several failed records, and waits for their confirms together.</summary>
-    public async Task FailAsync(IReadOnlyCollection<FailedRecord> records, CancellationToken stop)
+    public async Task RetryOrDeadLetterAsync(
+        IReadOnlyCollection<FailedRecord> records,
+        CancellationToken cancellationToken
+    )
     {
-        var steps = records.Select(r => (Record: r, Step: schedule.Next(r.Attempt, r.Cause))).ToList();
-        await publisher.PublishAsync([.. steps.Select(s => Message(s.Record, s.Step))], stop);
+        var steps = records.Select(r => (Record: r, Step: schedule.GetNextStep(r.Attempt, r.Cause))).ToList();
+        await publisher.PublishAsync([.. steps.Select(s => CreateMessage(s.Record, s.Step))], cancellationToken);
         foreach (var (record, step) in steps)
-            Count(record, step);
+            RecordMetrics(record, step);
     }
 
-    void Count(FailedRecord record, RetryStep step)
+    void RecordMetrics(FailedRecord record, RetryStep step)
     {
-        metrics.HandedOver(record.Log.Consumer, step.Delay is null ? "dead_letter" : "retry");
+        metrics.RecordForwarded(record.Source.Consumer, step.Delay is null ? "dead_letter" : "retry");
         if (step.Delay is not null)
-            metrics.Retried(record.Log.Consumer, record.Attempt);
+            metrics.RecordRetry(record.Source.Consumer, record.Attempt);
     }
 
     /// <summary>
     /// Publishes a record to its consumer's isolation queue, which is processed one record at a time.
     /// </summary>
-    public async Task IsolateAsync(FailedRecord record, CancellationToken stop)
+    public async Task IsolateAsync(FailedRecord record, CancellationToken cancellationToken)
     {
         await publisher.PublishAsync(
             [
-                FailureMessage.Write(record, publisher.Names.Work, dead: false, publisher.FrameBytes) with
+                FailureMessage.Write(
+                    record,
+                    publisher.Names.WorkExchange,
+                    isDeadLetter: false,
+                    publisher.FrameBytes
+                ) with
                 {
-                    RoutingKey = RabbitMqNames.AloneKey(record.Log.Consumer),
+                    RoutingKey = RabbitMqNames.IsolationRoutingKey(record.Source.Consumer),
                 },
             ],
-            stop
+            cancellationToken
         );
-        metrics.HandedOver(record.Log.Consumer, "alone");
+        metrics.RecordForwarded(record.Source.Consumer, "alone");
     }
 
-    OutgoingMessage Message(FailedRecord record, RetryStep step)
+    OutgoingMessage CreateMessage(FailedRecord record, RetryStep step)
     {
         if (step.Delay is { } delay)
-            return FailureMessage.Write(record, publisher.Names.Retry(delay), dead: false, publisher.FrameBytes);
+            return FailureMessage.Write(
+                record,
+                publisher.Names.RetryQueue(delay),
+                isDeadLetter: false,
+                publisher.FrameBytes
+            );
         // Keep the last error's message and fingerprint. Only the reason changes, if the retries are exhausted.
-        var final = record with
+        var deadLetter = record with
         {
-            Cause = record.Cause with { Reason = step.DeadLetter, Fingerprint = record.Fingerprint },
+            Cause = record.Cause with { Reason = step.DeadLetterReason, Fingerprint = record.Fingerprint },
         };
-        return FailureMessage.Write(final, publisher.Names.DeadLetters, dead: true, publisher.FrameBytes);
+        return FailureMessage.Write(deadLetter, publisher.Names.DeadLetters, isDeadLetter: true, publisher.FrameBytes);
     }
 }

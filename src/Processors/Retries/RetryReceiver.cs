@@ -10,10 +10,10 @@ namespace Pipeline.Processors.Retries;
 /// Processes a record, and returns after its outcome is saved. On failure, it throws
 /// <see cref="RecordFailedException"/> or any other exception.
 /// </param>
-sealed record RetriedConsumer(string Consumer, Func<FailedRecord, CancellationToken, Task> HandleAsync)
+sealed record ConsumerRetryHandlers(string Consumer, Func<FailedRecord, CancellationToken, Task> HandleAsync)
 {
     /// <summary>The handler for a record that is retried in isolation after a crash.</summary>
-    public Func<FailedRecord, CancellationToken, Task> HandleAloneAsync { get; init; } = HandleAsync;
+    public Func<FailedRecord, CancellationToken, Task> HandleIsolatedAsync { get; init; } = HandleAsync;
 }
 
 /// <summary>Thrown by a handler if a record fails for a known cause.</summary>
@@ -28,10 +28,10 @@ sealed class RecordFailedException(FailureCause cause, Exception? inner = null) 
 /// when it reaches the queue's delivery limit.
 /// </summary>
 sealed class RetryReceiver(
-    RetriedConsumer consumer,
+    ConsumerRetryHandlers handlers,
     RetryQueues retries,
     RabbitMqReceiver receiver,
-    MessageHandling messages,
+    RecordMessageHandler messageHandler,
     TimeProvider clock
 ) : BackgroundService
 {
@@ -40,12 +40,16 @@ sealed class RetryReceiver(
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(
             receiver.RunAsync(
-                new ReceivedQueue(receiver.Names.WorkQueue(consumer.Consumer), ExchangeType.Fanout),
+                new QueueSubscription(receiver.Names.WorkQueue(handlers.Consumer), ExchangeType.Fanout),
                 HandleOrIsolateAsync,
                 stoppingToken
             ),
             receiver.RunAsync(
-                new ReceivedQueue(receiver.Names.AloneQueue(consumer.Consumer), ExchangeType.Fanout, Prefetch: 1),
+                new QueueSubscription(
+                    receiver.Names.IsolationQueue(handlers.Consumer),
+                    ExchangeType.Fanout,
+                    Prefetch: 1
+                ),
                 HandleIsolatedAsync,
                 stoppingToken
             )
@@ -56,32 +60,36 @@ sealed class RetryReceiver(
     /// every message that the process held. Retrying them one at a time finds the poison message without dead-lettering
     /// the others.
     /// </summary>
-    Task HandleOrIsolateAsync(Delivery message, CancellationToken lost)
+    Task HandleOrIsolateAsync(Delivery message, CancellationToken ownershipLost)
     {
         if (
-            message.IsRepeated
-            && FailureMessage.TryRead(message.Properties, message.Body, out var record, out var dead)
-            && !dead
+            message.IsRedelivered
+            && FailureMessage.TryRead(message.Properties, message.Body, out var record, out var isDeadLetter)
+            && !isDeadLetter
         )
             return _gate.CloseDuringAsync(() =>
-                messages.HandOverAsync(stop => retries.IsolateAsync(record!, stop), message, lost)
+                messageHandler.ForwardAsync(
+                    cancellationToken => retries.IsolateAsync(record!, cancellationToken),
+                    message,
+                    ownershipLost
+                )
             );
-        return messages.HandleAsync(message, consumer.HandleAsync, lost);
+        return messageHandler.HandleAsync(message, handlers.HandleAsync, ownershipLost);
     }
 
-    Task HandleIsolatedAsync(Delivery message, CancellationToken lost)
+    Task HandleIsolatedAsync(Delivery message, CancellationToken ownershipLost)
     {
         // The other messages that the crashed process held may be about to arrive.
-        if (message.IsRepeated)
+        if (message.IsRedelivered)
             _gate.Close();
-        return messages.HandleAsync(message, RunAfterGateAsync, lost);
+        return messageHandler.HandleAsync(message, RunAfterGateAsync, ownershipLost);
 
         async Task RunAfterGateAsync(FailedRecord record, CancellationToken cancellationToken)
         {
             await _gate.WaitAsync(message.Stopping);
             if (message.Stopping.IsCancellationRequested)
                 throw new NotTriedException("The receiver is stopping.", TimeSpan.Zero);
-            await consumer.HandleAloneAsync(record, cancellationToken);
+            await handlers.HandleIsolatedAsync(record, cancellationToken);
         }
     }
 }

@@ -22,25 +22,29 @@ static class RetryServices
             p.GetRequiredService<RabbitMqOptions>().Delays,
             p.GetRequiredService<RabbitMqOptions>().AttemptsMax
         ));
-        services.AddSingleton<RetryQueues>().AddSingleton<FailureWork>().AddSingleton<MessageHandling>();
-        services.AddHostedService<TopologyAtStart>();
+        services
+            .AddSingleton<RetryQueues>()
+            .AddSingleton<FailureWorkerSupervisor>()
+            .AddSingleton<RecordMessageHandler>();
+        services.AddHostedService<TopologyInitializer>();
         services.AddDependency(Dependencies.RabbitMq, p => p.GetRequiredService<RabbitMqPublisher>().PingAsync);
-        services.AddSingleton<IServerStates, RabbitMqStates>();
+        services.AddSingleton<IServerStateReader, RabbitMqStateReader>();
     }
 
     /// <summary>Adds the queues and the receiver that retry a consumer's failed records.</summary>
     public static void AddRetries(
         this IServiceCollection services,
         string consumer,
-        Func<IServiceProvider, RetriedConsumer> retried
+        Func<IServiceProvider, ConsumerRetryHandlers> createHandlers
     )
     {
         services.AddRabbitMq();
-        services.AddSingleton(new RetriedQueue(consumer));
+        services.AddSingleton(new RetryQueueRegistration(consumer));
         services.AddSingleton<IHostedService>(p =>
         {
-            p.GetRequiredService<RetryMetrics>().Begin(consumer, p.GetRequiredService<RabbitMqOptions>().AttemptsMax);
-            return ActivatorUtilities.CreateInstance<RetryReceiver>(p, retried(p));
+            p.GetRequiredService<RetryMetrics>()
+                .InitializeCounters(consumer, p.GetRequiredService<RabbitMqOptions>().AttemptsMax);
+            return ActivatorUtilities.CreateInstance<RetryReceiver>(p, createHandlers(p));
         });
     }
 }

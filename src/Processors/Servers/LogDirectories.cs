@@ -17,7 +17,7 @@ static class LogDirectories
     const short DescribeLogDirs = 35,
         Version = 4;
 
-    const int AnswerBytesMax = 1 << 20;
+    const int MaxResponseBytes = 1 << 20;
 
     /// <summary>
     /// The size of a partition's entry, which has its index, size, offset lag and <c>is_future_key</c> flag.
@@ -27,30 +27,34 @@ static class LogDirectories
     static readonly byte[] ClientId = Encoding.ASCII.GetBytes("pipeline-processors");
 
     /// <exception cref="IOException">The broker rejects the request or doesn't support it.</exception>
-    public static async Task<IReadOnlyList<LogDirectory>> ReadAsync(string host, int port, CancellationToken stop)
+    public static async Task<IReadOnlyList<LogDirectory>> ReadAsync(
+        string host,
+        int port,
+        CancellationToken cancellationToken
+    )
     {
         using var client = new TcpClient();
-        await client.ConnectAsync(host, port, stop);
+        await client.ConnectAsync(host, port, cancellationToken);
         var stream = client.GetStream();
-        await stream.WriteAsync(Request(), stop);
-        var head = new byte[4];
+        await stream.WriteAsync(BuildRequest(), cancellationToken);
+        var lengthPrefix = new byte[4];
         try
         {
-            await stream.ReadExactlyAsync(head, stop);
+            await stream.ReadExactlyAsync(lengthPrefix, cancellationToken);
         }
         catch (EndOfStreamException)
         {
             throw new IOException("the broker does not report disk usage, which needs Kafka 3.3 or later");
         }
-        var length = BinaryPrimitives.ReadInt32BigEndian(head);
-        if (length is <= 0 or > AnswerBytesMax)
+        var length = BinaryPrimitives.ReadInt32BigEndian(lengthPrefix);
+        if (length is <= 0 or > MaxResponseBytes)
             throw new IOException($"the broker's response has an invalid length of {length} bytes");
-        var answer = new byte[length];
-        await stream.ReadExactlyAsync(answer, stop);
-        return Read(new Answer(answer));
+        var response = new byte[length];
+        await stream.ReadExactlyAsync(response, cancellationToken);
+        return ParseResponse(new ResponseReader(response));
     }
 
-    static byte[] Request()
+    static byte[] BuildRequest()
     {
         // The fields are size, API key, version, correlation id, client id, header tags, an empty topic list and tags.
         var request = new byte[4 + 2 + 2 + 4 + 2 + ClientId.Length + 1 + 1 + 1];
@@ -63,75 +67,82 @@ static class LogDirectories
         return request;
     }
 
-    static List<LogDirectory> Read(Answer answer)
+    static List<LogDirectory> ParseResponse(ResponseReader response)
     {
         // Skip the correlation id, the header's tagged fields and the throttle time.
-        answer.Skip(4);
-        answer.SkipTags();
-        answer.Skip(4);
-        if (answer.Int16() is not 0 and var refused)
+        response.Skip(4);
+        response.SkipTags();
+        response.Skip(4);
+        if (response.ReadInt16() is not 0 and var errorCode)
             throw new IOException(
-                $"the broker rejected the request for disk usage with error {refused}. The user needs the Describe permission on the cluster"
+                $"the broker rejected the request for disk usage with error {errorCode}. The user needs the Describe permission on the cluster"
             );
         var directories = new List<LogDirectory>();
-        for (var left = answer.Length(); left > 0; left--)
+        for (var remaining = response.ReadLength(); remaining > 0; remaining--)
         {
-            var (error, path) = (answer.Int16(), answer.Text());
-            for (var topics = answer.Length(); topics > 0; topics--)
-                SkipTopic(answer);
-            directories.Add(new LogDirectory(path, error, Known(answer.Int64()), Known(answer.Int64())));
-            answer.SkipTags();
+            var (error, path) = (response.ReadInt16(), response.ReadString());
+            for (var topics = response.ReadLength(); topics > 0; topics--)
+                SkipTopic(response);
+            directories.Add(
+                new LogDirectory(
+                    path,
+                    error,
+                    NullIfNegative(response.ReadInt64()),
+                    NullIfNegative(response.ReadInt64())
+                )
+            );
+            response.SkipTags();
         }
         return directories;
     }
 
-    static void SkipTopic(Answer answer)
+    static void SkipTopic(ResponseReader response)
     {
-        _ = answer.Text();
-        for (var partitions = answer.Length(); partitions > 0; partitions--)
+        _ = response.ReadString();
+        for (var partitions = response.ReadLength(); partitions > 0; partitions--)
         {
-            answer.Skip(PartitionBytes);
-            answer.SkipTags();
+            response.Skip(PartitionBytes);
+            response.SkipTags();
         }
-        answer.SkipTags();
+        response.SkipTags();
     }
 
-    static long? Known(long bytes) => bytes < 0 ? null : bytes;
+    static long? NullIfNegative(long bytes) => bytes < 0 ? null : bytes;
 
     /// <summary>Reads the fields of a response in order.</summary>
-    sealed class Answer(byte[] bytes)
+    sealed class ResponseReader(byte[] bytes)
     {
-        int _at;
+        int _position;
 
         ReadOnlySpan<byte> Take(int count)
         {
-            if (count < 0 || count > bytes.Length - _at)
+            if (count < 0 || count > bytes.Length - _position)
                 throw new IOException("the broker's response is truncated");
-            _at += count;
-            return bytes.AsSpan(_at - count, count);
+            _position += count;
+            return bytes.AsSpan(_position - count, count);
         }
 
         public void Skip(int count) => Take(count);
 
-        public short Int16() => BinaryPrimitives.ReadInt16BigEndian(Take(2));
+        public short ReadInt16() => BinaryPrimitives.ReadInt16BigEndian(Take(2));
 
-        public long Int64() => BinaryPrimitives.ReadInt64BigEndian(Take(8));
+        public long ReadInt64() => BinaryPrimitives.ReadInt64BigEndian(Take(8));
 
-        public int Length() => Varint() - 1;
+        public int ReadLength() => ReadVarint() - 1;
 
-        public string Text() => Encoding.UTF8.GetString(Take(Length()));
+        public string ReadString() => Encoding.UTF8.GetString(Take(ReadLength()));
 
         /// <summary>Skips the tagged fields. Each has a tag, a length and a value.</summary>
         public void SkipTags()
         {
-            for (var left = Varint(); left > 0; left--)
+            for (var remaining = ReadVarint(); remaining > 0; remaining--)
             {
-                Varint();
-                Skip(Varint());
+                ReadVarint();
+                Skip(ReadVarint());
             }
         }
 
-        int Varint()
+        int ReadVarint()
         {
             var value = 0;
             for (var shift = 0; shift < 32; shift += 7)

@@ -33,7 +33,7 @@ static class PostgresSettingChecks
     /// <summary>
     /// Returns the problems that no single setting reveals, each with the SQL condition that detects it.
     /// </summary>
-    static (string Sql, SettingProblem Problem)[] Conditions(NpgsqlConnection connection) =>
+    static (string Sql, SettingProblem Problem)[] GetConditions(NpgsqlConnection connection) =>
         [
             (
                 "NOT has_database_privilege(current_database(), 'TEMPORARY')",
@@ -87,7 +87,7 @@ static class PostgresSettingChecks
                 check.IsNote
             ),
         ];
-        foreach (var (sql, problem) in Conditions(connection))
+        foreach (var (sql, problem) in GetConditions(connection))
             if (await connection.Command($"SELECT {sql}").SingleAsync<bool>(cancellationToken))
                 problems.Add(problem);
         return problems;

@@ -27,10 +27,10 @@ sealed record ServerState(
 sealed record SettingProblem(string Problem, string Fix, bool IsNote = false);
 
 /// <summary>Reads the state of all servers of one dependency, such as Kafka's brokers.</summary>
-interface IServerStates
+interface IServerStateReader
 {
     /// <summary>The dependency's name in <c>/health</c>.</summary>
     string Server { get; }
 
-    Task<IReadOnlyList<ServerState>> ReadAsync(CancellationToken stop);
+    Task<IReadOnlyList<ServerState>> ReadAsync(CancellationToken cancellationToken);
 }

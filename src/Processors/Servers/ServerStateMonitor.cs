@@ -10,7 +10,7 @@ namespace Pipeline.Processors.Servers;
 /// problem with a setting when it first appears.
 /// </summary>
 sealed partial class ServerStateMonitor(
-    IEnumerable<IServerStates> servers,
+    IEnumerable<IServerStateReader> servers,
     SchemaReady schema,
     TimeProvider clock,
     ILogger<ServerStateMonitor> log

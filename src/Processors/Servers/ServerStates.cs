@@ -5,39 +5,39 @@ namespace Pipeline.Processors.Servers;
 /// <summary>Reads the versions and disk usage of all servers on demand.</summary>
 static class ServerStates
 {
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// Queries the servers in parallel. A server that fails or times out doesn't hide the others' results.
     /// </summary>
     public static async Task<IReadOnlyList<ServerState>> ReadAsync(
-        IEnumerable<IServerStates> servers,
+        IEnumerable<IServerStateReader> readers,
         TimeProvider clock,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
-        var states = await Task.WhenAll(servers.Select(s => ReadAsync(s, clock, stop)));
+        var states = await Task.WhenAll(readers.Select(s => ReadAsync(s, clock, cancellationToken)));
         return [.. states.SelectMany(s => s).OrderBy(s => Array.IndexOf(Dependencies.All, s.Server))];
     }
 
     static async Task<IReadOnlyList<ServerState>> ReadAsync(
-        IServerStates servers,
+        IServerStateReader reader,
         TimeProvider clock,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
-        using var deadline = new CancellationTokenSource(Patience, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stop);
+        using var deadline = new CancellationTokenSource(ReadTimeout, clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            return await servers.ReadAsync(either.Token);
+            return await reader.ReadAsync(linked.Token);
         }
-        catch (Exception e) when (!stop.IsCancellationRequested)
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
             return
             [
                 new ServerState(
-                    servers.Server,
+                    reader.Server,
                     null,
                     Problem: deadline.IsCancellationRequested ? "the request timed out" : e.Message
                 ),

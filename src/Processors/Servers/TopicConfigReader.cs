@@ -40,7 +40,7 @@ sealed class TopicConfigReader(SharedClient<IAdminClient> admin, TimeProvider cl
     /// <summary>Returns the replication factor with which this broker would create <c>__consumer_offsets</c>.</summary>
     /// <exception cref="KafkaException">Kafka is unavailable.</exception>
     public async Task<long?> ReadOffsetsReplicasAsync(int broker, CancellationToken cancellationToken) =>
-        (await DescribeAsync(ResourceType.Broker, $"{broker}", cancellationToken)).Limit(
+        (await DescribeAsync(ResourceType.Broker, $"{broker}", cancellationToken)).GetLimit(
             "offsets.topic.replication.factor"
         );
 

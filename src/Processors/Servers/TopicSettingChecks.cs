@@ -12,7 +12,7 @@ sealed class TopicSettingChecks(TopicConfigReader configs, NeededTopics topics)
         DayMs = 24 * HourMs;
 
     /// <summary>An upper bound for the size of the events, jobs and results that Pipeline produces.</summary>
-    const int RecordBytesMax = 1_000_000;
+    const int MaxRecordBytes = 1_000_000;
 
     static readonly string[] TimestampBounds =
     [
@@ -63,7 +63,7 @@ sealed class TopicSettingChecks(TopicConfigReader configs, NeededTopics topics)
         void Add(string name, string effect, string value, bool isNote) =>
             problems.Add(
                 new(
-                    $"{topic} has {name}={config.Text(name)}, so {effect}",
+                    $"{topic} has {name}={config.GetText(name)}, so {effect}",
                     $"set the topic's {name} to {value}",
                     isNote
                 )
@@ -85,34 +85,34 @@ sealed class TopicSettingChecks(TopicConfigReader configs, NeededTopics topics)
                 "delete once the processors have caught up (docs/servers.md#compacted-topics)",
                 !hasEvents
             );
-        if (config.Limit("retention.ms") is < DayMs and var retentionMs)
+        if (config.GetLimit("retention.ms") is < DayMs and var retentionMs)
             Add("retention.ms", "a short outage loses records", "several days", retentionMs >= HourMs);
-        if (config.Limit("retention.bytes") is not null)
+        if (config.GetLimit("retention.bytes") is not null)
             Add("retention.bytes", "producers other than Ingest can push out unread records", "-1", isNote: true);
 
         foreach (var name in (string[])["max.message.bytes", "segment.bytes"])
-            if (config.Limit(name) is < RecordBytesMax and var bytes)
-                Add(name, "larger records are rejected", "1048588 or more", bytes >= ProducerBatchSize.BytesMin);
+            if (config.GetLimit(name) is < MaxRecordBytes and var bytes)
+                Add(name, "larger records are rejected", "1048588 or more", bytes >= ProducerBatchSize.MinBytes);
 
         const string MinInSync = "min.insync.replicas",
             Unclean = "unclean.leader.election.enable",
             TimestampType = "message.timestamp.type";
-        if (config.Limit(MinInSync) > replicas)
+        if (config.GetLimit(MinInSync) > replicas)
             Add(
                 MinInSync,
                 $"Kafka can reject all writes to its {replicas} replicas",
                 $"{Math.Min(2, replicas)}",
                 isNote: false
             );
-        else if (config.Limit(MinInSync) == 1 && replicas >= 3)
+        else if (config.GetLimit(MinInSync) == 1 && replicas >= 3)
             Add(MinInSync, "an accepted record may be on only one broker", "2", isNote: true);
-        if (config.Text(Unclean) == "true")
+        if (config.GetText(Unclean) == "true")
             Add(Unclean, "a change of leader can lose accepted records", "false", replicas == 1);
 
-        if (config.Text(TimestampType) != "CreateTime")
+        if (config.GetText(TimestampType) != "CreateTime")
             return problems;
         Add(TimestampType, "records with old timestamps expire early", "LogAppendTime", isNote: true);
-        foreach (var name in TimestampBounds.Where(name => config.Limit(name) < MinuteMs))
+        foreach (var name in TimestampBounds.Where(name => config.GetLimit(name) < MinuteMs))
             Add(
                 name,
                 "a short delay or clock difference makes Kafka reject records",

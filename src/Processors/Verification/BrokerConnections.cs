@@ -8,19 +8,20 @@ namespace Pipeline.Processors.Verification;
 /// </summary>
 sealed class BrokerConnections
 {
-    bool _isNew;
+    bool _hasNewConnection;
 
     /// <summary>Turns on the log messages about connections. There are none per fetch or per record.</summary>
-    public static Dictionary<string, string> WithLog(ConsumerConfig config) =>
+    public static Dictionary<string, string> WithConnectionLogging(ConsumerConfig config) =>
         new(config) { ["debug"] = "broker", ["log.queue"] = "false" };
 
     /// <summary>librdkafka calls this on the connection's own thread.</summary>
     public void OnLog(LogMessage message)
     {
         if (message.Facility == "STATE" && message.Message.EndsWith("-> UP", StringComparison.Ordinal))
-            Volatile.Write(ref _isNew, true);
+            Volatile.Write(ref _hasNewConnection, true);
     }
 
     /// <summary>Returns whether a connection was opened since the last call.</summary>
-    public bool TakeNew() => Volatile.Read(ref _isNew) && Interlocked.Exchange(ref _isNew, false);
+    public bool CheckForNewConnection() =>
+        Volatile.Read(ref _hasNewConnection) && Interlocked.Exchange(ref _hasNewConnection, false);
 }

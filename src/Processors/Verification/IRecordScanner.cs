@@ -8,12 +8,12 @@ namespace Pipeline.Processors.Verification;
 /// <summary>The fields that identify a record. Its value isn't parsed, because that could crash the process.</summary>
 sealed record ScannedRecord(long Offset, int Checksum, Timestamp Timestamp, byte[]? IngestHeader)
 {
-    public DateTime Time => RecordTime.Of(Timestamp.UnixTimestampMs);
+    public DateTime Time => RecordTime.FromUnixMs(Timestamp.UnixTimestampMs);
 
-    public static ScannedRecord Of(long offset, Message<byte[], byte[]> message) =>
+    public static ScannedRecord From(long offset, Message<byte[], byte[]> message) =>
         new(
             offset,
-            RecordChecksum.Of(message),
+            RecordChecksum.Compute(message),
             message.Timestamp,
             message.Headers?.LastOrDefault(header => header.Key == Topics.IngestHeaderName)?.GetValueBytes()
         );
@@ -33,4 +33,4 @@ interface IRecordScanner : IDisposable
 }
 
 /// <summary>Creates a scanner. It may wait until another scanner is disposed, so a caller must not hold two.</summary>
-delegate Task<IRecordScanner> NewRecordScanner(TopicPartition partition, CancellationToken cancellationToken);
+delegate Task<IRecordScanner> RecordScannerFactory(TopicPartition partition, CancellationToken cancellationToken);

@@ -12,11 +12,11 @@ sealed class KafkaRecordScanner(IConsumer<byte[], byte[]> consumer, TopicPartiti
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     /// <summary>After a restore, every partition needs a scan, and each client has a thread for each broker.</summary>
-    const int ClientsMax = 3;
+    const int MaxClients = 3;
 
-    public static NewRecordScanner CreateFactory(KafkaOptions kafka)
+    public static RecordScannerFactory CreateFactory(KafkaOptions kafka)
     {
-        var permits = new SemaphoreSlim(ClientsMax);
+        var permits = new SemaphoreSlim(MaxClients);
         return async (partition, cancellationToken) =>
         {
             await permits.WaitAsync(cancellationToken);
@@ -38,10 +38,10 @@ sealed class KafkaRecordScanner(IConsumer<byte[], byte[]> consumer, TopicPartiti
     }
 
     public Task<long> ReadStableEndAsync() =>
-        OwnThread.RunAsync(() => consumer.QueryWatermarkOffsets(partition, Timeout).High.Value);
+        DedicatedThread.RunAsync(() => consumer.QueryWatermarkOffsets(partition, Timeout).High.Value);
 
     public Task<List<ScannedRecord>> ReadAsync(long from, long next, CancellationToken cancellationToken) =>
-        OwnThread.RunAsync(() => Read(from, next, cancellationToken));
+        DedicatedThread.RunAsync(() => Read(from, next, cancellationToken));
 
     List<ScannedRecord> Read(long from, long next, CancellationToken cancellationToken)
     {
@@ -57,7 +57,7 @@ sealed class KafkaRecordScanner(IConsumer<byte[], byte[]> consumer, TopicPartiti
                 throw new TopicUnavailableException(
                     $"{partition} can't be read up to offset {next}. The broker is slow, or a transaction is open."
                 );
-            records.Add(ScannedRecord.Of(record.Offset, record.Message));
+            records.Add(ScannedRecord.From(record.Offset, record.Message));
         }
         return records;
     }

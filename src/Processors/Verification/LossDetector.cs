@@ -6,9 +6,9 @@ namespace Pipeline.Processors.Verification;
 
 /// <summary>Compares a partition with its history, and records the offset from which Kafka has lost records.</summary>
 sealed partial class LossDetector(
-    NewRecordScanner newScanner,
+    RecordScannerFactory createScanner,
     IHistoryStore store,
-    ITopicLogs logs,
+    ITopicMetadata metadata,
     KafkaOptions kafka,
     ILogger<LossDetector> log
 )
@@ -29,7 +29,7 @@ sealed partial class LossDetector(
         CancellationToken cancellationToken
     )
     {
-        using var scanner = await newScanner(new(history.Topic, history.Partition), cancellationToken);
+        using var scanner = await createScanner(new(history.Topic, history.Partition), cancellationToken);
         return await CheckAsync(scanner, history, before, cancellationToken);
     }
 
@@ -40,7 +40,7 @@ sealed partial class LossDetector(
         CancellationToken cancellationToken
     )
     {
-        var extent = await logs.ReadExtentAsync(new(history.Topic, history.Partition));
+        var extent = await metadata.ReadExtentAsync(new(history.Topic, history.Partition));
         // A second client confirms the end, because a former leader may report an old one.
         var isLost = extent.End < history.ReadTo && await scanner.ReadStableEndAsync() < history.ReadTo;
         ScannedRecord? survivor = null;
@@ -57,22 +57,22 @@ sealed partial class LossDetector(
                     return null;
                 matches = matches.ConvertAll(match => match == RecordMatch.InGap ? RecordMatch.Unknown : match);
             }
-            var differs = false;
+            var hasMismatch = false;
             foreach (var (record, match) in records.Zip(matches).Reverse())
                 if (match == RecordMatch.Same)
                     survivor ??= record;
                 else if (match == RecordMatch.Different || (match == RecordMatch.InGap && survivor is null))
-                    (isLost, differs, survivor) = (true, true, null);
+                    (isLost, hasMismatch, survivor) = (true, true, null);
                 else if (survivor is null && !(rereadFrom < record.Time))
                     rereadFrom = record.Time;
             if (!isLost && records.Count > 0)
                 return new(from, before, [.. records.Select(r => r.Offset)], [.. records.Select(r => r.Checksum)]);
-            if (survivor is not null && !differs)
+            if (survivor is not null && !hasMismatch)
                 break;
         }
         if (!isLost)
             return new(Math.Min(extent.Start, before), before, [], []);
-        await RecordAsync(
+        await RecordLossAsync(
             history,
             new(survivor?.Offset + 1 ?? extent.Start, survivor?.Time, rereadFrom),
             cancellationToken
@@ -97,7 +97,7 @@ sealed partial class LossDetector(
         if (!matches.Contains(null))
             return [.. matches.Cast<RecordMatch>()];
         var origins = (await store.ReadOriginsAsync(history, from, next, cancellationToken))
-            .Where(origin => origin.TopicId == history.IdAt(origin.Offset))
+            .Where(origin => origin.TopicId == history.GetGenerationId(origin.Offset))
             .ToLookup(origin => origin.Offset);
         return [.. records.Select((r, i) => matches[i] ?? Compare(r, origins[r.Offset].FirstOrDefault()))];
     }
@@ -119,9 +119,9 @@ sealed partial class LossDetector(
             : RecordMatch.Unknown;
     }
 
-    async Task RecordAsync(PartitionHistory history, Divergence divergence, CancellationToken cancellationToken)
+    async Task RecordLossAsync(PartitionHistory history, Divergence divergence, CancellationToken cancellationToken)
     {
-        if (await logs.ReadIdAsync(history.Topic) != history.TopicId)
+        if (await metadata.ReadIdAsync(history.Topic) != history.TopicId)
             throw new TopicUnavailableException($"{history.Topic} was just recreated");
         var isEventTopic = kafka.Events.Any(topic => topic.Name == history.Topic);
         if (await store.TryRecordLossAsync(history, divergence, isEventTopic, cancellationToken))

@@ -39,7 +39,7 @@ sealed class OverlapCheck(Anchor anchor)
     /// <summary>
     /// Returns whether a record or end-of-partition event validly continues from <paramref name="position"/>.
     /// </summary>
-    public bool Accepts(ConsumeResult<byte[], byte[]> record, long position)
+    public bool TryAccept(ConsumeResult<byte[], byte[]> record, long position)
     {
         var offset = record.Offset.Value;
         if (HasFailed || NeedsRewind)
@@ -48,7 +48,7 @@ sealed class OverlapCheck(Anchor anchor)
         {
             _awaitsAnchor = false;
             _leaderEpoch ??= record.LeaderEpoch;
-            HasFailed = record.IsPartitionEOF || Anchor != new Anchor(offset, RecordChecksum.Of(record.Message));
+            HasFailed = record.IsPartitionEOF || Anchor != new Anchor(offset, RecordChecksum.Compute(record.Message));
             return false;
         }
         if (offset < position)

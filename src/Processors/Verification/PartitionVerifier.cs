@@ -22,7 +22,7 @@ enum BeyondHead
     MoveHead,
 }
 
-delegate PartitionVerifier NewPartitionVerifier(TopicPartition partition, BeyondHead beyondHead);
+delegate PartitionVerifier PartitionVerifierFactory(TopicPartition partition, BeyondHead beyondHead);
 
 /// <summary>
 /// Verifies the records that one consumer reads against the partition's checksum history (see docs/architecture.md).
@@ -33,23 +33,23 @@ sealed class PartitionVerifier(
     TopicPartition partition,
     BeyondHead beyondHead,
     IHistoryStore store,
-    ITopicLogs logs,
+    ITopicMetadata metadata,
     LossDetector detector
 )
 {
     PartitionHistory _history = null!;
     PartitionExtent _extent;
-    long? _differsAt;
-    bool _distrustsAnchor,
+    long? _mismatchOffset;
+    bool _isAnchorInvalid,
         _isAnchorExpired;
 
     /// <summary>The offset at which the generation that is being read ends.</summary>
-    public long End { get; private set; } = long.MaxValue;
+    public long GenerationEnd { get; private set; } = long.MaxValue;
 
     /// <summary>The last generation that this consumer read to its end. Its group's commit may not show that yet.</summary>
-    public string? FinishedId { get; private set; }
+    public string? FinishedGenerationId { get; private set; }
 
-    public void FinishGeneration() => FinishedId = _history.IdAt(End - 1);
+    public void FinishGeneration() => FinishedGenerationId = _history.GetGenerationId(GenerationEnd - 1);
 
     /// <summary>Reads the history, after recording a loss if the partition is too short or a batch differed.</summary>
     public async Task<(PartitionHistory History, PartitionExtent Extent)> OpenAsync(
@@ -61,13 +61,13 @@ sealed class PartitionVerifier(
         {
             // Read the history first. Otherwise another consumer could extend it past the end offset in between.
             _history = await store.OpenAsync(partition.Topic, topicId, partition.Partition, cancellationToken);
-            _extent = await logs.ReadExtentAsync(partition);
+            _extent = await metadata.ReadExtentAsync(partition);
             var lacksChecksums = _history.StoredTo > Math.Max(_history.Head, _extent.Start);
-            if (_differsAt is null && _extent.End >= _history.ReadTo && !lacksChecksums)
+            if (_mismatchOffset is null && _extent.End >= _history.ReadTo && !lacksChecksums)
                 return (_history, _extent);
-            var before = Math.Min(_differsAt + 1 ?? long.MaxValue, _history.ReadTo);
+            var before = Math.Min(_mismatchOffset + 1 ?? long.MaxValue, _history.ReadTo);
             var page = await detector.CheckAsync(_history, before, cancellationToken);
-            _differsAt = null;
+            _mismatchOffset = null;
             if (page is null)
                 continue;
             if (page.Next > _history.Head)
@@ -79,19 +79,19 @@ sealed class PartitionVerifier(
     /// <returns>The record that the consumer must read again before it continues at this position.</returns>
     public async Task<Anchor> StartAsync(long position, CancellationToken cancellationToken)
     {
-        End = _history.EndOf(_history.IdAt(position));
-        var isScanned =
-            _distrustsAnchor
+        GenerationEnd = _history.GetEndOffset(_history.GetGenerationId(position));
+        var needsScan =
+            _isAnchorInvalid
             || (beyondHead == BeyondHead.MoveHead && position > Math.Max(_history.Head, _extent.Start));
-        var last = isScanned
+        var last = needsScan
             ? await detector.CheckAsync(_history, position, cancellationToken)
             : await store.FindLastAsync(_history, position, cancellationToken);
-        _distrustsAnchor = false;
+        _isAnchorInvalid = false;
         // Throws if a generation has started since the position was chosen.
         await ReadAsync(position, position, cancellationToken);
         if (position > _history.Head)
         {
-            if (!isScanned)
+            if (!needsScan)
                 last = null;
             if (beyondHead == BeyondHead.MoveHead || position <= _extent.Start)
                 await TryAppendAsync(
@@ -111,7 +111,7 @@ sealed class PartitionVerifier(
     /// <summary>
     /// Makes the next start scan the partition, to find out whether the anchor was lost or only removed by compaction.
     /// </summary>
-    public void DistrustAnchor() => _distrustsAnchor = true;
+    public void InvalidateAnchor() => _isAnchorInvalid = true;
 
     /// <summary>Compares a batch with the history and records its new part. Call it before its offsets are committed.</summary>
     /// <exception cref="RecordsChangedException">Another record was read at one of these offsets.</exception>
@@ -119,10 +119,10 @@ sealed class PartitionVerifier(
     public async Task VerifyAsync(RecordBatch batch, CancellationToken cancellationToken)
     {
         // Without a record to compare, a lower start offset is the only sign of a restore.
-        if (_isAnchorExpired && (await logs.ReadExtentAsync(partition)).Start < _extent.Start)
+        if (_isAnchorExpired && (await metadata.ReadExtentAsync(partition)).Start < _extent.Start)
             throw new RecordsChangedException(batch.From);
         _isAnchorExpired &= batch.Records.Count == 0;
-        var rest = RecordChecksum.Of(batch);
+        var rest = RecordChecksum.Compute(batch);
         while (rest.From != _history.Head || !await TryAppendAsync(rest, cancellationToken))
         {
             await CompareAsync(rest, cancellationToken);
@@ -146,15 +146,15 @@ sealed class PartitionVerifier(
             ? recorded
             : throw new FencedException($"{history} is no longer in generation {history.Generation}");
 
-    async Task CompareAsync(ChecksumRange read, CancellationToken cancellationToken)
+    async Task CompareAsync(ChecksumRange fetched, CancellationToken cancellationToken)
     {
-        var ranges = await ReadAsync(read.From, read.Next, cancellationToken);
+        var ranges = await ReadAsync(fetched.From, fetched.Next, cancellationToken);
         long? filledGap = null;
-        foreach (var (offset, match) in ranges.SelectMany(range => range.Mismatches(read)))
+        foreach (var (offset, match) in ranges.SelectMany(range => range.FindMismatches(fetched)))
         {
             if (match == RecordMatch.Different)
             {
-                _differsAt = offset;
+                _mismatchOffset = offset;
                 throw new RecordsChangedException(offset);
             }
             filledGap ??= offset;

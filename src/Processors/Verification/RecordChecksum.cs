@@ -11,7 +11,7 @@ namespace Pipeline.Processors.Verification;
 /// </summary>
 static class RecordChecksum
 {
-    public static int Of(Message<byte[], byte[]> message)
+    public static int Compute(Message<byte[], byte[]> message)
     {
         var crc = BitOperations.Crc32C(uint.MaxValue, (ulong)message.Timestamp.UnixTimestampMs);
         crc = Add(Add(crc, message.Key), message.Value);
@@ -20,13 +20,13 @@ static class RecordChecksum
         return (int)~crc;
     }
 
-    public static ChecksumRange Of(RecordBatch batch)
+    public static ChecksumRange Compute(RecordBatch batch)
     {
         var (offsets, checksums) = (new long[batch.Records.Count], new int[batch.Records.Count]);
         for (var i = 0; i < offsets.Length; i++)
             (offsets[i], checksums[i]) = batch.Records is QueuedRecord.Reader queued
-                ? (queued.InPlace(i).Offset, queued.InPlace(i).Checksum)
-                : (batch.Records[i].Offset.Value, Of(batch.Records[i].Message));
+                ? (queued.GetInPlace(i).Offset, queued.GetInPlace(i).Checksum)
+                : (batch.Records[i].Offset.Value, Compute(batch.Records[i].Message));
         return new ChecksumRange(batch.From, batch.Next, offsets, checksums);
     }
 

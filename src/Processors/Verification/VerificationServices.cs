@@ -10,7 +10,7 @@ static class VerificationServices
             .AddSingleton<IHistoryStore, PostgresHistoryStore>()
             .AddSingleton<LossDetector>()
             .AddSingleton(provider => KafkaRecordScanner.CreateFactory(provider.GetRequiredService<KafkaOptions>()))
-            .AddSingleton<NewPartitionVerifier>(provider =>
+            .AddSingleton<PartitionVerifierFactory>(provider =>
                 (partition, beyondHead) =>
                     ActivatorUtilities.CreateInstance<PartitionVerifier>(provider, partition, beyondHead)
             );

@@ -64,7 +64,7 @@ static class AnnotationTaskEndpoints
         VisibleNames visibleNames
     )
     {
-        projectId = http.LastSegment(behind: 1) ?? projectId;
+        projectId = http.GetRawSegment(fromEnd: 1) ?? projectId;
         if (WindowQuery.CheckIds(projectId, userId) is { } invalidId)
             return invalidId;
         var (tenant, cancellationToken) = (http.Tenant(), http.RequestAborted);
@@ -125,8 +125,8 @@ static class AnnotationTaskEndpoints
         NameStore names
     )
     {
-        projectId = http.LastSegment(behind: 2) ?? projectId;
-        taskId = http.LastSegment() ?? taskId;
+        projectId = http.GetRawSegment(fromEnd: 2) ?? projectId;
+        taskId = http.GetRawSegment() ?? taskId;
         if (WindowQuery.CheckIds(projectId, taskId) is { } invalidId)
             return invalidId;
         var (tenant, cancellationToken) = (http.Tenant(), http.RequestAborted);

@@ -27,7 +27,7 @@ sealed class AnnotationTaskReader(NpgsqlDataSource database)
     )
     {
         var command = database.CreateCommand();
-        var where = new Conditions(command.Parameters);
+        var where = new WhereClause(command.Parameters);
         where.Compare("tenant =", tenant);
         where.Compare("project_id =", projectId);
         where.Compare("state =", (short?)filter.State);
@@ -99,7 +99,7 @@ sealed class AnnotationTaskReader(NpgsqlDataSource database)
         ];
         await using var batch = database.CreateBatch();
         foreach (var sql in statements)
-            batch.BatchCommands.Add(SqlCommands.InBatch(sql, tenant, projectId, taskId));
+            batch.BatchCommands.Add(SqlCommands.BatchCommand(sql, tenant, projectId, taskId));
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
         return await reader.ToListAsync<TaskStateRow>(cancellationToken) is [var current]
             ? new TaskDetailRows(
@@ -131,13 +131,15 @@ sealed class AnnotationTaskReader(NpgsqlDataSource database)
         var (from, to) = (Subtract(query.Edges[0], TaskTimeline.Lookback + margin), query.Edges[^1] + margin);
         await using var batch = database.CreateBatch();
         foreach (var sql in statements)
-            batch.BatchCommands.Add(SqlCommands.InBatch(sql, query.Tenant, query.UserIds, query.ProjectId!, from, to));
+            batch.BatchCommands.Add(
+                SqlCommands.BatchCommand(sql, query.Tenant, query.UserIds, query.ProjectId!, from, to)
+            );
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
         var slots = new SlotUnion();
         foreach (var row in await reader.ToListAsync<SlotsRow>(cancellationToken))
-            slots.Unite(row.Bucket, row.Slots.AsSpan());
+            slots.Add(row.Bucket, row.Slots.AsSpan());
         var marks = (await reader.ToListAsync<MarksRow>(cancellationToken))
-            .SelectMany(row => row.Begun.Select(us => new TaskMark(TaskStepRows.Us(row.Bucket) + us, row.TaskId)))
+            .SelectMany(row => row.Begun.Select(us => new TaskMark(TaskStepRows.ToUnixUs(row.Bucket) + us, row.TaskId)))
             .ToList();
         var (first, last) = (SlotUnion.SlotOf(query.Edges[0]), SlotUnion.SlotOf(query.Edges[^1]) - 1);
         return

@@ -55,7 +55,7 @@ static class OpenTasksEndpoint
         NameStore names
     )
     {
-        userId = http.LastSegment(behind: 1) ?? userId;
+        userId = http.GetRawSegment(fromEnd: 1) ?? userId;
         if (WindowQuery.CheckIds(userId, projectId) is { } invalidId)
             return invalidId;
         var (tenant, cancellationToken) = (http.Tenant(), http.RequestAborted);

@@ -67,7 +67,7 @@ sealed record TaskFilter(string? Search, TaskPhase? State, string[]? UserIds, bo
 /// <summary>Unlike other cursors, this one has always held its time in ticks.</summary>
 sealed record TaskPageKey(DateTime Since, string TaskId) : IPageKey<TaskPageKey>
 {
-    public static int PartsMax => 3;
+    public static int MaxParts => 3;
 
     public static TaskPageKey Of(TaskStateRow task) => new(task.Since, task.TaskId);
 
@@ -75,7 +75,7 @@ sealed record TaskPageKey(DateTime Since, string TaskId) : IPageKey<TaskPageKey>
 
     public static TaskPageKey? FromParts(string[] parts) =>
         parts is ["task", var since, var id]
-        && Pager.Number(since) is >= 0 and var ticks
+        && Pager.ParseNumber(since) is >= 0 and var ticks
         && ticks <= DateTime.MaxValue.Ticks
         && IdRules.IsValid(id)
             ? new(new DateTime(ticks, DateTimeKind.Utc), id)

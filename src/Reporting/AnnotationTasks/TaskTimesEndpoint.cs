@@ -44,8 +44,8 @@ static class TaskTimesEndpoint
         VisibleNames names
     )
     {
-        projectId = http.LastSegment(behind: 3) ?? projectId;
-        userId = http.LastSegment(behind: 1) ?? userId;
+        projectId = http.GetRawSegment(fromEnd: 3) ?? projectId;
+        userId = http.GetRawSegment(fromEnd: 1) ?? userId;
         if (parameters.Read(userId, projectId, out var query) is { } problem)
             return problem;
         query = await members.ResolveSpellingAsync(query, http.RequestAborted);

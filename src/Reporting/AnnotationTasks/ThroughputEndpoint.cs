@@ -76,7 +76,7 @@ static class ThroughputEndpoint
         NameStore names
     )
     {
-        projectId = http.LastSegment(behind: 1) ?? projectId;
+        projectId = http.GetRawSegment(fromEnd: 1) ?? projectId;
         if (
             (
                 parameters.Read(null, projectId, out var query)

@@ -51,7 +51,7 @@ sealed class ThroughputReader(NpgsqlDataSource database)
         await using var batch = database.CreateBatch();
         foreach (var sql in (string[])[MovesSql, AcceptedAgainSql, SubmissionsSql, ReviewsSql, ReportsCreationSql])
             batch.BatchCommands.Add(
-                SqlCommands.InBatch(sql, query.Tenant, query.ProjectId!, edges, edges[^1], edges[0])
+                SqlCommands.BatchCommand(sql, query.Tenant, query.ProjectId!, edges, edges[^1], edges[0])
             );
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
         var moves = (await reader.ToListAsync<Moves>(cancellationToken)).ToLookup(row => row.Bucket);

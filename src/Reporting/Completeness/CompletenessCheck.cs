@@ -1,5 +1,3 @@
-using Pipeline.Reporting.Queries;
-
 namespace Pipeline.Reporting.Completeness;
 
 /// <summary>Work that has not reached PostgreSQL yet. The host knows about Kafka, the processors and the connectors.</summary>

@@ -102,7 +102,7 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
         NpgsqlCommand Select(string columns, string end = "")
         {
             var command = database.CreateCommand();
-            var where = new Conditions(command.Parameters);
+            var where = new WhereClause(command.Parameters);
             filter.AddTo(where);
             where.Compare("reason <>", new EventFault(FaultReason.InvalidLabel).Code);
             command.CommandText = $"SELECT {columns} FROM pipeline.dead_letters{where}{end}";
@@ -136,7 +136,7 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
     {
         if (
             query.UserId is not null
-            && DeadLetterUser.Of(deadLetter).UserId is { Length: > 0 } user
+            && DeadLetterUser.From(deadLetter).UserId is { Length: > 0 } user
             && !query.UserIds.Contains(IdText.Normal(user))
         )
             return false;

@@ -30,10 +30,10 @@ sealed partial class XlsxTableWriter(Stream body, IReadOnlyList<TableColumn> col
 
     public string Extension => ".xlsx";
 
-    public async ValueTask BeginAsync(CancellationToken stop)
+    public async ValueTask BeginAsync(CancellationToken cancellationToken)
     {
-        _file = await Spreadsheet.CreateNewAsync(_buffer, cancellationToken: stop);
-        await _file.StartWorksheetAsync("Table", new WorksheetOptions { FrozenRows = 1 }, stop);
+        _file = await Spreadsheet.CreateNewAsync(_buffer, cancellationToken: cancellationToken);
+        await _file.StartWorksheetAsync("Table", new WorksheetOptions { FrozenRows = 1 }, cancellationToken);
         _date = _file.AddStyle(new Style { Format = NumberFormat.Custom("yyyy-mm-dd") });
         _time = _file.AddStyle(new Style { Format = NumberFormat.Custom("yyyy-mm-dd hh:mm") });
         var bold = _file.AddStyle(new Style { Font = { Bold = true } });
@@ -44,7 +44,7 @@ sealed partial class XlsxTableWriter(Stream body, IReadOnlyList<TableColumn> col
             var decimals = columns[i].Decimals > 0 ? "0." + new string('0', columns[i].Decimals) : "0";
             _numbers[i] = _file.AddStyle(new Style { Format = NumberFormat.Custom(decimals) });
         }
-        await _file.AddRowAsync(_cells, stop);
+        await _file.AddRowAsync(_cells, cancellationToken);
     }
 
     public ValueTask WriteAsync(IReadOnlyList<object?> cells, CancellationToken cancellationToken)

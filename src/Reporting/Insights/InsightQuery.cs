@@ -12,7 +12,7 @@ class InsightQuery : ActiveTimeQuery
     [FromQuery(Name = "project_id"), Description("Include only this project.")]
     public string? ProjectId { get; init; }
 
-    internal Problem? Read(out MetricsQuery query) => Read(Http.LastSegment() ?? UserId, ProjectId, out query);
+    internal Problem? Read(out MetricsQuery query) => Read(Http.GetRawSegment() ?? UserId, ProjectId, out query);
 }
 
 sealed class TrendQuery : InsightQuery

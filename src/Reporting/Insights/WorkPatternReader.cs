@@ -44,9 +44,9 @@ sealed class WorkPatternReader(NpgsqlDataSource database)
         while (await reader.ReadAsync(cancellationToken))
             // Rows of the daily rollup have no is_work.
             if (reader.IsDBNull("is_work"))
-                active.UniteDay(reader.GetDateTime("start"), Bytes("work_slots"));
+                active.AddDay(reader.GetDateTime("start"), Bytes("work_slots"));
             else if (reader.GetBoolean("is_work"))
-                active.Unite(reader.GetDateTime("start"), Bytes("slots"));
+                active.Add(reader.GetDateTime("start"), Bytes("slots"));
         foreach (var (first, last) in ActiveTime.Runs(active.Slots, query.GapSeconds))
             pattern.AddActive(first, last);
         return pattern;

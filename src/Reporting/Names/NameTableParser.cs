@@ -100,7 +100,7 @@ static class NameTableParser
     static Problem? ReadCsv(string text, List<NamedId> names)
     {
         int[]? indexes = null;
-        foreach (var (line, row) in CsvText.Rows(new StringReader(text)))
+        foreach (var (line, row) in CsvText.ReadRows(new StringReader(text)))
         {
             if (indexes is null)
             {
@@ -145,9 +145,9 @@ static class NameTableParser
         if (!IdRules.IsValid(normal))
             return Invalid($"{where}: id must have 1 to 128 characters and no control characters.");
         name = CsvText.Unescape(name.Trim());
-        if (name.Length > DisplayName.CharactersMax || name.Any(char.IsControl))
+        if (name.Length > DisplayName.MaxLength || name.Any(char.IsControl))
             return Invalid(
-                $"{where}: name must have at most {DisplayName.CharactersMax} characters and no control characters."
+                $"{where}: name must have at most {DisplayName.MaxLength} characters and no control characters."
             );
         names.Add(new NamedId(known, normal, name.Length == 0 ? null : name));
         return null;

@@ -59,14 +59,14 @@ sealed class PayableTimeReader(NpgsqlDataSource database)
             if (user != (query.UserId ?? storedId))
                 EndUser();
             user = query.UserId ?? storedId;
-            slots.Unite(bucket, bits);
+            slots.Add(bucket, bits);
         }
         EndUser();
 
         void EndUser()
         {
             if (user is not null)
-                people[user].Clocked.AddActive(slots.Runs(query.GapSeconds));
+                people[user].Clocked.AddActive(slots.GetRuns(query.GapSeconds));
             slots.Clear();
         }
     }

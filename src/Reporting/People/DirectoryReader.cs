@@ -37,7 +37,7 @@ sealed class DirectoryReader(NpgsqlDataSource database)
                 ? ("user_id", "project_id", $" AND {PeopleSql.Only("m.user_id")}")
                 : ("project_id", "user_id", "");
         var command = database.Command("", tenant, search, within, after, limit, searchedId, onlyId);
-        Func<string, string> bind = new Conditions(command.Parameters).Bind;
+        Func<string, string> bind = new WhereClause(command.Parameters).Bind;
         people ??= PersonMap.Empty;
         var (listed, counted) = kind == NamedKind.User ? (people, PersonMap.Empty) : (PersonMap.Empty, people);
         var (entry, isOfEntry) = (listed.PersonSql($"m.{id}", bind), listed.IsIdOfSql($"o.{id}", "e.id", bind));
@@ -83,7 +83,7 @@ sealed class DirectoryReader(NpgsqlDataSource database)
     )
     {
         var command = database.CreateCommand();
-        var where = new Conditions(command.Parameters);
+        var where = new WhereClause(command.Parameters);
         where.Compare("tenant =", query.Tenant);
         where.Compare("project_id =", query.ProjectId);
         if (query.IdsOfUsers is { } ids)

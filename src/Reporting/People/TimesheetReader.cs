@@ -47,7 +47,7 @@ sealed class TimesheetReader(NpgsqlDataSource database)
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         // The calculator names its tables without a schema. The views of the live revision have the same names.
         await session.Command("SET LOCAL search_path = pipeline").RunAsync(cancellationToken);
-        foreach (var chunk in withoutBuckets.Chunk(TaskTimeCalculator.DaysMax))
+        foreach (var chunk in withoutBuckets.Chunk(TaskTimeCalculator.MaxDays))
         foreach (var time in await TaskTimeCalculator.CalculateAsync(session, chunk, cancellationToken))
             AddBuckets(time.Day, time.ReviewedBuckets ?? []);
         return seconds;

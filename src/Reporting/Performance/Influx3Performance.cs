@@ -15,7 +15,7 @@ static class Influx3Performance
     /// statement, where they limit how much data InfluxDB reads.
     /// </summary>
     public static string Path(PerformanceQuery query, InfluxOptions options) =>
-        $"api/v3/query_influxql?db={Uri.EscapeDataString(options.BucketOf(query.Tenant))}&format=json"
+        $"api/v3/query_influxql?db={Uri.EscapeDataString(options.GetBucket(query.Tenant))}&format=json"
         + $"&q={Uri.EscapeDataString(Statement(query))}"
         + $"&params={Uri.EscapeDataString(JsonSerializer.Serialize(InfluxQlPerformance.Parameters(query)))}";
 
@@ -25,7 +25,7 @@ static class Influx3Performance
     /// <summary>Each row is an object without its null fields. Its <c>time</c> is the step's start in UTC.</summary>
     /// <exception cref="InfluxUnavailableException">The response is malformed.</exception>
     public static PerformanceSeries Read(ReadOnlyMemory<byte> response, TimeSpan step) =>
-        InfluxAnswer.Read(response, rows =>
+        InfluxResponse.Read(response, rows =>
         {
             var points = new PerformanceSeriesBuilder(step);
             foreach (var row in rows.EnumerateArray())

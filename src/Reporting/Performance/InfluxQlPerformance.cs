@@ -32,7 +32,7 @@ static class InfluxQlPerformance
     {
         var parameters = Parameters(query);
         (parameters["since"], parameters["until"]) = (query.FromNanoseconds, query.ToNanoseconds);
-        return $"query?{options.InfluxQlTarget(query.Tenant)}&epoch=ms&q={Uri.EscapeDataString(Statement(query, "$since", "$until"))}"
+        return $"query?{options.GetInfluxQlTarget(query.Tenant)}&epoch=ms&q={Uri.EscapeDataString(Statement(query, "$since", "$until"))}"
             + $"&params={Uri.EscapeDataString(JsonSerializer.Serialize(parameters))}";
     }
 
@@ -71,7 +71,7 @@ static class InfluxQlPerformance
 
     /// <exception cref="InfluxUnavailableException">The response is an error or is malformed.</exception>
     public static PerformanceSeries Read(ReadOnlyMemory<byte> response, TimeSpan step) =>
-        InfluxAnswer.Read(response, json =>
+        InfluxResponse.Read(response, json =>
         {
             ThrowIfError(json);
             var points = new PerformanceSeriesBuilder(step);
@@ -119,7 +119,7 @@ static class InfluxQlPerformance
             || lines[0].Split(',') is not ["name", "tags", "time", .. var names]
             || names.Any(n => FieldOf(n) is null)
         )
-            throw InfluxAnswer.Unreadable(response);
+            throw InfluxResponse.CreateParseException(response);
         var points = new PerformanceSeriesBuilder(step);
         foreach (var line in lines.Skip(1))
         {
@@ -129,7 +129,7 @@ static class InfluxQlPerformance
                 || !long.TryParse(time, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var ms)
                 || ms is < FirstMs or > LastMs
             )
-                throw InfluxAnswer.Unreadable(response);
+                throw InfluxResponse.CreateParseException(response);
             for (var i = 0; i < values.Length; i++)
                 // "+Inf" and "NaN" become a point without a value.
                 if (values[i].Length > 0)
@@ -150,6 +150,6 @@ static class InfluxQlPerformance
     static void ThrowIfError(JsonElement response)
     {
         if (response.TryGetProperty("error", out var error))
-            throw new InfluxUnavailableException($"{InfluxConnection.Start(error.ToString())}");
+            throw new InfluxUnavailableException($"{InfluxConnection.Truncate(error.ToString())}");
     }
 }

@@ -60,7 +60,7 @@ static partial class PerformanceEndpoint
         ILogger<PerformanceReader> log
     )
     {
-        projectId = http.LastSegment() ?? projectId;
+        projectId = http.GetRawSegment() ?? projectId;
         if (!new[] { projectId, userId, tool }.All(id => id is null || IdRules.IsValid(id)))
             return new Problem(
                 400,

@@ -53,7 +53,7 @@ sealed class PerformanceReader : IDisposable
         return _majorVersion == InfluxConnection.Version3
             ? isNotFound
             : (isNotFound || error.StartsWith("403 ", StringComparison.Ordinal))
-                && (await buckets.ReadAsync(_options.BucketOf(tenant), cancellationToken)).IsMissing;
+                && (await buckets.ReadAsync(_options.GetBucket(tenant), cancellationToken)).IsMissing;
     }
 
     async Task<PerformanceSeries> QueryAsync(PerformanceQuery query, CancellationToken cancellationToken)

@@ -62,7 +62,7 @@ sealed record SeriesWindow(string Text, DateTime From, DateTime To, TimeSpan Ste
         if (to is not null && !TryTime(to, out last))
             return QueryTime.Invalid("to");
         if (first >= last)
-            return QueryTime.Reversed("invalid_range", first, last);
+            return QueryTime.ReversedRange("invalid_range", first, last);
         if (last - first > TimeSpan.FromDays(DaysMax) || first < First || last > Last)
             return new Problem(
                 400,
@@ -133,7 +133,7 @@ sealed record SeriesWindow(string Text, DateTime From, DateTime To, TimeSpan Ste
     static bool TryTime(string text, out DateTime time)
     {
         var read = QueryTime.TryRead(text, out var us);
-        time = read ? QueryTime.OfUnix(us) : default;
+        time = read ? QueryTime.FromUnixUs(us) : default;
         return read;
     }
 

@@ -60,7 +60,7 @@ static class PlanEndpoints
     /// <returns>Null if the id is valid.</returns>
     public static Problem? ReadProjectId(HttpContext http, ref string projectId)
     {
-        projectId = IdText.Normal(http.LastSegment(behind: 1) ?? projectId);
+        projectId = IdText.Normal(http.GetRawSegment(fromEnd: 1) ?? projectId);
         return WindowQuery.CheckIds(projectId);
     }
 

@@ -53,8 +53,8 @@ sealed class StoredForecasts(NpgsqlDataSource database, TimeProvider clock)
         // A batch is one transaction.
         await using var batch = database.CreateBatch();
         batch.BatchCommands.Add(new(LockSql));
-        batch.BatchCommands.Add(SqlCommands.InBatch(DeleteSql, tenant, computedAt));
-        batch.BatchCommands.Add(SqlCommands.InBatch(InsertSql, json));
+        batch.BatchCommands.Add(SqlCommands.BatchCommand(DeleteSql, tenant, computedAt));
+        batch.BatchCommands.Add(SqlCommands.BatchCommand(InsertSql, json));
         await batch.ExecuteNonQueryAsync(cancellationToken);
     }
 

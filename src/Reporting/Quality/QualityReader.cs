@@ -64,7 +64,7 @@ sealed class QualityReader(NpgsqlDataSource database, DeadLetterCipher? cipher =
                 FROM pipeline.unknown_words WHERE tenant = {sql.Bind(query.Tenant)}{sql.AndProject()}
                     AND day + interval '1 day' > {sql.Bind(query.Edges[0])} AND day < {sql.Bind(query.Edges[^1])}
                 GROUP BY project_id, day, field, word) AS words
-            WHERE place <= {ReadingStatements.WordsMaxText} GROUP BY 1, 2, 3 ORDER BY 4 DESC, 1, 2, 3 LIMIT {WordsMax}
+            WHERE place <= {ParserNoteStatements.MaxWordsSql} GROUP BY 1, 2, 3 ORDER BY 4 DESC, 1, 2, 3 LIMIT {WordsMax}
             """;
         return await sql.Command(database, text).ToListAsync<UnknownWord>(cancellationToken);
     }
@@ -118,7 +118,7 @@ sealed class QualityReader(NpgsqlDataSource database, DeadLetterCipher? cipher =
             var sums = buckets[row.Bucket];
             if (row.Kind == IngestCount.ClientDropped)
                 sums.ClientDropped += row.Count;
-            else if (row.Kind == IngestCount.ReadOtherwise)
+            else if (row.Kind == IngestCount.Reinterpreted)
                 sums.ReadOtherwise.Increase(row.Reason, row.Count);
             else
                 (row.Kind == IngestCount.Rejected ? sums.Rejected : sums.RefusedBatches).Increase(

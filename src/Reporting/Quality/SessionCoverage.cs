@@ -33,9 +33,9 @@ sealed class SessionCoverage(IReadOnlyList<DateTime> edges)
         if (user != _user)
             EndUser(end);
         _user = user;
-        _present.Unite(bucket, slots);
+        _present.Add(bucket, slots);
         if (isPerformance)
-            _performance.Unite(bucket, slots);
+            _performance.Add(bucket, slots);
     }
 
     /// <summary>Counts the last user.</summary>

@@ -82,7 +82,7 @@ sealed class UserQuality(
         var sums = BucketOf(stored.ReceivedAt);
         var (receivedUs, occurredUs) = (UnixUs(stored.ReceivedAt), UnixUs(stored.OccurredAt));
         sums.Received++;
-        sums.Late += receivedUs - occurredUs > QualityStatement.LateUs ? 1 : 0;
+        sums.Late += receivedUs - occurredUs > QualityStatement.LateThresholdUs ? 1 : 0;
 
         var sentAtMs =
             stored.Header is { } header && IngestHeader.TryParse(header, out var ingest) ? ingest!.SentAtMs : null;
@@ -93,13 +93,13 @@ sealed class UserQuality(
         ParsedEvent parsed = default;
         if (EventParser.Parse(value, ref parsed).Exists)
             return;
-        var occasion = new EventOccasion(0, stored.EventId, occurredUs, receivedUs, 0, query.Tenant, null, default)
+        var occasion = new EventContext(0, stored.EventId, occurredUs, receivedUs, 0, query.Tenant, null, default)
         {
-            GrownUs = stored.GrownUs,
+            IncreaseUs = stored.GrownUs,
         };
-        var row = EventReading.Row(parsed, value, occasion, Encoding.UTF8.GetString);
+        var row = EventRowFactory.Create(parsed, value, occasion, Encoding.UTF8.GetString);
         sums.Skewed += parsed.TimestampUs != occurredUs ? 1 : 0;
-        sums.Outliers += !double.IsNaN(row.DurationMs) && !rules.TryDuration(row.DurationMs, out _) ? 1 : 0;
+        sums.Outliers += !double.IsNaN(row.DurationMs) && !rules.TryConvertDuration(row.DurationMs, out _) ? 1 : 0;
         foreach (var note in row.Notes ?? [])
             sums.ReadOtherwise.Increase(note.Code);
     }

@@ -13,7 +13,7 @@ sealed class DurationReader(NpgsqlDataSource database)
         SELECT value, grown_us, occurred_at FROM pipeline.events
         WHERE tenant = $1 AND event_type = 1
             AND ($2::text IS NULL OR project_id = $2) AND ($3::text IS NULL OR user_id = $3)
-            AND occurred_at >= $4 AND occurred_at < $5 AND logged_at >= $4 - {EventSql.SkewMax}
+            AND occurred_at >= $4 AND occurred_at < $5 AND logged_at >= $4 - {EventSql.MaxSkew}
             AND grown_us IS DISTINCT FROM 0
         ORDER BY occurred_at, event_id LIMIT $6
         """;

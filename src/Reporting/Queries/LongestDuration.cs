@@ -7,9 +7,9 @@ namespace Pipeline.Reporting.Queries;
 /// </summary>
 sealed class LongestDuration(NpgsqlDataSource database)
 {
-    public static readonly TimeSpan Default = TimeSpan.FromMilliseconds(CountingRules.DurationMsDefault),
-        Min = TimeSpan.FromMilliseconds(CountingRules.DurationMsLeast),
-        Max = TimeSpan.FromMilliseconds(CountingRules.DurationMsGreatest);
+    public static readonly TimeSpan Default = TimeSpan.FromMilliseconds(CountingRules.DefaultLimitMs),
+        Min = TimeSpan.FromMilliseconds(CountingRules.MinLimitMs),
+        Max = TimeSpan.FromMilliseconds(CountingRules.MaxLimitMs);
 
     /// <summary>The value that was last read, or the default.</summary>
     public TimeSpan Last { get; private set; } = Default;

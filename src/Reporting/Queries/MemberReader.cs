@@ -48,7 +48,7 @@ sealed class MemberReader(NpgsqlDataSource database)
     )
     {
         var command = database.CreateCommand();
-        var where = new Conditions(command.Parameters);
+        var where = new WhereClause(command.Parameters);
         where.Compare("tenant =", query.Tenant);
         where.Compare("project_id =", query.ProjectId);
         if (query.HasSeveralIds)

@@ -34,7 +34,7 @@ static class MetricsSql
         };
         var window = (From: query.Edges[0], To: query.Edges[^1]);
         var days = (From: RollupSql.Ceiling(window.From), To: window.To.Date);
-        var columns = $"user_id, project_id, bucket AS at, {RollupColumns.OfActivity}";
+        var columns = $"user_id, project_id, bucket AS at, {RollupColumns.FromActivity}";
         var sums = bucketSums is null ? RollupColumns.Sums : $"{RollupColumns.Sums}, {bucketSums}";
         string rows;
         // Rollups have no tool and no annotation type, and a day must lie within one bucket.

@@ -19,20 +19,20 @@ sealed class UserTime(MetricsQuery query)
     {
         Begin(user);
         if (query.HasSessions)
-            _present.Unite(bucket, slots);
+            _present.Add(bucket, slots);
         if (isWork)
-            _active.Unite(bucket, slots);
+            _active.Add(bucket, slots);
     }
 
     /// <summary>Adds a rolled-up day.</summary>
     public void AddDay(string user, DateTime day, ReadOnlySpan<byte> work, ReadOnlySpan<byte> other)
     {
         Begin(user);
-        _active.UniteDay(day, work);
+        _active.AddDay(day, work);
         if (!query.HasSessions)
             return;
-        _present.UniteDay(day, work);
-        _present.UniteDay(day, other);
+        _present.AddDay(day, work);
+        _present.AddDay(day, other);
     }
 
     void Begin(string user)
@@ -58,8 +58,8 @@ sealed class UserTime(MetricsQuery query)
         long[] active = new long[buckets],
             session = new long[buckets],
             sessions = new long[buckets];
-        ActiveTime.Count(_active.Runs(query.GapSeconds), _edges, active, []);
-        ActiveTime.Count(_present.Runs(TimeLimits.SessionGapSeconds), _edges, session, sessions);
+        ActiveTime.Count(_active.GetRuns(query.GapSeconds), _edges, active, []);
+        ActiveTime.Count(_present.GetRuns(TimeLimits.SessionGapSeconds), _edges, session, sessions);
         for (var i = 0; i < buckets; i++)
             Add(i, new TimeSums(active[i], session[i], sessions[i], active[i] > 0 ? 1 : 0));
         Add(

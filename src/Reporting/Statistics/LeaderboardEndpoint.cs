@@ -52,7 +52,7 @@ static class LeaderboardEndpoint
         CancellationToken cancellationToken
     )
     {
-        projectId = parameters.Http.LastSegment(behind: 1) ?? projectId;
+        projectId = parameters.Http.GetRawSegment(fromEnd: 1) ?? projectId;
         if (parameters.Read(null, projectId, out var query) is { } problem)
             return problem;
         if (MetricCatalog.Find(metric ??= "annotations_completed") is not { } definition)

@@ -5,7 +5,7 @@ sealed record MemberKey(string Id) : IPageKey<MemberKey>
 {
     const string Kind = "member";
 
-    public static int PartsMax => 2;
+    public static int MaxParts => 2;
 
     public object[] ToParts() => [Kind, Id];
 

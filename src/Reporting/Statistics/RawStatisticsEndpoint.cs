@@ -105,7 +105,7 @@ static class RawStatisticsEndpoint
         VisibleNames names
     )
     {
-        userId = http.LastSegment() ?? userId;
+        userId = http.GetRawSegment() ?? userId;
         if (parameters.Read(userId, projectId, out var query) is { } problem)
             return problem;
         var rows = await counts.ReadAsync(query, http.RequestAborted);

@@ -50,7 +50,7 @@ static class StatisticsEndpoints
         NameStore names
     )
     {
-        userId = http.LastSegment() ?? userId;
+        userId = http.GetRawSegment() ?? userId;
         if (parameters.Read(userId, projectId, out var query) is { } problem)
             return problem;
         var result = await metrics.ReadAsync(query with { Split = MetricsSplit.Project }, http.RequestAborted);
@@ -75,7 +75,7 @@ static class StatisticsEndpoints
         NameStore names
     )
     {
-        projectId = http.LastSegment() ?? projectId;
+        projectId = http.GetRawSegment() ?? projectId;
         if (parameters.Read(null, projectId, out var query) is { } problem)
             return problem;
         var result = await metrics.ReadAsync(query, http.RequestAborted);

@@ -57,7 +57,7 @@ static class TeamEndpoint
         CancellationToken cancellationToken
     )
     {
-        projectId = parameters.Http.LastSegment(behind: 1) ?? projectId;
+        projectId = parameters.Http.GetRawSegment(fromEnd: 1) ?? projectId;
         if (parameters.Read(null, projectId, out var query) is { } problem)
             return problem;
         query = await members.ResolveSpellingAsync(query, cancellationToken);

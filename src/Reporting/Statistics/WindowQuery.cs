@@ -103,7 +103,7 @@ class WindowQuery
         if (To is null && edges[^1] == TimeLimits.End)
             edges = [edges[0], WindowTimes.Now(Clock)];
         if (edges[0] >= edges[^1])
-            return QueryTime.Reversed("invalid_range", edges[0], edges[^1]);
+            return QueryTime.ReversedRange("invalid_range", edges[0], edges[^1]);
         if (ReadZone(Zone, out var zone) is { } invalidZone)
             return invalidZone;
         var unit = Enum.Parse<BucketUnit>(bucket, ignoreCase: true);

@@ -41,9 +41,9 @@ static class WindowTimes
             && IsDate(parameters.To, out var last)
             && from > TimeBuckets.Begin(last, zone)
         )
-            return QueryTime.Reversed("invalid_range", from, TimeBuckets.Begin(last, zone));
+            return QueryTime.ReversedRange("invalid_range", from, TimeBuckets.Begin(last, zone));
         window = (from, to);
-        return from > to ? QueryTime.Reversed("invalid_range", from, to) : null;
+        return from > to ? QueryTime.ReversedRange("invalid_range", from, to) : null;
     }
 
     /// <summary>Parses a multiple of 15 minutes. Without a text, the result is <paramref name="open"/>.</summary>
@@ -54,19 +54,19 @@ static class WindowTimes
         if (text is null)
             return null;
         if (!QueryTime.TryRead(zone is null ? text : WithTime(text, zone, isEnd: name == "to"), out var us))
-            return QueryTime.Invalid(name, orDate: zone is not null);
+            return QueryTime.Invalid(name, acceptsDate: zone is not null);
         var stepUs = (long)Step.TotalMicroseconds;
         var nearest = Math.Min((long)Math.Round(us / (double)stepUs) * stepUs, QueryTime.CalendarEndUs - stepUs);
         if (nearest != us)
             return new Problem(
                 400,
                 "unaligned_time",
-                $"{name} must be a multiple of 15 minutes; the nearest is {QueryTime.Text(QueryTime.OfUnix(nearest))}."
+                $"{name} must be a multiple of 15 minutes; the nearest is {QueryTime.Format(QueryTime.FromUnixUs(nearest))}."
             )
             {
                 Parameter = name,
             };
-        time = QueryTime.OfUnix(us);
+        time = QueryTime.FromUnixUs(us);
         time =
             time < TimeLimits.Beginning ? TimeLimits.Beginning
             : time > TimeLimits.End ? TimeLimits.End
@@ -79,7 +79,7 @@ static class WindowTimes
     /// </summary>
     public static string WithTime(string text, TimeZoneInfo zone, bool isEnd) =>
         IsDate(text, out var date)
-            ? QueryTime.Text(TimeBuckets.Begin(isEnd && date < DateOnly.MaxValue ? date.AddDays(1) : date, zone))
+            ? QueryTime.Format(TimeBuckets.Begin(isEnd && date < DateOnly.MaxValue ? date.AddDays(1) : date, zone))
             : text;
 
     static bool IsDate(string? text, out DateOnly date) =>

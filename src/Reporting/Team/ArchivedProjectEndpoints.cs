@@ -68,7 +68,7 @@ static class ArchivedProjectEndpoints
         NpgsqlDataSource database
     )
     {
-        projectId = http.LastSegment() ?? projectId;
+        projectId = http.GetRawSegment() ?? projectId;
         if (WindowQuery.CheckIds(projectId) is { } invalidId)
             return invalidId;
         var isKnown = await database
@@ -85,7 +85,7 @@ static class ArchivedProjectEndpoints
         NpgsqlDataSource database
     )
     {
-        projectId = http.LastSegment() ?? projectId;
+        projectId = http.GetRawSegment() ?? projectId;
         if (WindowQuery.CheckIds(projectId) is { } invalidId)
             return invalidId;
         const string sql = $"DELETE FROM control.archived_projects {OfProject}";

@@ -20,7 +20,7 @@ sealed class PersonRoute
     /// <returns>The stored id and its person, which are valid only if there is no problem.</returns>
     internal async Task<(string Id, PersonProfile Person, Problem? Problem)> FindAsync(string? userId = null)
     {
-        userId ??= Http.LastSegment() ?? UserId;
+        userId ??= Http.GetRawSegment() ?? UserId;
         if (WindowQuery.CheckIds(userId) is { } invalidId)
             return (userId, null!, invalidId);
         var id = await StoredIds.ResolveAsync(Http.Tenant(), userId, Http.RequestAborted);

@@ -86,13 +86,13 @@ static class ProfileEndpoints
 
     static Problem? CheckName(string name, Pseudonyms pseudonyms)
     {
-        if (pseudonyms.IsOn)
+        if (pseudonyms.IsEnabled)
             return new Problem(409, "names_not_stored", "Pseudonyms are on, so Pipeline doesn't store people's names.");
         return DisplayName.Clean(name) == name
             ? null
             : Problem.InvalidParameter(
                 "user_name",
-                $"must have at most {DisplayName.CharactersMax} characters and no control characters."
+                $"must have at most {DisplayName.MaxLength} characters and no control characters."
             );
     }
 

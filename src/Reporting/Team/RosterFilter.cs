@@ -39,13 +39,13 @@ sealed class RosterFilter([FromKeyedServices(QueryPool.Key)] NpgsqlDataSource da
         await using var batch = database.CreateBatch();
         batch.BatchCommands.Add(
             caller.ProjectId is null
-                ? SqlCommands.InBatch(PersonMap.Sql, tenant)
-                : SqlCommands.InBatch(MergesInProjectSql, tenant, caller.ProjectId, ownIds)
+                ? SqlCommands.BatchCommand(PersonMap.Sql, tenant)
+                : SqlCommands.BatchCommand(MergesInProjectSql, tenant, caller.ProjectId, ownIds)
         );
         if (needsArchive)
         {
-            batch.BatchCommands.Add(SqlCommands.InBatch(ArchivedUsersSql, tenant));
-            batch.BatchCommands.Add(SqlCommands.InBatch(ArchivedProjectsSql, tenant));
+            batch.BatchCommands.Add(SqlCommands.BatchCommand(ArchivedUsersSql, tenant));
+            batch.BatchCommands.Add(SqlCommands.BatchCommand(ArchivedProjectsSql, tenant));
         }
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
         var people = new PersonMap((await reader.ToListAsync<(string, string)>(cancellationToken)).ToDictionary());

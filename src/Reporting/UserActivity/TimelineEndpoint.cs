@@ -65,14 +65,14 @@ static class TimelineEndpoint
         TimelineReader timeline
     )
     {
-        userId = http.LastSegment(behind: 1) ?? userId;
+        userId = http.GetRawSegment(fromEnd: 1) ?? userId;
         if (parameters.Read(userId, projectId, out var query) is { } problem)
             return problem;
         if (query.Edges[^1] - query.Edges[0] > WindowMax)
             return new Problem(
                 400,
                 "invalid_range",
-                $"The window from {QueryTime.Text(query.Edges[0])} to {QueryTime.Text(query.Edges[^1])} is too long. A timeline covers at most {DaysMax} days, so request it in parts."
+                $"The window from {QueryTime.Format(query.Edges[0])} to {QueryTime.Format(query.Edges[^1])} is too long. A timeline covers at most {DaysMax} days, so request it in parts."
             );
         var active = await timeline.ReadActiveAsync(query, http.RequestAborted);
         var (known, unknownSeconds) = await timeline.ReadKnownAsync(query, http.RequestAborted) ?? (active, 0);

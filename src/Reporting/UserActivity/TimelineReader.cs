@@ -19,9 +19,9 @@ sealed class TimelineReader(NpgsqlDataSource database)
         var slots = new SlotUnion();
         foreach (var row in await reader.ToListAsync<SlotsRow>(cancellationToken))
             if (row.IsWork is null)
-                slots.UniteDay(row.Start, row.WorkSlots);
+                slots.AddDay(row.Start, row.WorkSlots);
             else if (row.IsWork.Value)
-                slots.Unite(row.Start, row.Slots);
+                slots.Add(row.Start, row.Slots);
         return Ranges(slots, query);
     }
 
@@ -46,7 +46,7 @@ sealed class TimelineReader(NpgsqlDataSource database)
             .StreamAsync<(string, DateTime, byte[])>(cancellationToken);
         var slots = new SlotUnion();
         await foreach (var (_, bucket, bits) in rows)
-            slots.Unite(bucket, bits);
+            slots.Add(bucket, bits);
         return (Ranges(slots, query), (double)unknown.Seconds().Sum());
     }
 
@@ -56,7 +56,7 @@ sealed class TimelineReader(NpgsqlDataSource database)
         return
         [
             .. slots
-                .Runs(query.GapSeconds)
+                .GetRuns(query.GapSeconds)
                 .Select(run => (Start: StartOf(Math.Max(run.First, from)), End: StartOf(Math.Min(run.Last + 1, to))))
                 .Where(range => range.Start < range.End),
         ];

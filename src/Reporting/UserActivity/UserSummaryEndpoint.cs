@@ -51,7 +51,7 @@ static class UserSummaryEndpoint
         VisibleNames names
     )
     {
-        userId = http.LastSegment(behind: 1) ?? userId;
+        userId = http.GetRawSegment(fromEnd: 1) ?? userId;
         if (parameters.Read(userId, projectId, out var query) is { } problem)
             return problem;
         if (WindowQuery.ReadZone(parameters.Zone, out var zone) is { } invalidZone)

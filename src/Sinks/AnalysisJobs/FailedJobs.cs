@@ -50,8 +50,8 @@ static class FailedJobs
                 jobs.Column(f => f.Job!.Key.RequestId),
                 jobs.Column(f => f.Job!.Digest),
                 jobs.Column(f => f.Error.Code),
-                jobs.Column(f => DeadLetterStatement.Printable(f.Error.Message)),
-                jobs.Column(f => DeadLetterStatement.Printable(f.Error.Path)),
+                jobs.Column(f => DeadLetterStatement.SanitizeText(f.Error.Message)),
+                jobs.Column(f => DeadLetterStatement.SanitizeText(f.Error.Path)),
                 owner
             )
             .PrepareAndListAsync<long>(cancellationToken);

@@ -13,22 +13,22 @@ static class JobColumns
     /// Caps a job's state history. Five attempts need far fewer transitions, so only a job that keeps crashing
     /// processes reaches the limit.
     /// </summary>
-    const int TransitionsMax = 200;
+    const int MaxTransitions = 200;
 
     /// <summary>Returns SET clauses that move a job through these states, ending in the last one.</summary>
-    public static string Enter(params int[] states) =>
+    public static string TransitionTo(params int[] states) =>
         $"""
             state = {states[^1]},
-            states = CASE WHEN cardinality(t.states) < {TransitionsMax}
-                THEN {States(string.Join(", ", states))} ELSE t.states END,
-            entered = CASE WHEN cardinality(t.states) < {TransitionsMax} THEN {Entered(
+            states = CASE WHEN cardinality(t.states) < {MaxTransitions}
+                THEN {AppendStates(string.Join(", ", states))} ELSE t.states END,
+            entered = CASE WHEN cardinality(t.states) < {MaxTransitions} THEN {AppendTimestamps(
                 states.Length
             )} ELSE t.entered END
             """;
 
     /// <summary>Returns SET clauses for a final state, which is recorded even if the history is full.</summary>
     public static string Finish(string state) =>
-        $"state = {state}, states = {States(state)}, entered = {Entered(1)}, finished_at = clock_timestamp()";
+        $"state = {state}, states = {AppendStates(state)}, entered = {AppendTimestamps(1)}, finished_at = clock_timestamp()";
 
     /// <summary>
     /// Creates a command whose $1 and $2 are arrays of tenants and request ids. They are sorted, so that concurrent
@@ -42,21 +42,21 @@ static class JobColumns
     )
     {
         var keys = jobs.InLockOrder(key => key);
-        object?[] all = [keys.Column(k => k.Tenant), keys.Column(k => k.RequestId), .. values];
-        return database.Command(sql, all);
+        object?[] parameters = [keys.Column(k => k.Tenant), keys.Column(k => k.RequestId), .. values];
+        return database.Command(sql, parameters);
     }
 
-    public static List<T> InLockOrder<T>(this IEnumerable<T> rows, Func<T, JobKey> keyOf) =>
+    public static List<T> InLockOrder<T>(this IEnumerable<T> rows, Func<T, JobKey> keySelector) =>
         [
-            .. rows.OrderBy(r => keyOf(r).Tenant, StringComparer.Ordinal)
-                .ThenBy(r => keyOf(r).RequestId, StringComparer.Ordinal),
+            .. rows.OrderBy(r => keySelector(r).Tenant, StringComparer.Ordinal)
+                .ThenBy(r => keySelector(r).RequestId, StringComparer.Ordinal),
         ];
 
     /// <summary>Selects one value from each row into an array for <c>unnest</c>.</summary>
-    public static TValue[] Column<TRow, TValue>(this IEnumerable<TRow> rows, Func<TRow, TValue> value) =>
-        [.. rows.Select(value)];
+    public static TValue[] Column<TRow, TValue>(this IEnumerable<TRow> rows, Func<TRow, TValue> selector) =>
+        [.. rows.Select(selector)];
 
-    static string States(string states) => $"t.states || ARRAY[{states}]::smallint[]";
+    static string AppendStates(string states) => $"t.states || ARRAY[{states}]::smallint[]";
 
-    static string Entered(int count) => $"t.entered || array_fill(clock_timestamp(), ARRAY[{count}])";
+    static string AppendTimestamps(int count) => $"t.entered || array_fill(clock_timestamp(), ARRAY[{count}])";
 }

@@ -21,7 +21,7 @@ sealed class DeadLetterCipher
         ValuePart = "value";
 
     /// <summary>SQL for the bytes that encryption adds to a value: the nonce before it and the tag after it.</summary>
-    internal const string ExtraBytes = "CASE WHEN sealed_by IS NULL THEN 0 ELSE 28 END";
+    internal const string OverheadBytesSql = "CASE WHEN sealed_by IS NULL THEN 0 ELSE 28 END";
 
     readonly Dictionary<string, byte[]> _keys = new(StringComparer.Ordinal);
 

@@ -45,7 +45,7 @@ sealed record DeadLetterFilter(
     internal const string HasKnownTenant =
         "reason NOT IN ('invalid_header', 'unreadable_message', 'killed_processor', 'processor_failed')";
 
-    internal void AddTo(Conditions where)
+    internal void AddTo(WhereClause where)
     {
         where.Compare("consumer =", Consumer);
         where.Compare("topic =", Topic);

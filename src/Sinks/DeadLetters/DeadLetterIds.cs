@@ -24,7 +24,7 @@ static class DeadLetterIds
     /// Fills the temporary table <c>kept_ids</c>. All dead letters are read, because one that is newer than
     /// <paramref name="until"/> may have an older ledger entry.
     /// </summary>
-    public static async Task KeepAsync(
+    public static async Task CollectAsync(
         NpgsqlConnection session,
         string revision,
         DateTime until,
@@ -36,13 +36,13 @@ static class DeadLetterIds
         {
             DeadLetterPosition? after = new("", "", 0, 0);
             while (after is not null)
-                after = await KeepPageAsync(session, schema, revision, until, after, cancellationToken);
+                after = await CollectPageAsync(session, schema, revision, until, after, cancellationToken);
         }
         await session.Command("ANALYZE pg_temp.kept_ids").RunAsync(cancellationToken);
     }
 
     /// <returns>The position of the page's last dead letter, or null after the last page.</returns>
-    static async Task<DeadLetterPosition?> KeepPageAsync(
+    static async Task<DeadLetterPosition?> CollectPageAsync(
         NpgsqlConnection session,
         string schema,
         string revision,
@@ -72,7 +72,12 @@ static class DeadLetterIds
             after = new(row.Consumer, row.TopicId, row.Partition, row.Offset);
             // An encrypted record has its ids in a separate column.
             var found = row.EventIds
-                ?? Of(after, row.Reason, row.Value, row.HeaderNames.Zip(row.HeaderValues, KeyValuePair.Create));
+                ?? GetCandidateIds(
+                    after,
+                    row.Reason,
+                    row.Value,
+                    row.HeaderNames.Zip(row.HeaderValues, KeyValuePair.Create)
+                );
             ids.AddRange(found.Select(id => (id, row.Tenant)));
         }
         await session
@@ -95,24 +100,24 @@ static class DeadLetterIds
     );
 
     /// <summary>Returns all ids that the dead letter's event may be stored under.</summary>
-    internal static IEnumerable<Guid> Of(
+    internal static IEnumerable<Guid> GetCandidateIds(
         DeadLetterPosition position,
         string reason,
         byte[] value,
         IEnumerable<KeyValuePair<string, byte[]?>> headers
     )
     {
-        byte[]? HeaderOf(string name) => headers.FirstOrDefault(h => h.Key == name).Value;
+        byte[]? GetHeader(string name) => headers.FirstOrDefault(h => h.Key == name).Value;
         // An event that was redriven and failed again keeps the id of its first record.
-        if (RedriveHeader.TryParse(HeaderOf(Topics.RedriveHeaderName), out var redriven))
+        if (RedriveHeader.TryParse(GetHeader(Topics.RedriveHeaderName), out var redriven))
             yield return redriven.DerivedId;
         // If only events-influx failed, events-postgres parsed the record, so it is safe to parse.
         var effectiveReason = (position.Consumer, reason) is ("events-influx", "processor_failed") ? "" : reason;
         foreach (
-            var id in Of(
+            var id in GetCandidateIds(
                 effectiveReason,
                 value,
-                HeaderOf(Topics.IngestHeaderName),
+                GetHeader(Topics.IngestHeaderName),
                 position.TopicId,
                 position.Partition,
                 position.Offset,
@@ -126,7 +131,7 @@ static class DeadLetterIds
     /// Returns the event's explicit id if it has one. Otherwise returns both the id derived from its batch and the id
     /// derived from its offset, because the topic's settings determine which was used.
     /// </summary>
-    internal static IEnumerable<Guid> Of(
+    internal static IEnumerable<Guid> GetCandidateIds(
         string reason,
         byte[] value,
         byte[]? header,
@@ -142,7 +147,7 @@ static class DeadLetterIds
         var content = RecordParser.Parse(value, headers ?? [], ref parsed).Event;
         // Read the id even if parsing failed, because the fault is often in another field.
         if (parsed.EventIdToken.Kind == System.Text.Json.JsonTokenType.String)
-            return ParseId(parsed.EventIdToken, parsed.Text(content)) is { } own ? [own] : [];
+            return ParseId(parsed.EventIdToken, parsed.Text(content)) is { } eventId ? [eventId] : [];
         var fromOffset = EventIdentity.FromLog(topicId, partition, offset);
         return header is not null && IngestHeader.TryParse(header, out var ingest) && ingest!.BatchId is { } batch
             ?
@@ -166,8 +171,8 @@ static class DeadLetterIds
         return
             JsonStrings.HasOnlyScalarEscapes(id.Raw(value))
             && JsonStrings.TryDecodeKey(id, value, scratch, out var text)
-            && Guid.TryParse(System.Text.Encoding.UTF8.GetString(text), out var own)
-            ? own
+            && Guid.TryParse(System.Text.Encoding.UTF8.GetString(text), out var eventId)
+            ? eventId
             : null;
     }
 }

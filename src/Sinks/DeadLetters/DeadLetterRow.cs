@@ -9,17 +9,18 @@ namespace Pipeline.Sinks.DeadLetters;
 static class DeadLetterRow
 {
     /// <summary>The columns that are never truncated when dead letters are listed.</summary>
-    public const string Metadata = $"""
+    public const string MetadataColumns = $"""
         consumer, topic, topic_id, partition, "offset", tenant, stage, kind, reason, fingerprint, attempts, algorithm,
         algorithm_version, logged_at, failed_first, failed_last, published_at, closed_at, discarded, headers_trusted,
-        sealed_by, octet_length(value) - {DeadLetterCipher.ExtraBytes} AS value_bytes
+        sealed_by, octet_length(value) - {DeadLetterCipher.OverheadBytesSql} AS value_bytes
         """;
 
     /// <summary>The columns that <see cref="Read"/> needs.</summary>
-    public const string Columns = $"{Metadata}, message, key, value, header_names, header_values, false AS truncated";
+    public const string Columns =
+        $"{MetadataColumns}, message, key, value, header_names, header_values, false AS truncated";
 
     /// <summary>A row's approximate size in bytes, which PostgreSQL computes without loading the values.</summary>
-    public const string Size =
+    public const string SizeSql =
         "1000 + coalesce(octet_length(value), 0) + coalesce(octet_length(key), 0) + pg_column_size(header_values)";
 
     /// <summary>Runs a command that selects <see cref="Columns"/>, and disposes it.</summary>
@@ -82,17 +83,17 @@ static class DeadLetterRow
 
     static StoredDeadLetter Decrypt(DeadLetterCipher cipher, string keyId, StoredDeadLetter stored)
     {
-        byte[]? Part(string part, byte[]? bytes) => cipher.Decrypt(keyId, stored.Position, part, bytes);
+        byte[]? DecryptPart(string part, byte[]? bytes) => cipher.Decrypt(keyId, stored.Position, part, bytes);
         try
         {
             return stored with
             {
-                Key = Part(DeadLetterCipher.KeyPart, stored.Key),
-                Value = Part(DeadLetterCipher.ValuePart, stored.Value),
+                Key = DecryptPart(DeadLetterCipher.KeyPart, stored.Key),
+                Value = DecryptPart(DeadLetterCipher.ValuePart, stored.Value),
                 Headers =
                 [
                     .. stored.Headers.Select(
-                        (h, i) => new DeadLetterHeader(h.Name, Part(DeadLetterCipher.HeaderPart(i), h.Value))
+                        (h, i) => new DeadLetterHeader(h.Name, DecryptPart(DeadLetterCipher.HeaderPart(i), h.Value))
                     ),
                 ],
             };

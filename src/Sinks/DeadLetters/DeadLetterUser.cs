@@ -27,7 +27,7 @@ readonly partial record struct DeadLetterUser(string? UserId, long? TimestampUs)
     public static bool IsUnsafeToParse(string reason) => UnsafeReasons.Contains(reason);
 
     /// <param name="reason">The dead letter's reason code.</param>
-    public static DeadLetterUser Of(
+    public static DeadLetterUser From(
         string reason,
         byte[]? key,
         byte[]? value,
@@ -38,7 +38,7 @@ readonly partial record struct DeadLetterUser(string? UserId, long? TimestampUs)
         {
             ParsedEvent parsed = default;
             var content = RecordParser.Parse(value, headers, ref parsed).Event;
-            if (UserOf(parsed, content) is { } user)
+            if (ReadUserId(parsed, content) is { } user)
                 return new DeadLetterUser(user, parsed.TimestampUs == 0 ? null : parsed.TimestampUs)
                 {
                     IsFromValue = true,
@@ -49,13 +49,13 @@ readonly partial record struct DeadLetterUser(string? UserId, long? TimestampUs)
         return new DeadLetterUser(key is null ? null : Encoding.UTF8.GetString(key), null);
     }
 
-    public static DeadLetterUser Of(StoredDeadLetter deadLetter) =>
-        Of(deadLetter.Reason, deadLetter.Key, deadLetter.Value, deadLetter.Headers.Select(h => h.ToPair()));
+    public static DeadLetterUser From(StoredDeadLetter deadLetter) =>
+        From(deadLetter.Reason, deadLetter.Key, deadLetter.Value, deadLetter.Headers.Select(h => h.ToPair()));
 
-    public static DeadLetterUser Of(DeadLetter deadLetter) =>
-        Of(deadLetter.Fault.Code, deadLetter.Key, deadLetter.Value, deadLetter.Headers);
+    public static DeadLetterUser From(DeadLetter deadLetter) =>
+        From(deadLetter.Fault.Code, deadLetter.Key, deadLetter.Value, deadLetter.Headers);
 
-    static string? UserOf(in ParsedEvent parsed, byte[] value)
+    static string? ReadUserId(in ParsedEvent parsed, byte[] value)
     {
         var text = parsed.Text(value);
         if (parsed.UserId.Kind == JsonTokenType.Number)

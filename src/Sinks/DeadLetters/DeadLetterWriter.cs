@@ -30,7 +30,7 @@ sealed class DeadLetterWriter(NpgsqlDataSource database, DeadLetterCipher? ciphe
             ? Task.CompletedTask
             : WriteAsync(
                 deadLetters,
-                kept => DeadLetterStatement.Insert(source, kept, _cipher, control: true),
+                toStore => DeadLetterStatement.Insert(source, toStore, _cipher, useControlSchema: true),
                 cancellationToken
             );
 
@@ -55,7 +55,7 @@ sealed class DeadLetterWriter(NpgsqlDataSource database, DeadLetterCipher? ciphe
                 recorded = await FailedJobs.RecordAsync(connection, failed, owner, cancellationToken);
                 return [.. recorded.Select(f => f.DeadLetter)];
             },
-            kept => DeadLetterStatement.Insert(source, kept, _cipher, control: true),
+            toStore => DeadLetterStatement.Insert(source, toStore, _cipher, useControlSchema: true),
             cancellationToken
         );
         return recorded;
@@ -70,7 +70,7 @@ sealed class DeadLetterWriter(NpgsqlDataSource database, DeadLetterCipher? ciphe
     ) =>
         await WriteAsync(
             [deadLetter],
-            kept => kept.Select(l => DeadLetterStatement.InsertReceived(source, l, _cipher)),
+            toStore => toStore.Select(d => DeadLetterStatement.InsertReceived(source, d, _cipher)),
             cancellationToken
         ) > 0;
 
@@ -83,19 +83,19 @@ sealed class DeadLetterWriter(NpgsqlDataSource database, DeadLetterCipher? ciphe
     {
         await using var connection = await database.OpenConnectionAsync(cancellationToken);
         await using var batch = new NpgsqlBatch(connection);
-        batch.BatchCommands.Add(RedriveStatement.Settle(RedriveStatement.OfControl, consumer, redriven));
+        batch.BatchCommands.Add(RedriveStatement.CloseDeadLetters(RedriveStatement.ControlSql, consumer, redriven));
         await batch.ExecuteNonQueryAsync(cancellationToken);
     }
 
     Task<int> WriteAsync(
         IReadOnlyCollection<DeadLetter> deadLetters,
-        Func<List<DeadLetter>, IEnumerable<NpgsqlBatchCommand>> insert,
+        Func<List<DeadLetter>, IEnumerable<NpgsqlBatchCommand>> createInserts,
         CancellationToken cancellationToken
-    ) => WriteAsync(_ => Task.FromResult(deadLetters), insert, cancellationToken);
+    ) => WriteAsync(_ => Task.FromResult(deadLetters), createInserts, cancellationToken);
 
     async Task<int> WriteAsync(
-        Func<NpgsqlConnection, Task<IReadOnlyCollection<DeadLetter>>> begin,
-        Func<List<DeadLetter>, IEnumerable<NpgsqlBatchCommand>> insert,
+        Func<NpgsqlConnection, Task<IReadOnlyCollection<DeadLetter>>> getDeadLetters,
+        Func<List<DeadLetter>, IEnumerable<NpgsqlBatchCommand>> createInserts,
         CancellationToken cancellationToken
     )
     {
@@ -104,16 +104,21 @@ sealed class DeadLetterWriter(NpgsqlDataSource database, DeadLetterCipher? ciphe
         var version = await connection
             .Command(Tombstones.ReadVersion + " FOR SHARE")
             .SingleAsync<long>(cancellationToken);
-        var kept = await WithoutErasedAsync(connection, version, await begin(connection), cancellationToken);
+        var toStore = await ApplyErasuresAsync(
+            connection,
+            version,
+            await getDeadLetters(connection),
+            cancellationToken
+        );
         await using var batch = new NpgsqlBatch(connection);
-        foreach (var command in insert(kept))
+        foreach (var command in createInserts(toStore))
             batch.BatchCommands.Add(command);
-        var written = kept.Count == 0 ? 0 : await batch.ExecuteNonQueryAsync(cancellationToken);
+        var written = toStore.Count == 0 ? 0 : await batch.ExecuteNonQueryAsync(cancellationToken);
         await transaction.CommitAsync(cancellationToken);
         return written;
     }
 
-    async Task<List<DeadLetter>> WithoutErasedAsync(
+    async Task<List<DeadLetter>> ApplyErasuresAsync(
         NpgsqlConnection connection,
         long version,
         IReadOnlyCollection<DeadLetter> deadLetters,
@@ -125,9 +130,9 @@ sealed class DeadLetterWriter(NpgsqlDataSource database, DeadLetterCipher? ciphe
         try
         {
             await _tombstones.RefreshAsync(connection, version, cancellationToken);
-            var kept = deadLetters.Where(l => !_tombstones.Covers(l)).ToList();
-            kept.ForEach(_tombstones.Redact);
-            return kept;
+            var toStore = deadLetters.Where(d => !_tombstones.Covers(d)).ToList();
+            toStore.ForEach(_tombstones.Redact);
+            return toStore;
         }
         finally
         {

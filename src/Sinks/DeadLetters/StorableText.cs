@@ -9,13 +9,13 @@ namespace Pipeline.Sinks.DeadLetters;
 /// </summary>
 static class StorableText
 {
-    const int NameLengthMax = 512;
+    const int MaxNameLength = 512;
 
     /// <summary>Escapes NUL and non-ASCII characters. The result is valid in every PostgreSQL encoding.</summary>
     public static string Escape(string text) =>
         string.Concat(text.Select(c => c != '\0' && char.IsAscii(c) ? $"{c}" : $"\\u{(int)c:x4}"));
 
-    public static string EscapeName(string name) => string.Concat(Escape(name).Take(NameLengthMax));
+    public static string EscapeName(string name) => string.Concat(Escape(name).Take(MaxNameLength));
 
     public static JobError Escape(JobError error) => new(Escape(error.Code), Escape(error.Message), Escape(error.Path));
 
@@ -26,11 +26,11 @@ static class StorableText
     /// <returns>A copy to store instead, or null if all texts are already escaped.</returns>
     public static DeadLetter? Escape(DeadLetter rejected)
     {
-        var escaped = Copy(rejected, rejected.Tenant);
-        if (!Texts(escaped).SequenceEqual(Texts(rejected)))
+        var escaped = CopyEscaped(rejected, rejected.Tenant);
+        if (!GetTextFields(escaped).SequenceEqual(GetTextFields(rejected)))
             return escaped;
         var tenant = EscapeName(rejected.Tenant);
-        return tenant == rejected.Tenant ? null : Copy(rejected, tenant);
+        return tenant == rejected.Tenant ? null : CopyEscaped(rejected, tenant);
     }
 
     /// <summary>Rewrites a batch of one dead letter or one dropped event.</summary>
@@ -46,10 +46,10 @@ static class StorableText
         return true;
     }
 
-    static string?[] Texts(DeadLetter d) =>
+    static string?[] GetTextFields(DeadLetter d) =>
         [d.Message ?? d.Fault.Detail, d.Fingerprint, d.Algorithm, d.AlgorithmVersion, .. d.Headers.Select(h => h.Key)];
 
-    static DeadLetter Copy(DeadLetter d, string tenant) =>
+    static DeadLetter CopyEscaped(DeadLetter d, string tenant) =>
         d with
         {
             Tenant = tenant,

@@ -50,7 +50,7 @@ sealed record StoredDeadLetter(
     bool Truncated
 )
 {
-    static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Whether an operator closed it without a redrive.</summary>
     public bool Discarded { get; init; }
@@ -76,7 +76,11 @@ sealed record StoredDeadLetter(
                 return null;
             try
             {
-                return Strict.GetString(Value, 0, Value.Length == ValueBytes ? Value.Length : WholeCharacters(Value));
+                return StrictUtf8.GetString(
+                    Value,
+                    0,
+                    Value.Length == ValueBytes ? Value.Length : GetDecodableLength(Value)
+                );
             }
             catch (DecoderFallbackException)
             {
@@ -89,7 +93,7 @@ sealed record StoredDeadLetter(
     public DeadLetterPosition Position => new(Consumer, TopicId, Partition, Offset);
 
     /// <summary>Returns the length without a trailing multibyte character, which may be incomplete.</summary>
-    static int WholeCharacters(byte[] text)
+    static int GetDecodableLength(byte[] text)
     {
         var last = text.Length - 1;
         while (last >= 0 && text.Length - last < 4 && (text[last] & 0xC0) == 0x80)

@@ -14,13 +14,13 @@ sealed record UnpublishedDeadLetter(string Table, ConsumerPartition Source, Dead
 /// they don't become visible in order.
 /// </summary>
 sealed class UnpublishedDeadLetters(
-    [FromKeyedServices(UnpublishedDeadLetters.Sessions)] WorkSessions sessions,
+    [FromKeyedServices(UnpublishedDeadLetters.SessionsKey)] WorkSessions sessions,
     DeadLetterCipher? cipher = null
 ) : IAsyncDisposable
 {
-    public const string Sessions = "outbox";
+    public const string SessionsKey = "outbox";
 
-    const int CountMax = 100_000;
+    const int MaxCount = 100_000;
 
     /// <summary>
     /// Makes PostgreSQL close the session of a hung lock holder after 30 seconds. A healthy holder sends several
@@ -29,17 +29,17 @@ sealed class UnpublishedDeadLetters(
     const string SetUpSession = "SET idle_session_timeout = '30s'; SET random_page_cost = 1.1; ";
 
     /// <summary>Selects as many rows as fit into the byte limit, and at least one.</summary>
-    const string Next = $$"""
+    const string SelectNextSql = $$"""
         SELECT {{DeadLetterRow.Columns}}
         FROM (SELECT *, sum(size) OVER ({{Order}}) AS bytes
-            FROM (SELECT *, {{DeadLetterRow.Size}} AS size FROM {0}
+            FROM (SELECT *, {{DeadLetterRow.SizeSql}} AS size FROM {0}
                 WHERE published_at IS NULL {{Order}} LIMIT $1) due) sized
         WHERE bytes <= $2 OR bytes = size {{Order}}
         """;
 
     const string Order = """ORDER BY topic_id, partition, "offset", consumer""";
 
-    const string Mark = """
+    const string MarkPublishedSql = """
         UPDATE {0} d SET published_at = now() FROM unnest($1, $2, $3, $4) AS p (consumer, topic_id, partition, "offset")
         WHERE (d.consumer, d.topic_id, d.partition, d."offset") = (p.consumer, p.topic_id, p.partition, p."offset")
             AND d.published_at IS NULL
@@ -53,19 +53,19 @@ sealed class UnpublishedDeadLetters(
         if (_session is { State: System.Data.ConnectionState.Open })
             return true;
         await CloseAsync();
-        return (_session = await sessions.TakeTurnAsync("outbox", SetUpSession, cancellationToken)) is not null;
+        return (_session = await sessions.TryLockExclusiveAsync("outbox", SetUpSession, cancellationToken)) is not null;
     }
 
     /// <summary>Reads the next unpublished dead letters in offset order, from one table at a time.</summary>
-    public async Task<IReadOnlyList<UnpublishedDeadLetter>> NextAsync(
-        int deadLettersMax,
-        long bytesMax,
+    public async Task<IReadOnlyList<UnpublishedDeadLetter>> ReadNextAsync(
+        int maxDeadLetters,
+        long maxBytes,
         CancellationToken cancellationToken
     )
     {
-        foreach (var table in await TablesAsync(cancellationToken))
+        foreach (var table in await GetTablesAsync(cancellationToken))
         {
-            var command = _session!.Command(In(table, Next), deadLettersMax, bytesMax);
+            var command = _session!.Command(ForTable(table, SelectNextSql), maxDeadLetters, maxBytes);
             var deadLetters = await DeadLetterRow
                 .StreamAsync(command, cipher, cancellationToken)
                 .Select(stored => ToUnpublished(table, stored))
@@ -83,7 +83,7 @@ sealed class UnpublishedDeadLetters(
     ) =>
         _session!
             .Command(
-                In(deadLetters[0].Table, Mark),
+                ForTable(deadLetters[0].Table, MarkPublishedSql),
                 deadLetters.Select(d => d.Source.Consumer).ToArray(),
                 deadLetters.Select(d => d.Source.TopicId).ToArray(),
                 deadLetters.Select(d => d.Source.Partition).ToArray(),
@@ -95,9 +95,9 @@ sealed class UnpublishedDeadLetters(
     public async Task<long> CountAsync(CancellationToken cancellationToken)
     {
         var count = 0L;
-        foreach (var table in await TablesAsync(cancellationToken))
+        foreach (var table in await GetTablesAsync(cancellationToken))
             count += await _session!
-                .Command($"SELECT count(*) FROM (SELECT FROM {table} WHERE published_at IS NULL LIMIT {CountMax}) due")
+                .Command($"SELECT count(*) FROM (SELECT FROM {table} WHERE published_at IS NULL LIMIT {MaxCount}) due")
                 .SingleAsync<long>(cancellationToken);
         return count;
     }
@@ -112,7 +112,7 @@ sealed class UnpublishedDeadLetters(
         _session = null;
     }
 
-    async Task<string[]> TablesAsync(CancellationToken cancellationToken)
+    async Task<string[]> GetTablesAsync(CancellationToken cancellationToken)
     {
         var live = await _session!
             .Command("SELECT revision FROM control.live")
@@ -120,7 +120,7 @@ sealed class UnpublishedDeadLetters(
         return [$"{live}.dead_letters", "control.dead_letters"];
     }
 
-    static string In(string table, string sql) => sql.Replace("{0}", table, StringComparison.Ordinal);
+    static string ForTable(string table, string sql) => sql.Replace("{0}", table, StringComparison.Ordinal);
 
     /// <exception cref="DecryptionException">
     /// The key is missing. Publishing stops at this dead letter until the key is configured.

@@ -19,7 +19,7 @@ sealed record UserDeadLetter(
 static class UserDeadLetters
 {
     /// <summary>Translates a whole filter, including its user ids, into conditions for a command.</summary>
-    public static async Task<Conditions> WhereAsync(
+    public static async Task<WhereClause> BuildConditionsAsync(
         NpgsqlDataSource database,
         DeadLetterCipher? cipher,
         DeadLetterFilter filter,
@@ -27,7 +27,7 @@ static class UserDeadLetters
         CancellationToken cancellationToken
     )
     {
-        var where = new Conditions(command.Parameters);
+        var where = new WhereClause(command.Parameters);
         filter.AddTo(where);
         if (filter.UserIds is null)
             return where;
@@ -49,12 +49,12 @@ static class UserDeadLetters
     )
     {
         var command = database.CreateCommand();
-        var where = new Conditions(command.Parameters);
+        var where = new WhereClause(command.Parameters);
         filter.AddTo(where);
         command.CommandText = $"SELECT {DeadLetterRow.Columns} FROM pipeline.dead_letters{where}";
         var found = new List<UserDeadLetter>();
         await foreach (var row in DeadLetterRow.StreamAsync(command, cipher, cancellationToken))
-            if (DeadLetterUser.Of(row).UserId is { } user && filter.UserIds!.Contains(IdText.Normal(user)))
+            if (DeadLetterUser.From(row).UserId is { } user && filter.UserIds!.Contains(IdText.Normal(user)))
                 found.Add(new(row.Position, row.Reason, row.LoggedAt, row.ClosedAt is null, row.Discarded));
         return found;
     }

@@ -6,14 +6,14 @@ namespace Pipeline.Sinks.Envelopes;
 /// <summary>The CloudEvents attributes that provide defaults for fields of the wrapped event.</summary>
 sealed record CloudEventAttributes(string? Id, string? Source, string? Type, string? Time)
 {
-    /// <param name="attribute">Returns an attribute by name, from the JSON object or from the headers.</param>
+    /// <param name="getAttribute">Returns an attribute by name, from the JSON object or from the headers.</param>
     /// <returns>Null if the record is not a CloudEvent.</returns>
-    public static CloudEventAttributes? Read(Func<string, string?> attribute) =>
-        attribute("specversion") is null
+    public static CloudEventAttributes? Read(Func<string, string?> getAttribute) =>
+        getAttribute("specversion") is null
             ? null
-            : new(attribute("id"), attribute("source"), attribute("type"), attribute("time"));
+            : new(getAttribute("id"), getAttribute("source"), getAttribute("type"), getAttribute("time"));
 
-    public IEnumerable<(string Name, string Value)> EventFields()
+    public IEnumerable<(string Name, string Value)> ToEventFields()
     {
         if (Id is { Length: > 0 } && Source is { Length: > 0 })
             yield return ("event_id", EventIdentity.FromCloudEvent(Source, Id).ToString());

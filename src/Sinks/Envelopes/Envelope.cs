@@ -8,7 +8,7 @@ namespace Pipeline.Sinks.Envelopes;
 /// </summary>
 sealed class Envelope
 {
-    const int LayersMax = 4;
+    const int MaxLayers = 4;
 
     const string BehindFrame = "behind a Schema Registry frame";
 
@@ -50,50 +50,52 @@ sealed class Envelope
         var envelope = new Envelope(value ?? []);
         envelope.ReadHeaders([.. headers]);
         var layers = 0;
-        while (layers < LayersMax && envelope.TryRemoveLayer())
+        while (layers < MaxLayers && envelope.TryRemoveLayer())
             layers++;
         return envelope;
     }
 
     /// <summary>Returns the content, with missing fields filled in from the CloudEvents attributes.</summary>
     public byte[] ToEvent() =>
-        _attributes is null || Members is null ? Content : Members.WithDefaults(_attributes.EventFields());
+        _attributes is null || Members is null ? Content : Members.WithDefaults(_attributes.ToEventFields());
 
     void ReadHeaders(List<KeyValuePair<string, byte[]?>> headers)
     {
-        string? Text(string name) =>
+        string? GetHeader(string name) =>
             headers.FindLast(h => h.Key == name).Value is { } bytes ? Encoding.UTF8.GetString(bytes) : null;
-        ContentType = Text("content-type");
+        ContentType = GetHeader("content-type");
         HasSchemaId = headers.Exists(h => SchemaIdHeaders.Contains(h.Key));
-        _attributes = CloudEventAttributes.Read(name => Text($"ce_{name}"));
+        _attributes = CloudEventAttributes.Read(name => GetHeader($"ce_{name}"));
     }
 
     bool TryRemoveLayer()
     {
         // Don't remove two frames in a row. Avro and Protobuf payloads often start with a zero byte too.
-        if (Location != BehindFrame && SchemaRegistryFrame.LengthOf(Content) is { } length)
+        if (Location != BehindFrame && SchemaRegistryFrame.GetLength(Content) is { } length)
         {
             HasSchemaId = true;
-            return Enter(BehindFrame, Content[length..]);
+            return Unwrap(BehindFrame, Content[length..]);
         }
         if (Members is not { } members || IsEvent)
             return false;
-        if (CloudEventAttributes.Read(members.Text) is { } attributes)
+        if (CloudEventAttributes.Read(members.GetText) is { } attributes)
         {
-            (_attributes, ContentType) = (attributes, members.Text("datacontenttype"));
-            var data = members.Text("data_base64") is null ? members.Content("data") : members.Base64("data_base64");
-            return Enter("the data of a CloudEvent", data);
+            (_attributes, ContentType) = (attributes, members.GetText("datacontenttype"));
+            var data = members.GetText("data_base64") is null
+                ? members.GetContent("data")
+                : members.DecodeBase64("data_base64");
+            return Unwrap("the data of a CloudEvent", data);
         }
         if (members.Has("schema") && members.Has("payload"))
         {
-            var isBytes = JsonMembers.Read(members.Content("schema"))?.Text("type") == "bytes";
-            var payload = isBytes ? members.Base64("payload") : members.Content("payload");
-            return Enter("the payload of a Kafka Connect envelope", payload);
+            var isBytes = JsonMembers.Read(members.GetContent("schema"))?.GetText("type") == "bytes";
+            var payload = isBytes ? members.DecodeBase64("payload") : members.GetContent("payload");
+            return Unwrap("the payload of a Kafka Connect envelope", payload);
         }
         return false;
     }
 
-    bool Enter(string location, byte[] content)
+    bool Unwrap(string location, byte[] content)
     {
         (Location, Content, Members) = (location, content, JsonMembers.Read(content));
         return true;

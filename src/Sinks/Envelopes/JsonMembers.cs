@@ -57,15 +57,15 @@ sealed class JsonMembers
 
     public bool Has(string name) => _members.ContainsKey(name);
 
-    public JsonTokenType KindOf(string name) => _members.GetValueOrDefault(name).Kind;
+    public JsonTokenType GetKind(string name) => _members.GetValueOrDefault(name).Kind;
 
     /// <returns>The text of a string or a number, otherwise null.</returns>
-    public string? Text(string name)
+    public string? GetText(string name)
     {
-        var raw = Raw(name);
-        if (KindOf(name) == JsonTokenType.Number)
+        var raw = GetRaw(name);
+        if (GetKind(name) == JsonTokenType.Number)
             return Encoding.ASCII.GetString(raw);
-        if (KindOf(name) != JsonTokenType.String)
+        if (GetKind(name) != JsonTokenType.String)
             return null;
         var reader = new Utf8JsonReader(raw);
         reader.Read();
@@ -83,15 +83,15 @@ sealed class JsonMembers
     /// Returns the member's JSON, or its decoded text if it is a string. The result is empty if the member is null or
     /// absent.
     /// </summary>
-    public byte[] Content(string name) =>
-        KindOf(name) == JsonTokenType.Null ? []
-        : Text(name) is { } text ? Encoding.UTF8.GetBytes(text)
-        : Raw(name).ToArray();
+    public byte[] GetContent(string name) =>
+        GetKind(name) == JsonTokenType.Null ? []
+        : GetText(name) is { } text ? Encoding.UTF8.GetBytes(text)
+        : GetRaw(name).ToArray();
 
-    /// <summary>Like <see cref="Content"/>, but decoded if it is valid Base64.</summary>
-    public byte[] Base64(string name)
+    /// <summary>Like <see cref="GetContent"/>, but decoded if it is valid Base64.</summary>
+    public byte[] DecodeBase64(string name)
     {
-        var text = Content(name);
+        var text = GetContent(name);
         var decoded = new byte[text.Length];
         var status = System.Buffers.Text.Base64.DecodeFromUtf8(text, decoded, out _, out var length);
         return status == OperationStatus.Done ? decoded[..length] : text;
@@ -101,7 +101,7 @@ sealed class JsonMembers
     public byte[] WithDefaults(IEnumerable<(string Name, string Value)> defaults)
     {
         var added = defaults
-            .Where(d => !Has(d.Name) || KindOf(d.Name) == JsonTokenType.Null || Raw(d.Name).SequenceEqual("\"\""u8))
+            .Where(d => !Has(d.Name) || GetKind(d.Name) == JsonTokenType.Null || GetRaw(d.Name).SequenceEqual("\"\""u8))
             .ToList();
         if (added.Count == 0)
             return _json;
@@ -120,5 +120,5 @@ sealed class JsonMembers
         return json.WrittenSpan.ToArray();
     }
 
-    ReadOnlySpan<byte> Raw(string name) => _json.AsSpan(_members.GetValueOrDefault(name).Value);
+    ReadOnlySpan<byte> GetRaw(string name) => _json.AsSpan(_members.GetValueOrDefault(name).Value);
 }

@@ -5,7 +5,7 @@ namespace Pipeline.Sinks.Envelopes;
 /// </summary>
 static class ProtobufWire
 {
-    const int VarintBytesMax = 10;
+    const int MaxVarintBytes = 10;
 
     /// <summary>
     /// Checks whether the bytes are complete fields in field number order, as serializers write them. The first field
@@ -46,7 +46,7 @@ static class ProtobufWire
     static ulong? ReadVarint(ref ReadOnlySpan<byte> bytes)
     {
         var value = 0UL;
-        for (var i = 0; i < Math.Min(bytes.Length, VarintBytesMax); i++)
+        for (var i = 0; i < Math.Min(bytes.Length, MaxVarintBytes); i++)
         {
             value |= (ulong)(bytes[i] & 0x7F) << (7 * i);
             if (bytes[i] >= 0x80)

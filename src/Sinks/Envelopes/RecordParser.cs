@@ -40,7 +40,7 @@ static class RecordParser
         var fault = EventParser.Parse(content, ref parsed);
         if (!fault.Exists)
             return new ParsedRecord(content);
-        var format = UnsupportedFormat.Of(envelope);
+        var format = UnsupportedFormat.Detect(envelope);
         var detail =
             fault.Reason == FaultReason.InvalidLabel ? WithoutValue(FaultDetail.Of(fault, content)) : format?.Message;
         var message = envelope.Location is { } location

@@ -10,10 +10,10 @@ namespace Pipeline.Sinks.Envelopes;
 /// </summary>
 sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
 {
-    const string SendJson =
+    const string UseJsonHint =
         "Pipeline reads JSON, but not Avro or Protobuf. Configure the producer with a JSON or JSON Schema serializer.";
 
-    const string SendSingly = "A record must hold exactly one JSON object. Produce each element as its own record.";
+    const string OneEventHint = "A record must hold exactly one JSON object. Produce each element as its own record.";
 
     static readonly UnsupportedFormat Null = new(
         FaultReason.MalformedJson,
@@ -25,13 +25,13 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
     static readonly UnsupportedFormat Array = new(
         FaultReason.NotAnObject,
         "array",
-        $"The record is a JSON array. {SendSingly}"
+        $"The record is a JSON array. {OneEventHint}"
     );
 
     static readonly UnsupportedFormat Batch = new(
         FaultReason.UnsupportedFormat,
         "batch",
-        $"The record is a batch with an array of events, which only POST /api/v1/events/batch accepts. {SendSingly}"
+        $"The record is a batch with an array of events, which only POST /api/v1/events/batch accepts. {OneEventHint}"
     );
 
     static readonly UnsupportedFormat Debezium = new(
@@ -45,13 +45,13 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
     static readonly UnsupportedFormat Avro = new(
         FaultReason.UnsupportedFormat,
         "avro",
-        $"The record appears to be Avro. {SendJson}"
+        $"The record appears to be Avro. {UseJsonHint}"
     );
 
     static readonly UnsupportedFormat Protobuf = new(
         FaultReason.UnsupportedFormat,
         "protobuf",
-        $"The record appears to be Protobuf. {SendJson}"
+        $"The record appears to be Protobuf. {UseJsonHint}"
     );
 
     static readonly UnsupportedFormat CompressedGlue = new(
@@ -65,12 +65,12 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
 
     /// <summary>Identifies the content of a record that could not be parsed.</summary>
     /// <returns>Null if it is none of these formats.</returns>
-    public static UnsupportedFormat? Of(Envelope envelope)
+    public static UnsupportedFormat? Detect(Envelope envelope)
     {
         if (envelope.Content.Length == 0)
             return Null;
         if (envelope.Members is { } members)
-            return envelope.IsEvent ? null : OfObject(members);
+            return envelope.IsEvent ? null : DetectObject(members);
         var text = JsonMembers.TrimStart(envelope.Content);
         // Some serializers write a tombstone as the JSON literal null.
         if (text.TrimEnd(" \t\r\n"u8).SequenceEqual("null"u8))
@@ -79,29 +79,29 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
             return Array;
         // For malformed JSON, the parser's error is more helpful.
         var isJson = text is [(byte)'{' or (byte)'[', .. var rest] && (IsText(text) || rest.StartsWith("\""u8));
-        return isJson ? null : OfBinary(envelope);
+        return isJson ? null : DetectBinary(envelope);
     }
 
-    static UnsupportedFormat? OfObject(JsonMembers members)
+    static UnsupportedFormat? DetectObject(JsonMembers members)
     {
-        if (members.KindOf("events") == JsonTokenType.StartArray)
+        if (members.GetKind("events") == JsonTokenType.StartArray)
             return Batch;
         // Two fields are enough. A truncate event has no before or after, and Debezium's CloudEvents converter moves op
         // and source into attributes.
         return ((string[])["op", "source", "before", "after"]).Count(members.Has) >= 2 ? Debezium : null;
     }
 
-    static UnsupportedFormat? OfBinary(Envelope envelope)
+    static UnsupportedFormat? DetectBinary(Envelope envelope)
     {
-        bool Declares(string format) =>
+        bool HasContentType(string format) =>
             envelope.ContentType?.Contains(format, StringComparison.OrdinalIgnoreCase) == true;
         ReadOnlySpan<byte> content = envelope.Content;
         if (SchemaRegistryFrame.IsCompressedGlue(content))
             return CompressedGlue;
         // Avro's single-object encoding and its container file have markers.
-        if (Declares("avro") || content.StartsWith<byte>([0xC3, 0x01]) || content.StartsWith("Obj\u0001"u8))
+        if (HasContentType("avro") || content.StartsWith<byte>([0xC3, 0x01]) || content.StartsWith("Obj\u0001"u8))
             return Avro;
-        if (Declares("protobuf") || (!IsText(content) && ProtobufWire.IsMessage(content)))
+        if (HasContentType("protobuf") || (!IsText(content) && ProtobufWire.IsMessage(content)))
             return Protobuf;
         if (!envelope.HasSchemaId)
             return null;

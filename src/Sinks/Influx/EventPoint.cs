@@ -13,7 +13,7 @@ namespace Pipeline.Sinks.Influx;
 static class EventPoint
 {
     /// <summary>Values from outside the event's JSON: its id, the batch's tool and the clock skew correction.</summary>
-    public readonly record struct Context(Guid EventId, ReadOnlyMemory<byte> BatchTool, long? CorrectedUs);
+    public readonly record struct Context(Guid EventId, ReadOnlyMemory<byte> BatchTool, long? CorrectionUs);
 
     /// <summary>Appends the event's line, without the line feed.</summary>
     /// <param name="body">The bytes that the event's tokens refer to.</param>
@@ -29,28 +29,28 @@ static class EventPoint
         bool contractOnly = false
     )
     {
-        lines.Raw("efficiency_events"u8);
-        Tag(lines, ",event_type="u8, parsed.EventTypeToken, body);
-        Id(lines, ",project_id="u8, parsed.ProjectId, body);
+        lines.WriteRaw("efficiency_events"u8);
+        WriteTag(lines, ",event_type="u8, parsed.EventTypeToken, body);
+        WriteIdTag(lines, ",project_id="u8, parsed.ProjectId, body);
         if (parsed.Tool.Kind == JsonTokenType.String)
-            Tag(lines, ",tool="u8, parsed.Tool, body);
+            WriteTag(lines, ",tool="u8, parsed.Tool, body);
         else if (!context.BatchTool.IsEmpty)
         {
-            lines.Raw(",tool="u8);
-            lines.Tag(context.BatchTool.Span);
+            lines.WriteRaw(",tool="u8);
+            lines.WriteTag(context.BatchTool.Span);
         }
-        Id(lines, ",user_id="u8, parsed.UserId, body);
-        lines.Raw(" count=1i,event_id=\""u8);
-        lines.Id(context.EventId);
-        lines.Raw("\""u8);
-        if (context.CorrectedUs is { } corrected)
+        WriteIdTag(lines, ",user_id="u8, parsed.UserId, body);
+        lines.WriteRaw(" count=1i,event_id=\""u8);
+        lines.WriteGuid(context.EventId);
+        lines.WriteRaw("\""u8);
+        if (context.CorrectionUs is { } correctionUs)
         {
-            lines.Raw(",corrected_ms="u8);
-            lines.Float(corrected / 1000.0);
+            lines.WriteRaw(",corrected_ms="u8);
+            lines.WriteFloat(correctionUs / 1000.0);
         }
-        Fields(lines, parsed.DataObject.Raw(body), contractOnly);
-        lines.Raw(" "u8);
-        lines.Integer(Timestamp(parsed.TimestampUs + (context.CorrectedUs ?? 0), context.EventId));
+        WriteFields(lines, parsed.DataObject.Raw(body), contractOnly);
+        lines.WriteRaw(" "u8);
+        lines.WriteInteger(GetTimestamp(parsed.TimestampUs + (context.CorrectionUs ?? 0), context.EventId));
     }
 
     /// <summary>
@@ -65,43 +65,43 @@ static class EventPoint
     }
 
     /// <summary>Returns the point's time in Unix nanoseconds.</summary>
-    public static Int128 Timestamp(long timestampUs, Guid id)
+    public static Int128 GetTimestamp(long timestampUs, Guid id)
     {
-        var ms = Math.DivRem(timestampUs, 1000, out var rest) - (rest < 0 ? 1 : 0);
+        var ms = Math.DivRem(timestampUs, 1000, out var remainder) - (remainder < 0 ? 1 : 0);
         // A time that overflows int64 nanoseconds is written anyway. InfluxDB rejects the line, and the event is
         // dead-lettered.
         return ((Int128)ms * 1_000_000) + NanosecondsWithinMillisecond(id);
     }
 
     /// <summary>Writes an id in the normalized form that PostgreSQL stores and queries use.</summary>
-    static void Id(LineProtocol lines, ReadOnlySpan<byte> name, Token token, ReadOnlySpan<byte> body)
+    static void WriteIdTag(LineProtocol lines, ReadOnlySpan<byte> name, Token token, ReadOnlySpan<byte> body)
     {
-        var text = TextOf(token, body);
-        lines.Raw(name);
+        var text = GetText(token, body);
+        lines.WriteRaw(name);
         // Most ids are ASCII without leading or trailing spaces, so they are already normalized.
         if (Ascii.IsValid(text) && text[0] != ' ' && text[^1] != ' ')
-            lines.Tag(text);
+            lines.WriteTag(text);
         else
-            lines.Tag(
+            lines.WriteTag(
                 IdText.Normal(Encoding.UTF8.GetString(text)) is { Length: > 0 } id ? Encoding.UTF8.GetBytes(id) : text
             );
     }
 
-    static void Tag(LineProtocol lines, ReadOnlySpan<byte> name, Token token, ReadOnlySpan<byte> body)
+    static void WriteTag(LineProtocol lines, ReadOnlySpan<byte> name, Token token, ReadOnlySpan<byte> body)
     {
-        lines.Raw(name);
-        lines.Tag(TextOf(token, body));
+        lines.WriteRaw(name);
+        lines.WriteTag(GetText(token, body));
     }
 
-    static ReadOnlySpan<byte> TextOf(Token key, ReadOnlySpan<byte> body) =>
-        key.Escaped ? Encoding.UTF8.GetBytes(JsonStrings.GetString(key, body)) : key.Raw(body);
+    static ReadOnlySpan<byte> GetText(Token token, ReadOnlySpan<byte> body) =>
+        token.Escaped ? Encoding.UTF8.GetBytes(JsonStrings.GetString(token, body)) : token.Raw(body);
 
     /// <summary>
     /// Writes the top-level numbers (as floats), booleans and low-cardinality strings of <c>data</c>. Nested values are
     /// stored only in PostgreSQL. The first write to a shard fixes a field's type, so if one client sends 1 and another
     /// sends true, the later client's field is dropped.
     /// </summary>
-    static void Fields(LineProtocol lines, ReadOnlySpan<byte> data, bool contractOnly)
+    static void WriteFields(LineProtocol lines, ReadOnlySpan<byte> data, bool contractOnly)
     {
         var reader = new Utf8JsonReader(data, EventParser.ReaderOptions);
         reader.Read();
@@ -126,16 +126,20 @@ static class EventPoint
             switch (reader.TokenType)
             {
                 case JsonTokenType.Number:
-                    FieldName(lines, name, ours: isText || IsOurs(name) || name.SequenceEqual("success"u8));
-                    lines.Float(reader.ValueSpan);
+                    WriteFieldName(
+                        lines,
+                        name,
+                        addPrefix: isText || IsReservedName(name) || name.SequenceEqual("success"u8)
+                    );
+                    lines.WriteFloat(reader.ValueSpan);
                     break;
                 case JsonTokenType.True or JsonTokenType.False:
-                    FieldName(lines, name, ours: isText || IsOurs(name) || IsNumberOfTheContract(name));
-                    lines.Raw(reader.TokenType == JsonTokenType.True ? "true"u8 : "false"u8);
+                    WriteFieldName(lines, name, addPrefix: isText || IsReservedName(name) || IsNumericField(name));
+                    lines.WriteRaw(reader.TokenType == JsonTokenType.True ? "true"u8 : "false"u8);
                     break;
                 case JsonTokenType.String when isText:
-                    FieldName(lines, name, ours: false);
-                    TextField(lines, ref reader);
+                    WriteFieldName(lines, name, addPrefix: false);
+                    WriteTextField(lines, ref reader);
                     break;
                 default:
                     reader.Skip();
@@ -144,28 +148,28 @@ static class EventPoint
         }
     }
 
-    static void TextField(LineProtocol lines, ref Utf8JsonReader reader)
+    static void WriteTextField(LineProtocol lines, ref Utf8JsonReader reader)
     {
         if (!reader.ValueIsEscaped)
         {
-            lines.Text(reader.ValueSpan);
+            lines.WriteString(reader.ValueSpan);
             return;
         }
         var text = new byte[reader.ValueSpan.Length];
-        lines.Text(text.AsSpan(0, reader.CopyString(text)));
+        lines.WriteString(text.AsSpan(0, reader.CopyString(text)));
     }
 
     /// <summary>
     /// Writes a field key. It gets the prefix <c>data_</c> if it would conflict with a built-in field, a tag or a known
     /// field of another type.
     /// </summary>
-    static void FieldName(LineProtocol lines, ReadOnlySpan<byte> name, bool ours)
+    static void WriteFieldName(LineProtocol lines, ReadOnlySpan<byte> name, bool addPrefix)
     {
-        lines.Raw(ours ? ",data_"u8 : ","u8);
+        lines.WriteRaw(addPrefix ? ",data_"u8 : ","u8);
         if (name.IsEmpty)
-            lines.Raw("_"u8);
-        lines.FieldKey(name);
-        lines.Raw("="u8);
+            lines.WriteRaw("_"u8);
+        lines.WriteFieldKey(name);
+        lines.WriteRaw("="u8);
     }
 
     static bool IsTextField(ReadOnlySpan<byte> name) =>
@@ -175,7 +179,7 @@ static class EventPoint
     /// Checks whether the contract defines the field as a number. If a boolean were written to it first, InfluxDB would
     /// reject every client's numbers.
     /// </summary>
-    static bool IsNumberOfTheContract(ReadOnlySpan<byte> name) =>
+    static bool IsNumericField(ReadOnlySpan<byte> name) =>
         DataFields.Parse(name)
             is DataField.Duration
                 or DataField.AnnotationCount
@@ -188,7 +192,7 @@ static class EventPoint
                 or DataField.IdleMs
                 or DataField.TotalMs;
 
-    static bool IsOurs(ReadOnlySpan<byte> name) =>
+    static bool IsReservedName(ReadOnlySpan<byte> name) =>
         name.SequenceEqual("count"u8)
         || name.SequenceEqual("event_id"u8)
         || name.SequenceEqual("corrected_ms"u8)

@@ -7,15 +7,15 @@ namespace Pipeline.Sinks.Influx;
 /// <summary>The retention settings of a v2 bucket, or the default retention policy of a v1 database.</summary>
 /// <param name="Id">The bucket's id or the policy's name.</param>
 /// <param name="Duration">Zero means forever.</param>
-readonly record struct BucketPolicy(string Id, TimeSpan Duration, TimeSpan Shard)
+readonly record struct BucketPolicy(string Id, TimeSpan Duration, TimeSpan ShardDuration)
 {
     /// <summary>The bucket's organization, in v2.</summary>
     public string OrgId { get; init; } = "";
 }
 
-/// <param name="Problem">Why the policy couldn't be read.</param>
+/// <param name="Error">Why the policy couldn't be read.</param>
 /// <param name="IsMissing">The bucket doesn't exist, as opposed to being hidden from our token.</param>
-readonly record struct FoundBucket(BucketPolicy? Policy, string? Problem = null, bool IsMissing = false);
+readonly record struct BucketLookup(BucketPolicy? Policy, string? Error = null, bool IsMissing = false);
 
 /// <summary>
 /// Finds and creates v2 buckets and v1 databases. If InfluxDB rejects a request, the methods return the reason. They
@@ -23,16 +23,19 @@ readonly record struct FoundBucket(BucketPolicy? Policy, string? Problem = null,
 /// </summary>
 sealed class InfluxBuckets(InfluxOptions options, InfluxConnection connection)
 {
-    public async Task<FoundBucket> ReadAsync(string bucket, CancellationToken stop)
+    public async Task<BucketLookup> ReadAsync(string bucket, CancellationToken cancellationToken)
     {
         try
         {
             if (options.Api == InfluxApi.V1)
-                return InfluxAnswer.Read(
-                    await connection.ReadAsync(Statement($"SHOW RETENTION POLICIES ON {Quoted(bucket)}", bucket), stop),
-                    PolicyOf
+                return InfluxResponse.Read(
+                    await connection.ReadAsync(
+                        CreateQueryRequest($"SHOW RETENTION POLICIES ON {Quote(bucket)}", bucket),
+                        cancellationToken
+                    ),
+                    ParsePolicy
                 );
-            return await connection.V2.FindBucketAsync(bucket, stop) is { } policy
+            return await connection.V2.FindBucketAsync(bucket, cancellationToken) is { } policy
                 ? new(policy)
                 : new(
                     null,
@@ -43,7 +46,7 @@ sealed class InfluxBuckets(InfluxOptions options, InfluxConnection connection)
         {
             var isMissing =
                 options.Api == InfluxApi.V1
-                    ? await IsDatabaseMissingAsync(bucket, stop)
+                    ? await IsDatabaseMissingAsync(bucket, cancellationToken)
                     : e.Status == HttpStatusCode.NotFound && e.Message.Contains("\"bucket ", StringComparison.Ordinal);
             return new(null, e.Message, isMissing);
         }
@@ -53,12 +56,15 @@ sealed class InfluxBuckets(InfluxOptions options, InfluxConnection connection)
     /// Probes the database with an empty write, for which InfluxDB checks existence before permissions. A query would
     /// give non-admins the same error for a missing database as for a forbidden one.
     /// </summary>
-    async Task<bool> IsDatabaseMissingAsync(string database, CancellationToken stop)
+    async Task<bool> IsDatabaseMissingAsync(string database, CancellationToken cancellationToken)
     {
         try
         {
             var path = $"write?db={Uri.EscapeDataString(database)}";
-            await connection.ReadAsync(new(HttpMethod.Post, path) { Content = new StringContent("# none\n") }, stop);
+            await connection.ReadAsync(
+                new(HttpMethod.Post, path) { Content = new StringContent("# none\n") },
+                cancellationToken
+            );
             return false;
         }
         catch (InfluxUnavailableException e) when (e.IsRejection)
@@ -69,21 +75,21 @@ sealed class InfluxBuckets(InfluxOptions options, InfluxConnection connection)
 
     /// <summary>Creates a bucket with the retention of the default bucket. An existing bucket isn't changed.</summary>
     /// <returns>Null if the bucket exists now, otherwise the reason.</returns>
-    public async Task<string?> MakeAsync(string bucket, CancellationToken stop)
+    public async Task<string?> EnsureCreatedAsync(string bucket, CancellationToken cancellationToken)
     {
         // InfluxDB 3 creates a database on the first write to it.
-        if (await connection.PingAsync(stop) == InfluxConnection.Version3)
+        if (await connection.PingAsync(cancellationToken) == InfluxConnection.Version3)
             return null;
-        if ((await ReadAsync(bucket, stop)).Policy is not null)
+        if ((await ReadAsync(bucket, cancellationToken)).Policy is not null)
             return null;
-        var like = await ReadAsync(options.Bucket, stop);
-        if (like.Policy is not { } policy)
-            return $"Bucket {bucket} wasn't created because the retention of bucket {options.Bucket} can't be read: {like.Problem}";
+        var defaultBucket = await ReadAsync(options.Bucket, cancellationToken);
+        if (defaultBucket.Policy is not { } policy)
+            return $"Bucket {bucket} wasn't created because the retention of bucket {options.Bucket} can't be read: {defaultBucket.Error}";
         var error = await ChangeAsync(
             bucket,
-            CreateStatement(bucket, policy),
-            v2 => v2.CreateBucketAsync(bucket, policy, stop),
-            stop
+            CreateDatabaseStatement(bucket, policy),
+            v2 => v2.CreateBucketAsync(bucket, policy, cancellationToken),
+            cancellationToken
         );
         // Another process may have created it in the meantime.
         return
@@ -98,13 +104,16 @@ sealed class InfluxBuckets(InfluxOptions options, InfluxConnection connection)
         string database,
         string v1Statement,
         Func<InfluxV2Api, Task> v2Call,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         try
         {
             if (options.Api == InfluxApi.V1)
-                return InfluxAnswer.Read(await connection.ReadAsync(Statement(v1Statement, database), stop), ErrorOf);
+                return InfluxResponse.Read(
+                    await connection.ReadAsync(CreateQueryRequest(v1Statement, database), cancellationToken),
+                    GetError
+                );
             await v2Call(connection.V2);
             return null;
         }
@@ -114,21 +123,21 @@ sealed class InfluxBuckets(InfluxOptions options, InfluxConnection connection)
         }
     }
 
-    static string CreateStatement(string database, BucketPolicy policy) =>
+    static string CreateDatabaseStatement(string database, BucketPolicy policy) =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"CREATE DATABASE {Quoted(database)} WITH DURATION {(policy.Duration == TimeSpan.Zero ? "INF" : $"{(long)policy.Duration.TotalSeconds}s")} SHARD DURATION {(long)policy.Shard.TotalSeconds}s"
+            $"CREATE DATABASE {Quote(database)} WITH DURATION {(policy.Duration == TimeSpan.Zero ? "INF" : $"{(long)policy.Duration.TotalSeconds}s")} SHARD DURATION {(long)policy.ShardDuration.TotalSeconds}s"
         );
 
     /// <summary>Creates a v2 token for Grafana that can read only this bucket.</summary>
     /// <returns>Null if InfluxDB doesn't let us create one.</returns>
-    public async Task<string?> MakeReaderAsync(string bucket, CancellationToken stop)
+    public async Task<string?> CreateReadTokenAsync(string bucket, CancellationToken cancellationToken)
     {
-        if (options.Api == InfluxApi.V1 || (await ReadAsync(bucket, stop)).Policy is not { } policy)
+        if (options.Api == InfluxApi.V1 || (await ReadAsync(bucket, cancellationToken)).Policy is not { } policy)
             return null;
         try
         {
-            return await connection.V2.CreateReadTokenAsync(policy, $"reads {bucket}", stop);
+            return await connection.V2.CreateReadTokenAsync(policy, $"reads {bucket}", cancellationToken);
         }
         catch (InfluxUnavailableException e) when (e.IsRejection)
         {
@@ -137,9 +146,9 @@ sealed class InfluxBuckets(InfluxOptions options, InfluxConnection connection)
     }
 
     /// <summary>Parses the default policy from a response to SHOW RETENTION POLICIES.</summary>
-    static FoundBucket PolicyOf(JsonElement response)
+    static BucketLookup ParsePolicy(JsonElement response)
     {
-        if (ErrorOf(response) is { } error)
+        if (GetError(response) is { } error)
             return new(null, error, error.StartsWith("database not found", StringComparison.Ordinal));
         if (response.GetProperty("results")[0].TryGetProperty("series", out var series))
         {
@@ -152,8 +161,8 @@ sealed class InfluxBuckets(InfluxOptions options, InfluxConnection connection)
                     return new(
                         new BucketPolicy(
                             row[columns.IndexOf("name")].GetString()!,
-                            InfluxRetention.Duration(row[columns.IndexOf("duration")].GetString()!),
-                            InfluxRetention.Duration(row[columns.IndexOf("shardGroupDuration")].GetString()!)
+                            InfluxRetention.ParseDuration(row[columns.IndexOf("duration")].GetString()!),
+                            InfluxRetention.ParseDuration(row[columns.IndexOf("shardGroupDuration")].GetString()!)
                         )
                     );
         }
@@ -161,13 +170,13 @@ sealed class InfluxBuckets(InfluxOptions options, InfluxConnection connection)
     }
 
     /// <summary>The v1 API returns 200 for a statement that failed.</summary>
-    static string? ErrorOf(JsonElement response) =>
+    static string? GetError(JsonElement response) =>
         response.GetProperty("results")[0].TryGetProperty("error", out var error) ? error.GetString() : null;
 
-    public static string Quoted(string identifier) =>
+    public static string Quote(string identifier) =>
         $"\"{identifier.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 
-    static HttpRequestMessage Statement(string statement, string database) =>
+    static HttpRequestMessage CreateQueryRequest(string statement, string database) =>
         new(HttpMethod.Post, $"query?db={Uri.EscapeDataString(database)}")
         {
             Content = new FormUrlEncodedContent(new Dictionary<string, string> { ["q"] = statement }),

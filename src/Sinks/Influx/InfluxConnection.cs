@@ -11,20 +11,20 @@ sealed class InfluxConnection : IDisposable
     /// <summary>The result of <see cref="PingAsync"/> for InfluxDB 3.</summary>
     public const int Version3 = 3;
 
-    const int ShownCharactersMax = 500;
+    const int MaxErrorLength = 500;
 
     /// <summary>Lazy, because loading the client library would slow down the start of a host.</summary>
     readonly Lazy<InfluxV2Api> _v2;
 
-    public InfluxConnection(InfluxOptions options, TimeSpan timeout, int connectionsMax = int.MaxValue)
+    public InfluxConnection(InfluxOptions options, TimeSpan timeout, int maxConnections = int.MaxValue)
     {
         // The handler drops the Authorization header when it follows a redirect.
         var handler = new SocketsHttpHandler
         {
             PooledConnectionLifetime = TimeSpan.FromMinutes(5),
             ConnectTimeout = TimeSpan.FromSeconds(5),
-            MaxConnectionsPerServer = connectionsMax,
-            SslOptions = { RemoteCertificateValidationCallback = options.CertificateCheck() },
+            MaxConnectionsPerServer = maxConnections,
+            SslOptions = { RemoteCertificateValidationCallback = options.CreateCertificateValidator() },
         };
         Http = new HttpClient(new ConnectErrors(handler)) { BaseAddress = options.Url, Timeout = timeout };
         if (options.Token.Length > 0)
@@ -53,7 +53,7 @@ sealed class InfluxConnection : IDisposable
             using (response)
             {
                 var body = Encoding.UTF8.GetString(await response.Content.ReadAsByteArrayAsync(cancellationToken));
-                throw new InfluxUnavailableException($"{(int)response.StatusCode} {Start(body)}")
+                throw new InfluxUnavailableException($"{(int)response.StatusCode} {Truncate(body)}")
                 {
                     Status = response.StatusCode,
                 };
@@ -84,9 +84,9 @@ sealed class InfluxConnection : IDisposable
         await V2.ReadVersionAsync(cancellationToken) is [>= '1' and <= '9' and var major, '.', ..] ? major - '0' : null;
 
     /// <summary>Shortens a response for an error message, without splitting a surrogate pair.</summary>
-    public static ReadOnlySpan<char> Start(string text)
+    public static ReadOnlySpan<char> Truncate(string text)
     {
-        var length = Math.Min(text.Length, ShownCharactersMax);
+        var length = Math.Min(text.Length, MaxErrorLength);
         return text.AsSpan(0, length > 0 && char.IsHighSurrogate(text[length - 1]) ? length - 1 : length);
     }
 

@@ -12,51 +12,59 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
     static readonly TimeSpan ScanTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>The measurement names. Every point in both measurements has a <c>count</c> field.</summary>
-    public const string Events = "efficiency_events",
-        Analyses = "scheduled_analyses";
+    public const string EventsMeasurement = "efficiency_events",
+        AnalysesMeasurement = "scheduled_analyses";
 
     /// <summary>The approximate range of InfluxDB's 64-bit nanosecond timestamps.</summary>
-    public static readonly DateTime First = new(1700, 1, 1, 0, 0, 0, DateTimeKind.Utc),
-        Last = new(2200, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+    public static readonly DateTime MinTime = new(1700, 1, 1, 0, 0, 0, DateTimeKind.Utc),
+        MaxTime = new(2200, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
-    readonly InfluxConnection _connection = new(options, ScanTimeout, connectionsMax: 2);
+    readonly InfluxConnection _connection = new(options, ScanTimeout, maxConnections: 2);
 
     /// <summary>The longest time that an in-flight write can take.</summary>
     public TimeSpan WriteTimeout => options.Timeout;
 
-    public string BucketOf(string tenant) => options.BucketOf(tenant);
+    public string GetBucket(string tenant) => options.GetBucket(tenant);
 
     /// <summary>
     /// Checks whether the tenant's bucket exists. Tenants other than <c>default</c> get their bucket on the first
     /// write. A bucket that the token can't read is assumed to exist.
     /// </summary>
     /// <exception cref="InfluxUnavailableException">InfluxDB is unavailable.</exception>
-    public async Task<bool> HasBucketAsync(string tenant, CancellationToken stop) =>
+    public async Task<bool> HasBucketAsync(string tenant, CancellationToken cancellationToken) =>
         tenant == Topics.DefaultTenant
-        || !(await new InfluxBuckets(options, _connection).ReadAsync(options.BucketOf(tenant), stop)).IsMissing;
+        || !(
+            await new InfluxBuckets(options, _connection).ReadAsync(options.GetBucket(tenant), cancellationToken)
+        ).IsMissing;
 
     /// <summary>Checks whether the server can delete individual points. InfluxDB 3 can't.</summary>
     /// <exception cref="InfluxUnavailableException">InfluxDB is unavailable.</exception>
-    public async Task<bool> DeletesPointsAsync(CancellationToken stop) =>
-        await _connection.PingAsync(stop) != InfluxConnection.Version3;
+    public async Task<bool> CanDeletePointsAsync(CancellationToken cancellationToken) =>
+        await _connection.PingAsync(cancellationToken) != InfluxConnection.Version3;
 
     /// <summary>
     /// Deletes the user's event points in [from, to), which must be within InfluxDB's timestamp range. Also deletes all
     /// of the user's scheduled analysis points, because any of them may be based on those events.
     /// </summary>
     /// <exception cref="InfluxUnavailableException">The delete failed, or its outcome is unknown.</exception>
-    public async Task DeleteAsync(string tenant, string userId, DateTime from, DateTime to, CancellationToken stop)
+    public async Task DeleteAsync(
+        string tenant,
+        string userId,
+        DateTime from,
+        DateTime to,
+        CancellationToken cancellationToken
+    )
     {
-        var bucket = options.BucketOf(tenant);
+        var bucket = options.GetBucket(tenant);
         if (from < to)
-            await DeleteAsync(bucket, Events, ("user_id", userId), (from, to), stop);
-        await DeleteAsync(bucket, Analyses, ("user_id", userId), (First, Last), stop);
+            await DeleteAsync(bucket, EventsMeasurement, ("user_id", userId), (from, to), cancellationToken);
+        await DeleteAsync(bucket, AnalysesMeasurement, ("user_id", userId), (MinTime, MaxTime), cancellationToken);
     }
 
     /// <summary>Deletes the event points of all users in [from, to).</summary>
     /// <exception cref="InfluxUnavailableException">The delete failed, or its outcome is unknown.</exception>
-    public Task DeleteAllAsync(string tenant, DateTime from, DateTime to, CancellationToken stop) =>
-        DeleteAsync(options.BucketOf(tenant), Events, null, (from, to), stop);
+    public Task DeleteAllAsync(string tenant, DateTime from, DateTime to, CancellationToken cancellationToken) =>
+        DeleteAsync(options.GetBucket(tenant), EventsMeasurement, null, (from, to), cancellationToken);
 
     /// <summary>Deletes the points of one tool's events in [from, to).</summary>
     public Task DeleteToolAsync(
@@ -65,68 +73,80 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
         DateTime from,
         DateTime to,
         CancellationToken cancellationToken
-    ) => DeleteAsync(options.BucketOf(tenant), Events, ("tool", tool), (from, to), cancellationToken);
+    ) => DeleteAsync(options.GetBucket(tenant), EventsMeasurement, ("tool", tool), (from, to), cancellationToken);
 
     async Task DeleteAsync(
         string bucket,
         string measurement,
         (string Name, string Value)? tag,
-        (DateTime From, DateTime To) time,
-        CancellationToken stop
+        (DateTime From, DateTime To) range,
+        CancellationToken cancellationToken
     )
     {
         if (options.Api == InfluxApi.V1)
         {
-            var ofTag = tag is null ? "" : $"\"{tag?.Name}\" = $tag_value AND ";
-            Refuse(
+            var tagCondition = tag is null ? "" : $"\"{tag?.Name}\" = $tag_value AND ";
+            ThrowIfError(
                 await _connection.ReadAsync(
-                    Statement(
+                    CreateQueryRequest(
                         bucket,
-                        $"DELETE FROM \"{measurement}\" WHERE {ofTag}time >= $since AND time < $until",
+                        $"DELETE FROM \"{measurement}\" WHERE {tagCondition}time >= $since AND time < $until",
                         tag?.Value ?? "",
-                        time
+                        range
                     ),
-                    stop
+                    cancellationToken
                 )
             );
             return;
         }
         // A predicate takes no parameters. In its strings, only backslashes and quotes need escaping.
         var andTag = tag is var (name, value)
-            ? $" AND {name}={InfluxBuckets.Quoted(LineProtocol.TagAsStored(value))}"
+            ? $" AND {name}={InfluxBuckets.Quote(LineProtocol.TagAsStored(value))}"
             : "";
-        await _connection.V2.DeleteAsync(bucket, $"_measurement=\"{measurement}\"{andTag}", time.From, time.To, stop);
+        await _connection.V2.DeleteAsync(
+            bucket,
+            $"_measurement=\"{measurement}\"{andTag}",
+            range.From,
+            range.To,
+            cancellationToken
+        );
     }
 
     /// <summary>Counts the user's event points in [from, to), plus all of their scheduled analysis points.</summary>
-    public async Task<long> CountAsync(string tenant, string userId, DateTime from, DateTime to, CancellationToken stop)
+    public async Task<long> CountAsync(
+        string tenant,
+        string userId,
+        DateTime from,
+        DateTime to,
+        CancellationToken cancellationToken
+    )
     {
-        var bucket = options.BucketOf(tenant);
-        return (from < to ? await CountAsync(bucket, Events, userId, (from, to), stop) : 0)
-            + await CountAsync(bucket, Analyses, userId, (First, Last), stop);
+        var bucket = options.GetBucket(tenant);
+        return (from < to ? await CountAsync(bucket, EventsMeasurement, userId, (from, to), cancellationToken) : 0)
+            + await CountAsync(bucket, AnalysesMeasurement, userId, (MinTime, MaxTime), cancellationToken);
     }
 
     async Task<long> CountAsync(
         string bucket,
         string measurement,
         string userId,
-        (DateTime From, DateTime To) time,
-        CancellationToken stop
+        (DateTime From, DateTime To) range,
+        CancellationToken cancellationToken
     )
     {
         if (options.Api == InfluxApi.V1)
         {
-            var answer = await _connection.ReadAsync(
-                Statement(
+            var response = await _connection.ReadAsync(
+                CreateQueryRequest(
                     bucket,
                     $"SELECT count(\"count\") FROM \"{measurement}\" WHERE \"user_id\" = $tag_value AND time >= $since AND time < $until",
                     userId,
-                    time
+                    range
                 ),
-                stop
+                cancellationToken
             );
-            Refuse(answer);
-            return InfluxAnswer.Read(answer, json =>
+            ThrowIfError(response);
+            return InfluxResponse.Read(response, json =>
                 json.GetProperty("results")[0].TryGetProperty("series", out var series)
                     ? series[0].GetProperty("values")[0][1].GetInt64()
                     : 0
@@ -141,18 +161,18 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
         {
             ["bucket"] = bucket,
             ["measurement"] = measurement,
-            ["since"] = time.From,
-            ["until"] = time.To,
+            ["since"] = range.From,
+            ["until"] = range.To,
             ["user"] = LineProtocol.TagAsStored(userId),
         };
-        return await _connection.V2.CountAsync(script, parameters, stop);
+        return await _connection.V2.CountAsync(script, parameters, cancellationToken);
     }
 
-    static HttpRequestMessage Statement(
+    static HttpRequestMessage CreateQueryRequest(
         string bucket,
         string statement,
         string tagValue,
-        (DateTime From, DateTime To) time
+        (DateTime From, DateTime To) range
     ) =>
         new(HttpMethod.Post, $"query?db={Uri.EscapeDataString(bucket)}")
         {
@@ -164,8 +184,8 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
                         new
                         {
                             tag_value = LineProtocol.TagAsStored(tagValue),
-                            since = Nanoseconds(time.From),
-                            until = Nanoseconds(time.To),
+                            since = ToUnixNanoseconds(range.From),
+                            until = ToUnixNanoseconds(range.To),
                         }
                     ),
                 }
@@ -173,9 +193,9 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
         };
 
     /// <summary>Throws if the response contains an error. The v1 API returns 200 for a failed statement.</summary>
-    internal static void Refuse(byte[] answer)
+    internal static void ThrowIfError(byte[] response)
     {
-        var failure = InfluxAnswer.Read(answer, json =>
+        var failure = InfluxResponse.Read(response, json =>
             (json.TryGetProperty("results", out var results) ? results.EnumerateArray() : default)
                 .Select(r =>
                     r.TryGetProperty("error", out var error)
@@ -188,7 +208,7 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
             throw new InfluxUnavailableException(failure);
     }
 
-    static long Nanoseconds(DateTime time) => (time - DateTime.UnixEpoch).Ticks * 100;
+    static long ToUnixNanoseconds(DateTime time) => (time - DateTime.UnixEpoch).Ticks * 100;
 
     public void Dispose() => _connection.Dispose();
 }

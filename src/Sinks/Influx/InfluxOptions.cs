@@ -73,7 +73,7 @@ sealed class InfluxOptions : IValidatableObject
     /// <summary>
     /// Returns a callback that validates the server's certificate, or null to use the system's trust store.
     /// </summary>
-    public RemoteCertificateValidationCallback? CertificateCheck() =>
+    public RemoteCertificateValidationCallback? CreateCertificateValidator() =>
         CaFile.Length > 0 ? Authorities.Read(CaFile, CaSetting).Check : null;
 
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
@@ -88,35 +88,35 @@ sealed class InfluxOptions : IValidatableObject
                 [nameof(CaFile)]
             );
         foreach (var (tenant, bucket) in TenantBuckets)
-            if (WrongBucket(tenant, bucket) is { } wrong)
-                yield return new ValidationResult(wrong, [nameof(TenantBuckets)]);
+            if (ValidateBucket(tenant, bucket) is { } bucketError)
+                yield return new ValidationResult(bucketError, [nameof(TenantBuckets)]);
     }
 
     /// <summary>Ensures that a bucket isn't shared with any existing or future tenant.</summary>
     /// <returns>The error message, or null if the name is valid.</returns>
-    string? WrongBucket(string tenant, string bucket) =>
+    string? ValidateBucket(string tenant, string bucket) =>
         tenant == Topics.DefaultTenant
             ? $"Set the bucket of tenant {tenant} with {nameof(Bucket)}, not with {nameof(TenantBuckets)}."
         : bucket.Length == 0 ? $"The bucket name of tenant {tenant} is empty."
         : bucket == Bucket || TenantBuckets.Any(o => o.Key != tenant && o.Value == bucket)
             ? $"Bucket {bucket} already belongs to another tenant. Each tenant needs its own."
-        : bucket.StartsWith(Bucket + "_", StringComparison.Ordinal) && bucket != GivenBucket(tenant)
+        : bucket.StartsWith(Bucket + "_", StringComparison.Ordinal) && bucket != GenerateBucketName(tenant)
             ? $"The bucket name {bucket} is reserved: names that start with {Bucket}_ are assigned to tenants automatically. Choose another name."
         : null;
 
-    string GivenBucket(string tenant) => $"{Bucket}_{TenantName.Of(tenant)}";
+    string GenerateBucketName(string tenant) => $"{Bucket}_{TenantName.Encode(tenant)}";
 
-    public string BucketOf(string tenant) =>
-        tenant == Topics.DefaultTenant ? Bucket : TenantBuckets.GetValueOrDefault(tenant) ?? GivenBucket(tenant);
+    public string GetBucket(string tenant) =>
+        tenant == Topics.DefaultTenant ? Bucket : TenantBuckets.GetValueOrDefault(tenant) ?? GenerateBucketName(tenant);
 
     /// <summary>
     /// Returns the URL parameters that direct an InfluxQL query to a tenant's points. For v2, they name the database
     /// and retention policy that InfluxDB automatically maps to the bucket. The policy is always explicit, because the
     /// database's default could be a custom mapping to another bucket.
     /// </summary>
-    public string InfluxQlTarget(string tenant)
+    public string GetInfluxQlTarget(string tenant)
     {
-        var bucket = BucketOf(tenant);
+        var bucket = GetBucket(tenant);
         if (Api == InfluxApi.V1)
             return $"db={Uri.EscapeDataString(bucket)}";
         var slash = bucket.IndexOf('/', StringComparison.Ordinal);

@@ -39,7 +39,10 @@ sealed class InfluxV2Api : IDisposable
         try
         {
             // The client's own PingAsync hides the error and can't be canceled.
-            var response = await CallAsync(Service<PingService>().GetPingWithIRestResponseAsync, cancellationToken);
+            var response = await CallAsync(
+                CreateService<PingService>().GetPingWithIRestResponseAsync,
+                cancellationToken
+            );
             var header = response.Headers?.FirstOrDefault(h =>
                 "X-Influxdb-Version".Equals(h.Name, StringComparison.OrdinalIgnoreCase)
             );
@@ -56,7 +59,7 @@ sealed class InfluxV2Api : IDisposable
         CallAsync<BucketPolicy?>(
             async token =>
             {
-                var found = await Service<BucketsService>()
+                var found = await CreateService<BucketsService>()
                     .GetBucketsAsync(org: _org, name: name, cancellationToken: token);
                 if (found._Buckets.FirstOrDefault() is not { } bucket)
                     return null;
@@ -73,33 +76,38 @@ sealed class InfluxV2Api : IDisposable
             cancellationToken
         );
 
-    public Task CreateBucketAsync(string name, BucketPolicy like, CancellationToken cancellationToken)
+    public Task CreateBucketAsync(string name, BucketPolicy template, CancellationToken cancellationToken)
     {
         var rule = new BucketRetentionRules(
             BucketRetentionRules.TypeEnum.Expire,
-            Seconds(like.Duration),
-            Seconds(like.Shard)
+            ToSeconds(template.Duration),
+            ToSeconds(template.ShardDuration)
         );
         return CallAsync(
             token =>
                 _client
                     .GetBucketsApi()
-                    .CreateBucketAsync(new PostBucketRequest(like.OrgId, name, retentionRules: [rule]), token),
+                    .CreateBucketAsync(new PostBucketRequest(template.OrgId, name, retentionRules: [rule]), token),
             cancellationToken
         );
     }
 
-    /// <param name="shard">Null keeps the bucket's shard group duration.</param>
+    /// <param name="shardDuration">Null keeps the bucket's shard group duration.</param>
     public Task SetRetentionAsync(
         string bucketId,
         TimeSpan duration,
-        TimeSpan? shard,
+        TimeSpan? shardDuration,
         CancellationToken cancellationToken
     )
     {
-        var rule = new PatchRetentionRule(PatchRetentionRule.TypeEnum.Expire, Seconds(duration), Seconds(shard));
+        var rule = new PatchRetentionRule(
+            PatchRetentionRule.TypeEnum.Expire,
+            ToSeconds(duration),
+            ToSeconds(shardDuration)
+        );
         return CallAsync(
-            token => Service<BucketsService>().PatchBucketsIDAsync(bucketId, new(retentionRules: [rule]), null, token),
+            token =>
+                CreateService<BucketsService>().PatchBucketsIDAsync(bucketId, new(retentionRules: [rule]), null, token),
             cancellationToken
         );
     }
@@ -135,9 +143,9 @@ sealed class InfluxV2Api : IDisposable
     ) =>
         CallAsync(
             token =>
-                Service<DeleteService>()
+                CreateService<DeleteService>()
                     .PostDeleteAsyncWithHttpInfo(
-                        new DeleteBefore(from, to, predicate),
+                        new ExclusiveDeleteRequest(from, to, predicate),
                         org: _org,
                         bucket: bucket,
                         cancellationToken: token
@@ -189,9 +197,9 @@ sealed class InfluxV2Api : IDisposable
         _http.Dispose();
     }
 
-    static long? Seconds(TimeSpan? duration) => (long?)duration?.TotalSeconds;
+    static long? ToSeconds(TimeSpan? duration) => (long?)duration?.TotalSeconds;
 
-    T Service<T>()
+    T CreateService<T>()
         where T : InfluxDB.Client.Api.Client.IApiAccessor => _client.CreateService<T>(typeof(T));
 
     /// <summary>
@@ -211,7 +219,7 @@ sealed class InfluxV2Api : IDisposable
                 if (cause is InfluxUnavailableException unavailable)
                     throw unavailable;
             throw new InfluxUnavailableException(
-                $"InfluxDB's response cannot be read: {InfluxConnection.Start(e.Message)}",
+                $"InfluxDB's response cannot be read: {InfluxConnection.Truncate(e.Message)}",
                 e
             );
         }
@@ -241,7 +249,7 @@ sealed class InfluxV2Api : IDisposable
     /// <see cref="DateTime"/> has a resolution of 100 nanoseconds.
     /// </summary>
     [DataContract]
-    sealed class DeleteBefore(DateTime from, DateTime to, string predicate)
+    sealed class ExclusiveDeleteRequest(DateTime from, DateTime to, string predicate)
         : DeletePredicateRequest(from, to, predicate)
     {
         [DataMember(Name = "stop")]

@@ -9,7 +9,7 @@ using Pipeline.Contracts.Tls;
 namespace Pipeline.Sinks.Influx;
 
 /// <summary>InfluxDB permanently rejected some lines of a write. It may have stored the others.</summary>
-sealed class InfluxRefusedException(string message) : Exception(message);
+sealed class InfluxRejectedException(string message) : Exception(message);
 
 /// <summary>A request failed because InfluxDB is down, slow, overloaded or not fully set up.</summary>
 sealed class InfluxUnavailableException(string message, Exception? inner = null) : Exception(message, inner)
@@ -41,57 +41,57 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
 
     InfluxBuckets Buckets => new(options, _connection);
 
-    string PathOf(string tenant)
+    string GetWritePath(string tenant)
     {
-        var bucket = Uri.EscapeDataString(options.BucketOf(tenant));
+        var bucket = Uri.EscapeDataString(options.GetBucket(tenant));
         return options.Api == InfluxApi.V2
             ? $"api/v2/write?org={Uri.EscapeDataString(options.Org)}&bucket={bucket}&precision=ns"
             : $"write?db={bucket}&precision=ns";
     }
 
     /// <inheritdoc cref="WriteAsync(string, ReadOnlyMemory{byte}, CancellationToken)"/>
-    public Task<int> WriteAsync(ReadOnlyMemory<byte> lines, CancellationToken stop) =>
-        WriteAsync(Topics.DefaultTenant, lines, stop);
+    public Task<int> WriteAsync(ReadOnlyMemory<byte> lines, CancellationToken cancellationToken) =>
+        WriteAsync(Topics.DefaultTenant, lines, cancellationToken);
 
     /// <summary>Writes points to a tenant's bucket and waits until they are stored.</summary>
     /// <returns>The number of points that InfluxDB dropped because they are older than the retention period.</returns>
-    /// <exception cref="InfluxRefusedException">The data was rejected (400, 413 or 422). Don't retry it.</exception>
+    /// <exception cref="InfluxRejectedException">The data was rejected (400, 413 or 422). Don't retry it.</exception>
     /// <exception cref="InfluxUnavailableException">The write failed for any other reason.</exception>
-    public async Task<int> WriteAsync(string tenant, ReadOnlyMemory<byte> lines, CancellationToken stop)
+    public async Task<int> WriteAsync(string tenant, ReadOnlyMemory<byte> lines, CancellationToken cancellationToken)
     {
         try
         {
             using var content = new ReadOnlyMemoryContent(lines);
             content.Headers.ContentType = new MediaTypeHeaderValue("text/plain", "utf-8");
-            using var answer = await _connection.Http.PostAsync(PathOf(tenant), content, stop);
-            if (answer.IsSuccessStatusCode)
+            using var response = await _connection.Http.PostAsync(GetWritePath(tenant), content, cancellationToken);
+            if (response.IsSuccessStatusCode)
                 return 0;
-            var text = await answer.Content.ReadAsStringAsync(stop);
+            var text = await response.Content.ReadAsStringAsync(cancellationToken);
             // Ignore the status code, because early releases of InfluxDB 2 report expired points with 500.
-            if (LeftOut(text, lines.Span) is { } leftOut)
-                return leftOut;
-            var message = $"{(int)answer.StatusCode} {InfluxConnection.Start(text)}";
-            if (BeyondLimit().IsMatch(MessageOf(text)))
+            if (ParseExpiredCount(text, lines.Span) is { } expired)
+                return expired;
+            var message = $"{(int)response.StatusCode} {InfluxConnection.Truncate(text)}";
+            if (LimitExceededError().IsMatch(GetErrorMessage(text)))
                 throw new InfluxUnavailableException(
                     $"{message} (This is a limit in InfluxDB's configuration: raise it.)"
                 )
                 {
-                    Status = answer.StatusCode,
+                    Status = response.StatusCode,
                 };
             if (
-                answer.StatusCode
+                response.StatusCode
                 is HttpStatusCode.BadRequest
                     or HttpStatusCode.RequestEntityTooLarge
                     or HttpStatusCode.UnprocessableEntity
             )
-                throw new InfluxRefusedException(message);
-            throw new InfluxUnavailableException(message) { Status = answer.StatusCode };
+                throw new InfluxRejectedException(message);
+            throw new InfluxUnavailableException(message) { Status = response.StatusCode };
         }
         catch (HttpRequestException e)
         {
             throw new InfluxUnavailableException(Reason.Of(e), e);
         }
-        catch (TaskCanceledException e) when (!stop.IsCancellationRequested)
+        catch (TaskCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
             throw InfluxUnavailableException.TimedOut(e);
         }
@@ -102,42 +102,42 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
     /// In the v1 API, this message can hide parse errors in other lines, so it is trusted only if it covers every line.
     /// Otherwise the caller retries with smaller batches.
     /// </summary>
-    int? LeftOut(string answer, ReadOnlySpan<byte> lines)
+    int? ParseExpiredCount(string response, ReadOnlySpan<byte> lines)
     {
-        if (BeyondRetention().Match(MessageOf(answer)) is not { Success: true } beyond)
+        if (ExpiredPointsError().Match(GetErrorMessage(response)) is not { Success: true } match)
             return null;
-        var left = beyond.Groups["n"].Captures.Sum(n => int.Parse(n.ValueSpan, CultureInfo.InvariantCulture));
+        var expired = match.Groups["n"].Captures.Sum(n => int.Parse(n.ValueSpan, CultureInfo.InvariantCulture));
         var sent = lines.Count((byte)'\n') + (lines.EndsWith("\n"u8) ? 0 : 1);
-        return left == sent || (options.Api == InfluxApi.V2 && left < sent) ? left : null;
+        return expired == sent || (options.Api == InfluxApi.V2 && expired < sent) ? expired : null;
     }
 
     /// <summary>Checks that the default tenant's bucket accepts writes, by sending only a comment line.</summary>
     /// <exception cref="InfluxUnavailableException">InfluxDB doesn't accept writes.</exception>
-    public async Task CheckAsync(CancellationToken stop)
+    public async Task CheckWritableAsync(CancellationToken cancellationToken)
     {
         try
         {
-            await WriteAsync("# none\n"u8.ToArray(), stop);
+            await WriteAsync("# none\n"u8.ToArray(), cancellationToken);
         }
-        catch (InfluxRefusedException)
+        catch (InfluxRejectedException)
         {
             // InfluxDB may reject a write without points as invalid data, which still shows that it is available.
         }
     }
 
-    /// <inheritdoc cref="InfluxBuckets.MakeAsync"/>
-    public Task<string?> MakeBucketAsync(string tenant, CancellationToken stop) =>
-        Buckets.MakeAsync(options.BucketOf(tenant), stop);
+    /// <inheritdoc cref="InfluxBuckets.EnsureCreatedAsync"/>
+    public Task<string?> EnsureBucketAsync(string tenant, CancellationToken cancellationToken) =>
+        Buckets.EnsureCreatedAsync(options.GetBucket(tenant), cancellationToken);
 
-    /// <inheritdoc cref="InfluxBuckets.MakeReaderAsync"/>
-    public Task<string?> MakeReaderAsync(string tenant, CancellationToken stop) =>
-        Buckets.MakeReaderAsync(options.BucketOf(tenant), stop);
+    /// <inheritdoc cref="InfluxBuckets.CreateReadTokenAsync"/>
+    public Task<string?> CreateReadTokenAsync(string tenant, CancellationToken cancellationToken) =>
+        Buckets.CreateReadTokenAsync(options.GetBucket(tenant), cancellationToken);
 
-    static string MessageOf(string answer)
+    static string GetErrorMessage(string response)
     {
         try
         {
-            using var json = JsonDocument.Parse(answer);
+            using var json = JsonDocument.Parse(response);
             return
                 json.RootElement.TryGetProperty("message", out var message)
                 || json.RootElement.TryGetProperty("error", out message)
@@ -161,7 +161,7 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
             + @"|dropped (?<n>\d{1,9}) points outside retention policy(?: of duration \w{1,40})?"
             + @"(?: and (?<n>\d{1,9}) points outside write window)?)"
     )]
-    private static partial Regex BeyondRetention();
+    private static partial Regex ExpiredPointsError();
 
     /// <summary>
     /// Matches the errors for server limits, which don't mean that the data is invalid. By default, InfluxDB 1.x allows
@@ -173,14 +173,15 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
             + "(?:series-per-database|values-per-tag) limit exceeded"
             + "|Adding a new database would exceed limit of )"
     )]
-    private static partial Regex BeyondLimit();
+    private static partial Regex LimitExceededError();
 
     /// <summary>Checks that InfluxDB is reachable.</summary>
     /// <exception cref="InfluxUnavailableException">InfluxDB is unavailable.</exception>
-    public Task PingAsync(CancellationToken stop) => _connection.PingAsync(stop);
+    public Task PingAsync(CancellationToken cancellationToken) => _connection.PingAsync(cancellationToken);
 
     /// <inheritdoc cref="InfluxV2Api.ReadVersionAsync"/>
-    public Task<string?> ReadVersionAsync(CancellationToken stop) => _connection.V2.ReadVersionAsync(stop);
+    public Task<string?> ReadVersionAsync(CancellationToken cancellationToken) =>
+        _connection.V2.ReadVersionAsync(cancellationToken);
 
     public void Dispose() => _connection.Dispose();
 }

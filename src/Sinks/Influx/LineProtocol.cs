@@ -18,7 +18,7 @@ sealed class LineProtocol
 
     public void Clear() => _buffer.ResetWrittenCount();
 
-    public void Raw(ReadOnlySpan<byte> ascii)
+    public void WriteRaw(ReadOnlySpan<byte> ascii)
     {
         ascii.CopyTo(_buffer.GetSpan(ascii.Length));
         _buffer.Advance(ascii.Length);
@@ -28,10 +28,10 @@ sealed class LineProtocol
     /// Writes a tag value. InfluxDB treats a comma, an equals sign or a space as escaped after any backslash, so
     /// backslashes aren't doubled.
     /// </summary>
-    public void Tag(ReadOnlySpan<byte> text) => Escaped(text, doublesBackslashes: false);
+    public void WriteTag(ReadOnlySpan<byte> text) => WriteEscaped(text, doubleBackslashes: false);
 
     /// <summary>
-    /// Returns a tag value as InfluxDB stores it, for use in queries. <see cref="Tag"/> appends a space to a value that
+    /// Returns a tag value as InfluxDB stores it, for use in queries. <see cref="WriteTag"/> appends a space to a value that
     /// ends in a backslash.
     /// </summary>
     public static string TagAsStored(string text) => text.EndsWith('\\') ? text + " " : text;
@@ -40,16 +40,16 @@ sealed class LineProtocol
     /// Writes a field key. InfluxDB parses backslashes in field keys in pairs, so those before a comma, an equals sign
     /// or a space are doubled. They stay doubled in query results.
     /// </summary>
-    public void FieldKey(ReadOnlySpan<byte> text) => Escaped(text, doublesBackslashes: true);
+    public void WriteFieldKey(ReadOnlySpan<byte> text) => WriteEscaped(text, doubleBackslashes: true);
 
     /// <remarks>
     /// A trailing backslash would escape the next separator, so a space is appended. Control characters are replaced
     /// with underscores.
     /// </remarks>
-    void Escaped(ReadOnlySpan<byte> text, bool doublesBackslashes)
+    void WriteEscaped(ReadOnlySpan<byte> text, bool doubleBackslashes)
     {
         var target = _buffer.GetSpan(text.Length * 2 + 2);
-        if (!text.ContainsAny(Special))
+        if (!text.ContainsAny(SpecialBytes))
         {
             text.CopyTo(target);
             _buffer.Advance(text.Length);
@@ -73,19 +73,19 @@ sealed class LineProtocol
 
         void EscapeNext(Span<byte> target)
         {
-            var added = 1 + (doublesBackslashes ? backslashes : 0);
+            var added = 1 + (doubleBackslashes ? backslashes : 0);
             target.Slice(written, added).Fill((byte)'\\');
             written += added;
         }
     }
 
-    static readonly SearchValues<byte> Special = SearchValues.Create([
+    static readonly SearchValues<byte> SpecialBytes = SearchValues.Create([
         .. ",= \\"u8,
         .. Enumerable.Range(0, 0x20).Select(control => (byte)control),
     ]);
 
     /// <summary>Writes a quoted string field value.</summary>
-    public void Text(ReadOnlySpan<byte> text)
+    public void WriteString(ReadOnlySpan<byte> text)
     {
         var target = _buffer.GetSpan(text.Length * 2 + 2);
         var written = 0;
@@ -101,31 +101,31 @@ sealed class LineProtocol
     }
 
     /// <summary>Writes a JSON number as a float. A short one without an exponent is already valid line protocol.</summary>
-    public void Float(ReadOnlySpan<byte> jsonNumber)
+    public void WriteFloat(ReadOnlySpan<byte> jsonNumber)
     {
         if (jsonNumber.Length <= 15 && !jsonNumber.ContainsAny((byte)'e', (byte)'E'))
-            Raw(jsonNumber);
+            WriteRaw(jsonNumber);
         else
-            Float(JsonNumbers.ToDouble(jsonNumber));
+            WriteFloat(JsonNumbers.ToDouble(jsonNumber));
     }
 
-    public void Float(double value)
+    public void WriteFloat(double value)
     {
         Utf8Formatter.TryFormat(value, _buffer.GetSpan(32), out var written);
         _buffer.Advance(written);
     }
 
-    public void Integer(long value)
+    public void WriteInteger(long value)
     {
         Utf8Formatter.TryFormat(value, _buffer.GetSpan(24), out var written);
         _buffer.Advance(written);
     }
 
-    public void Integer(Int128 value)
+    public void WriteInteger(Int128 value)
     {
         if (value == (long)value)
         {
-            Integer((long)value);
+            WriteInteger((long)value);
             return;
         }
         value.TryFormat(
@@ -137,7 +137,7 @@ sealed class LineProtocol
         _buffer.Advance(written);
     }
 
-    public void Id(Guid id)
+    public void WriteGuid(Guid id)
     {
         Utf8Formatter.TryFormat(id, _buffer.GetSpan(36), out var written, 'D');
         _buffer.Advance(written);

@@ -13,7 +13,7 @@ sealed class PointLookup(InfluxOptions options, TimeProvider clock) : IDisposabl
     /// <summary>Allows for the difference between our clock and InfluxDB's.</summary>
     static readonly TimeSpan ExpiryMargin = TimeSpan.FromMinutes(5);
 
-    readonly InfluxConnection _connection = new(options, options.QueryTimeout, connectionsMax: 2);
+    readonly InfluxConnection _connection = new(options, options.QueryTimeout, maxConnections: 2);
 
     /// <returns>
     /// The unexpired points that are missing from the tenant's bucket. Empty if the token can't read the bucket.
@@ -27,50 +27,50 @@ sealed class PointLookup(InfluxOptions options, TimeProvider clock) : IDisposabl
         where T : ExpectedPoint
     {
         var bucket = await new InfluxBuckets(options, _connection).ReadAsync(
-            options.BucketOf(tenant),
+            options.GetBucket(tenant),
             cancellationToken
         );
         if (bucket.Policy is not { } policy)
             return bucket.IsMissing ? [.. points] : [];
-        var keptFrom =
+        var retainedFrom =
             policy.Duration == TimeSpan.Zero
-                ? InfluxErasure.First
+                ? InfluxErasure.MinTime
                 : clock.GetUtcNow().UtcDateTime - policy.Duration + ExpiryMargin;
-        var kept = points.Where(p => p.OccurredAt > keptFrom).ToList();
-        if (kept.Count == 0)
+        var unexpired = points.Where(p => p.OccurredAt > retainedFrom).ToList();
+        if (unexpired.Count == 0)
             return [];
         // Early releases stored ids without normalizing them, so the point may have either form.
         var users = new Dictionary<string, string>();
-        foreach (var (i, point) in kept.Index())
+        foreach (var (i, point) in unexpired.Index())
         {
             users[$"user{i}"] = LineProtocol.TagAsStored(point.UserId);
             users[$"normal{i}"] = LineProtocol.TagAsStored(IdText.Normal(point.UserId));
         }
-        var request = new HttpRequestMessage(HttpMethod.Post, $"query?{options.InfluxQlTarget(tenant)}")
+        var request = new HttpRequestMessage(HttpMethod.Post, $"query?{options.GetInfluxQlTarget(tenant)}")
         {
             Content = new FormUrlEncodedContent([
-                new("q", string.Join(';', kept.Select(Select))),
+                new("q", string.Join(';', unexpired.Select(BuildQuery))),
                 new("params", JsonSerializer.Serialize(users)),
             ]),
         };
         var response = await _connection.ReadAsync(request, cancellationToken);
-        InfluxErasure.Refuse(response);
-        return InfluxAnswer.Read(response, json =>
+        InfluxErasure.ThrowIfError(response);
+        return InfluxResponse.Read(response, json =>
             json.GetProperty("results")
                 .EnumerateArray()
                 .Where(result => !result.TryGetProperty("series", out _))
-                .Select(result => kept[result.GetProperty("statement_id").GetInt32()])
+                .Select(result => unexpired[result.GetProperty("statement_id").GetInt32()])
                 .ToList()
         );
     }
 
-    static string Select(ExpectedPoint point, int index)
+    static string BuildQuery(ExpectedPoint point, int index)
     {
         var microseconds = (point.OccurredAt - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-        var time = EventPoint.Timestamp(microseconds, point.EventId);
+        var time = EventPoint.GetTimestamp(microseconds, point.EventId);
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"""SELECT "count" FROM "{InfluxErasure.Events}" WHERE ("user_id" = $user{index} OR "user_id" = $normal{index}) AND time = {time}"""
+            $"""SELECT "count" FROM "{InfluxErasure.EventsMeasurement}" WHERE ("user_id" = $user{index} OR "user_id" = $normal{index}) AND time = {time}"""
         );
     }
 

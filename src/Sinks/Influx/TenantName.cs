@@ -10,13 +10,13 @@ namespace Pipeline.Sinks.Influx;
 static class TenantName
 {
     /// <summary>Fits InfluxDB 3's limit of 64 characters when prefixed with the default bucket name.</summary>
-    const int LengthMax = 40;
+    const int MaxLength = 40;
 
     /// <summary>
     /// Keeps ASCII letters, digits and hyphens, and encodes any other byte as an underscore and two hexadecimal digits,
     /// as in <c>acme_2c_20production</c>. If the result is too long, returns an underscore and a hash instead.
     /// </summary>
-    public static string Of(string tenant)
+    public static string Encode(string tenant)
     {
         var bytes = Encoding.UTF8.GetBytes(tenant);
         var name = new StringBuilder();
@@ -25,7 +25,7 @@ static class TenantName
                 name.Append((char)b);
             else
                 name.Append('_').Append(Convert.ToHexStringLower([b]));
-        return name.Length <= LengthMax
+        return name.Length <= MaxLength
             ? name.ToString()
             : $"_{Convert.ToHexStringLower(SHA256.HashData(bytes)[..16])}";
     }

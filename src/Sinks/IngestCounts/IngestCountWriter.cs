@@ -9,9 +9,9 @@ namespace Pipeline.Sinks.IngestCounts;
 readonly record struct IngestCount(string Tenant, DateTime Bucket, string Kind, string Reason)
 {
     public const string Rejected = "rejected",
-        Refused = "refused",
+        RejectedBatch = "refused",
         ClientDropped = "client_dropped",
-        ReadOtherwise = "read_otherwise";
+        Reinterpreted = "read_otherwise";
 
     /// <summary>The reason code for all rejected labels, which distinguishes them from lost work events.</summary>
     public const string InvalidLabel = "invalid_label";
@@ -27,7 +27,7 @@ sealed class IngestCountWriter(NpgsqlDataSource database)
     /// <summary>Longer than any client keeps a batch for retries.</summary>
     const int DropRetentionDays = 30;
 
-    const string Add = """
+    const string AddCountsSql = """
         INSERT INTO control.ingest_counts (tenant, bucket, kind, reason, n)
         SELECT * FROM unnest($1::text[], $2::timestamptz[], $3::text[], $4::text[], $5::bigint[])
             AS c (tenant, bucket, kind, reason, n)
@@ -36,7 +36,7 @@ sealed class IngestCountWriter(NpgsqlDataSource database)
         """;
 
     /// <summary>A retried batch repeats its count, which must be added only once.</summary>
-    const string AddDrops = $"""
+    const string AddDropsSql = $"""
         WITH given AS (SELECT * FROM unnest($1::text[], $2::uuid[], $3::timestamptz[], $4::bigint[])
                 AS d (tenant, batch, bucket, n)),
             fresh AS (INSERT INTO control.counted_drops (tenant, batch) SELECT tenant, batch FROM given ORDER BY 2, 1
@@ -47,7 +47,7 @@ sealed class IngestCountWriter(NpgsqlDataSource database)
         ON CONFLICT (tenant, bucket, kind, reason) DO UPDATE SET n = ingest_counts.n + excluded.n
         """;
 
-    static readonly string DeleteOldDrops =
+    static readonly string DeleteOldDropsSql =
         $"DELETE FROM control.counted_drops WHERE counted_at < now() - interval '{DropRetentionDays} days'";
 
     /// <summary>
@@ -63,8 +63,8 @@ sealed class IngestCountWriter(NpgsqlDataSource database)
     {
         await using var batch = database.CreateBatch();
         batch.BatchCommands.Add(
-            SqlCommands.InBatch(
-                Add,
+            SqlCommands.BatchCommand(
+                AddCountsSql,
                 counts.Select(c => c.Key.Tenant).ToArray(),
                 counts.Select(c => c.Key.Bucket).ToArray(),
                 counts.Select(c => c.Key.Kind).ToArray(),
@@ -75,15 +75,15 @@ sealed class IngestCountWriter(NpgsqlDataSource database)
         if (drops.Count > 0)
         {
             batch.BatchCommands.Add(
-                SqlCommands.InBatch(
-                    AddDrops,
+                SqlCommands.BatchCommand(
+                    AddDropsSql,
                     drops.Select(d => d.Tenant).ToArray(),
                     drops.Select(d => d.Batch).ToArray(),
                     drops.Select(d => d.Bucket).ToArray(),
                     drops.Select(d => d.Count).ToArray()
                 )
             );
-            batch.BatchCommands.Add(new NpgsqlBatchCommand(DeleteOldDrops));
+            batch.BatchCommands.Add(new NpgsqlBatchCommand(DeleteOldDropsSql));
         }
         await batch.ExecuteNonQueryAsync(cancellationToken);
     }

@@ -22,12 +22,12 @@ static class LabelStatement
 
     public static NpgsqlBatchCommand Insert(int logId, List<EventRow> rows)
     {
-        T[] Column<T>(Func<EventRow, T> of) => [.. rows.Select(of)];
-        return SqlCommands.InBatch(
+        T[] Column<T>(Func<EventRow, T> selector) => [.. rows.Select(selector)];
+        return SqlCommands.BatchCommand(
             Sql,
             logId,
-            Column(r => EventStatements.Time(r.OccurredAtUs)),
-            Column(r => EventStatements.Time(r.ReceivedAtUs)),
+            Column(r => EventStatements.ToDateTime(r.OccurredAtUs)),
+            Column(r => EventStatements.ToDateTime(r.ReceivedAtUs)),
             Column(r => r.Offset),
             Column(r => r.EventId),
             Column(r => (short)r.Label!.Role),

@@ -44,10 +44,10 @@ sealed class NameStore(NpgsqlDataSource database)
     {
         await using var batch = database.CreateBatch();
         batch.BatchCommands.Add(
-            SqlCommands.InBatch(DeleteSql, Parameters(tenant, [.. names.Where(n => n.Name is null)]))
+            SqlCommands.BatchCommand(DeleteSql, Parameters(tenant, [.. names.Where(n => n.Name is null)]))
         );
         batch.BatchCommands.Add(
-            SqlCommands.InBatch(UpsertSql, Parameters(tenant, [.. names.Where(n => n.Name is not null)]))
+            SqlCommands.BatchCommand(UpsertSql, Parameters(tenant, [.. names.Where(n => n.Name is not null)]))
         );
         await batch.ExecuteNonQueryAsync(cancellationToken);
     }
@@ -57,15 +57,15 @@ sealed class NameStore(NpgsqlDataSource database)
     /// are skipped, because an old export also names people who have been erased.
     /// </summary>
     /// <param name="names">Distinct ids, each with a name.</param>
-    /// <param name="people">Users whose events are being imported and may not be stored yet.</param>
+    /// <param name="importedUserIds">Users whose events are being imported and may not be stored yet.</param>
     public Task ImportAsync(
         string tenant,
         IReadOnlyCollection<NamedId> names,
-        IReadOnlyCollection<string> people,
+        IReadOnlyCollection<string> importedUserIds,
         CancellationToken cancellationToken
     ) =>
         database
-            .Command(ImportSql, (object[])[.. Parameters(tenant, names), people.ToArray()])
+            .Command(ImportSql, (object[])[.. Parameters(tenant, names), importedUserIds.ToArray()])
             .RunAsync(cancellationToken);
 
     /// <returns>The names by id. Ids without a name are omitted.</returns>

@@ -27,7 +27,7 @@ sealed record ChecksumRange(long From, long Next, long[] Offsets, int[] Checksum
         : RecordMatch.Different;
 
     /// <summary>Returns the records of a later read that fall within this range but don't match it.</summary>
-    public IEnumerable<(long Offset, RecordMatch Match)> Mismatches(ChecksumRange later)
+    public IEnumerable<(long Offset, RecordMatch Match)> FindMismatches(ChecksumRange later)
     {
         for (var (i, end) = (later.IndexOf(From), later.IndexOf(Next)); i < end; i++)
             if (Compare(later.Offsets[i], later.Checksums[i]) is not RecordMatch.Same and var match)

@@ -13,7 +13,7 @@ sealed record ConsumerPartition(string Consumer, string Topic, string TopicId, i
     /// database and then confirming the current id with Kafka. Without that check, a slow owner that still has the old
     /// id would close the new topic's row.
     /// </summary>
-    public string? Replaces { get; init; }
+    public string? ReplacesTopicId { get; init; }
 
     /// <summary>
     /// The history that determines which generation is acquired. Null if <see cref="TopicId"/> already identifies a
@@ -25,7 +25,7 @@ sealed record ConsumerPartition(string Consumer, string Topic, string TopicId, i
     /// The topic's current partition count, for acquiring the partition. Null if the partition is known to have a row
     /// in <c>offsets</c>.
     /// </summary>
-    public int? TopicPartitions { get; init; }
+    public int? PartitionCount { get; init; }
 
     /// <summary>
     /// Returns the start offset for a partition that has never been read. An existing topic may be adopted after its
@@ -33,7 +33,7 @@ sealed record ConsumerPartition(string Consumer, string Topic, string TopicId, i
     /// for this installation.
     /// </summary>
     /// <param name="initialPartitions">How many partitions the topic had when it was first seen.</param>
-    public long FirstOffset(PartitionExtent extent, int? initialPartitions) =>
+    public long GetFirstOffset(PartitionExtent extent, int? initialPartitions) =>
         Partition >= initialPartitions ? 0 : extent.Start;
 
     /// <summary>
@@ -41,11 +41,14 @@ sealed record ConsumerPartition(string Consumer, string Topic, string TopicId, i
     /// partition's first offset.
     /// </summary>
     /// <exception cref="FencedException">The row is in a generation that the caller doesn't know yet.</exception>
-    public ConsumerPartition InGeneration(string? storedId, long start)
+    public ConsumerPartition ResolveGeneration(string? storedId, long start)
     {
-        if (storedId is null || PartitionHistory.KafkaIdOf(storedId) != PartitionHistory.KafkaIdOf(TopicId))
-            return this with { TopicId = History?.IdAt(start) ?? TopicId };
-        if (PartitionHistory.GenerationOf(storedId) > (History?.Generation ?? PartitionHistory.GenerationOf(TopicId)))
+        if (storedId is null || PartitionHistory.GetKafkaId(storedId) != PartitionHistory.GetKafkaId(TopicId))
+            return this with { TopicId = History?.GetGenerationId(start) ?? TopicId };
+        if (
+            PartitionHistory.ParseGeneration(storedId)
+            > (History?.Generation ?? PartitionHistory.ParseGeneration(TopicId))
+        )
             throw new FencedException($"{this} is already in a later generation");
         return History is null ? this : this with { TopicId = storedId };
     }
@@ -61,7 +64,7 @@ readonly record struct PartitionExtent(long Start, long End);
 /// <summary>
 /// An owner's claim on a partition. PostgreSQL accepts only writes with this epoch that start at the next offset.
 /// </summary>
-sealed record Fence(ConsumerPartition Log, int LogId, long Epoch, string Revision)
+sealed record Fence(ConsumerPartition Source, int LogId, long Epoch, string Revision)
 {
     /// <summary>Only the owner advances it, after each commit.</summary>
     public long NextOffset { get; set; }
@@ -70,11 +73,11 @@ sealed record Fence(ConsumerPartition Log, int LogId, long Epoch, string Revisio
     /// The number of consecutive previous owners that crashed without making progress. Once records are being marked
     /// (see <see cref="CrashMarks"/>), only the owners that marked them are counted.
     /// </summary>
-    public int Tries { get; init; }
+    public int CrashCount { get; init; }
 
     /// <summary>The offset of the record that the last crashed owner was reading in isolation, if any.</summary>
-    public long? Trying { get; init; }
+    public long? MarkedOffset { get; init; }
 
     /// <summary>The exclusive end of the marked range. At most <see cref="NextOffset"/> if none is marked.</summary>
-    public long TryingBefore { get; init; }
+    public long MarkedRangeEnd { get; init; }
 }

@@ -10,26 +10,26 @@ namespace Pipeline.Sinks.Offsets;
 static class CrashMarks
 {
     /// <summary>After this many consecutive crashes, records are marked before they are read.</summary>
-    public const int TriesBeforeMarks = 1;
+    public const int CrashesBeforeMarking = 1;
 
     /// <summary>
     /// After this many consecutive crashes that occurred after the marked records were read, the write is suspected
     /// too. Records then stay marked until they are stored.
     /// </summary>
-    public const int TriesBeforeWriting = 4;
+    public const int CrashesBeforeSuspectingWrites = 4;
 
     /// <summary>After this many consecutive crashes, records are read in small groups.</summary>
-    public const int TriesBeforeParts = 2;
+    public const int CrashesBeforeSplitting = 2;
 
     /// <summary>After this many consecutive crashes, records are read one at a time.</summary>
-    public const int TriesBeforeAlone = 3;
+    public const int CrashesBeforeIsolation = 3;
 
     /// <summary>
     /// Marks the single record that is about to be read. For a new record, the crash count restarts at
-    /// <see cref="TriesBeforeAlone"/>, so every record gets the same number of attempts.
+    /// <see cref="CrashesBeforeIsolation"/>, so every record gets the same number of attempts.
     /// </summary>
     /// <exception cref="FencedException">The partition has another owner.</exception>
-    public static Task MarkTryingAsync(
+    public static Task MarkRecordAsync(
         NpgsqlConnection session,
         Fence fence,
         long offset,
@@ -40,22 +40,30 @@ static class CrashMarks
             fence,
             "tries = CASE WHEN trying = $3 THEN tries ELSE $4 END, trying = $3",
             offset,
-            TriesBeforeAlone,
+            CrashesBeforeIsolation,
             cancellationToken
         );
 
     /// <summary>Marks all records before an offset as about to be read together.</summary>
-    /// <param name="tries">
+    /// <param name="crashCount">
     /// The crash threshold of the current read mode, so that one more crash selects the next, narrower mode.
     /// </param>
     /// <exception cref="FencedException">The partition has another owner.</exception>
-    public static Task MarkTryingBeforeAsync(
+    public static Task MarkRangeAsync(
         NpgsqlConnection session,
         Fence fence,
-        long before,
-        int tries,
+        long endOffset,
+        int crashCount,
         CancellationToken cancellationToken
-    ) => MarkAsync(session, fence, "trying_before = $3, tries = $4, trying = NULL", before, tries, cancellationToken);
+    ) =>
+        MarkAsync(
+            session,
+            fence,
+            "trying_before = $3, tries = $4, trying = NULL",
+            endOffset,
+            crashCount,
+            cancellationToken
+        );
 
     /// <summary>
     /// Commits asynchronously, which is ten times faster. A mark only has to outlive this process, and if PostgreSQL
@@ -66,26 +74,26 @@ static class CrashMarks
     static async Task MarkAsync(
         NpgsqlConnection session,
         Fence fence,
-        string mark,
+        string setClause,
         long offset,
-        int tries,
+        int crashCount,
         CancellationToken cancellationToken
     )
     {
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         await using var command = session.Command(
             $"""
-            UPDATE offsets SET {mark}, trying_epoch = $2
+            UPDATE offsets SET {setClause}, trying_epoch = $2
             WHERE log_id = $1 AND epoch = $2 AND closed_at IS NULL
                 AND set_config('synchronous_commit', 'off', true) = 'off'
             """,
             fence.LogId,
             fence.Epoch,
             offset,
-            tries
+            crashCount
         );
         if (await command.ExecuteNonQueryAsync(cancellationToken) != 1)
-            throw new FencedException($"{fence.Log} has another owner");
+            throw new FencedException($"{fence.Source} has another owner");
         await transaction.CommitAsync(cancellationToken);
     }
 }

@@ -10,7 +10,7 @@ sealed record SavedOffset(long NextOffset, int Generation, bool IsOlderThanADay)
     /// The offset to resume from if Kafka has no committed offset. Null if it was saved within the last day. Kafka
     /// can't have expired such a recent offset, so an operator must have deleted it to reread the partition.
     /// </summary>
-    public long? AfterExpiry => IsOlderThanADay ? NextOffset : null;
+    public long? FallbackOffset => IsOlderThanADay ? NextOffset : null;
 }
 
 /// <summary>

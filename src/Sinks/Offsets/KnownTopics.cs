@@ -39,8 +39,8 @@ static class KnownTopics
         CancellationToken cancellationToken
     )
     {
-        var topicId = KafkaIdOf(source.TopicId);
-        if (source.TopicPartitions is { } count)
+        var topicId = GetKafkaId(source.TopicId);
+        if (source.PartitionCount is { } count)
         {
             // The count may come from a broker with older metadata than the assignment.
             count = Math.Max(count, source.Partition + 1);

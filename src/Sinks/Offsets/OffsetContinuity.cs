@@ -21,7 +21,7 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
         """;
 
     /// <returns>The partition in the generation to read. Null if a new row must be committed and then acquired.</returns>
-    /// <exception cref="LogMismatchException">The partition in Kafka doesn't match the stored offsets.</exception>
+    /// <exception cref="PartitionMismatchException">The partition in Kafka doesn't match the stored offsets.</exception>
     public async Task<ConsumerPartition?> EnsureAsync(
         ConsumerPartition source,
         PartitionExtent extent,
@@ -29,30 +29,30 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
     )
     {
         var stored = await FindAsync(source, cancellationToken);
-        var isNew = stored is null || KafkaIdOf(stored.Value.TopicId) != KafkaIdOf(source.TopicId);
-        var first = isNew ? await FindFirstOffsetAsync(source, extent, cancellationToken) : extent.Start;
-        source = source.InGeneration(stored?.TopicId, first);
+        var isNew = stored is null || GetKafkaId(stored.Value.TopicId) != GetKafkaId(source.TopicId);
+        var firstOffset = isNew ? await FindFirstOffsetAsync(source, extent, cancellationToken) : extent.Start;
+        source = source.ResolveGeneration(stored?.TopicId, firstOffset);
         if (stored is { } row && row.TopicId != source.TopicId)
         {
-            await CloseForNewLogAsync(source, row, extent, cancellationToken);
+            await CloseForRecreatedTopicAsync(source, row, extent, cancellationToken);
             stored = null;
         }
         if (
-            stored is { } open
-            && source.History?.Resume(open.TopicId, open.NextOffset) is var (id, offset)
-            && id != open.TopicId
+            stored is { } openRow
+            && source.History?.GetResumePosition(openRow.TopicId, openRow.NextOffset) is var (id, offset)
+            && id != openRow.TopicId
         )
-            return await MoveAsync(open, id, offset);
+            return await SwitchGenerationAsync(openRow, id, offset);
         if (stored is null)
         {
-            var isInserted = await InsertAsync(source, first, cancellationToken);
+            var isInserted = await InsertAsync(source, firstOffset, cancellationToken);
             if (isInserted && rules.Replay is null)
-                await PartitionBounds.RecordReadAsync(session, source, first, cancellationToken);
-            if (isInserted && first < extent.Start)
+                await PartitionBounds.RecordReadAsync(session, source, firstOffset, cancellationToken);
+            if (isInserted && firstOffset < extent.Start)
                 return null;
         }
         else if (stored.Value.NextOffset > extent.End)
-            throw new LogMismatchException(
+            throw new PartitionMismatchException(
                 source,
                 "offset_beyond_end",
                 $"{source}: events are stored up to offset {stored.Value.NextOffset}, "
@@ -61,12 +61,15 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
         else if (stored.Value.NextOffset < extent.Start)
         {
             await AcceptLossAsync(source, stored.Value, extent, cancellationToken);
-            if (source.History?.IdAt(extent.Start) is { } later && later != source.TopicId)
-                return await MoveAsync(stored.Value, later, extent.Start);
+            if (
+                source.History?.GetGenerationId(extent.Start) is { } laterGenerationId
+                && laterGenerationId != source.TopicId
+            )
+                return await SwitchGenerationAsync(stored.Value, laterGenerationId, extent.Start);
         }
         return source;
 
-        async Task<ConsumerPartition?> MoveAsync(StoredLog from, string generationId, long start)
+        async Task<ConsumerPartition?> SwitchGenerationAsync(OpenOffsetRow from, string generationId, long start)
         {
             await CloseAsync(from, cancellationToken);
             await InsertAsync(source with { TopicId = generationId }, start, cancellationToken);
@@ -74,9 +77,9 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
         }
     }
 
-    readonly record struct StoredLog(string TopicId, int LogId, long NextOffset);
+    readonly record struct OpenOffsetRow(string TopicId, int LogId, long NextOffset);
 
-    async Task<StoredLog?> FindAsync(ConsumerPartition source, CancellationToken cancellationToken)
+    async Task<OpenOffsetRow?> FindAsync(ConsumerPartition source, CancellationToken cancellationToken)
     {
         await using var command = session.Command(
             "SELECT topic_id, log_id, next_offset FROM offsets "
@@ -87,7 +90,7 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
         );
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         return await reader.ReadAsync(cancellationToken)
-            ? new StoredLog(reader.GetString(0), reader.GetInt32(1), reader.GetInt64(2))
+            ? new OpenOffsetRow(reader.GetString(0), reader.GetInt32(1), reader.GetInt64(2))
             : null;
     }
 
@@ -100,21 +103,21 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
         if (rules.Replay is not null)
             return extent.Start;
         var initialPartitions = await KnownTopics.RecordAsync(session, source, cancellationToken);
-        return source.FirstOffset(extent, initialPartitions);
+        return source.GetFirstOffset(extent, initialPartitions);
     }
 
-    async Task CloseForNewLogAsync(
+    async Task CloseForRecreatedTopicAsync(
         ConsumerPartition source,
-        StoredLog stored,
+        OpenOffsetRow stored,
         PartitionExtent extent,
         CancellationToken cancellationToken
     )
     {
         if (
-            source.Replaces != stored.TopicId
-            || (!rules.AcceptNewLogs && !await UseAcceptanceAsync(source, "new_log", cancellationToken))
+            source.ReplacesTopicId != stored.TopicId
+            || (!rules.AcceptRecreatedTopics && !await TryConsumeAcceptanceAsync(source, "new_log", cancellationToken))
         )
-            throw new LogMismatchException(
+            throw new PartitionMismatchException(
                 source,
                 "topic_changed",
                 $"{source}: the topic was recreated (its id changed from {stored.TopicId} to {source.TopicId}). "
@@ -130,10 +133,10 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
             SELECT greatest($3, max(accepted_until)) FROM control.partition_bounds WHERE topic_id = $1 AND partition = $2
             """;
         var knownEnd = await session
-            .Command(SelectEnd, KafkaIdOf(stored.TopicId), source.Partition, stored.NextOffset)
+            .Command(SelectEnd, GetKafkaId(stored.TopicId), source.Partition, stored.NextOffset)
             .SingleAsync<long>(cancellationToken);
         // The embedded broker recreates its topics at every start, so automatic acceptance reports only a known loss.
-        if (!rules.AcceptNewLogs || knownEnd > stored.NextOffset)
+        if (!rules.AcceptRecreatedTopics || knownEnd > stored.NextOffset)
             await OpenIncidentAsync("recreation", source, stored, knownEnd, cancellationToken);
     }
 
@@ -144,20 +147,20 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
     async Task OpenIncidentAsync(
         string kind,
         ConsumerPartition source,
-        StoredLog stored,
+        OpenOffsetRow stored,
         long toOffset,
         CancellationToken cancellationToken
     )
     {
         if (rules.Replay is not null)
             return;
-        var (topicId, from) = (KafkaIdOf(stored.TopicId), stored.NextOffset);
+        var (topicId, from) = (GetKafkaId(stored.TopicId), stored.NextOffset);
         await session
             .Command(InsertIncident, kind, source.Topic, topicId, source.Partition, from, toOffset, stored.LogId)
             .RunAsync(cancellationToken);
     }
 
-    async Task CloseAsync(StoredLog stored, CancellationToken cancellationToken)
+    async Task CloseAsync(OpenOffsetRow stored, CancellationToken cancellationToken)
     {
         await using var command = session.Command(
             "UPDATE offsets SET closed_at = now(), epoch = epoch + 1, "
@@ -169,14 +172,14 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
 
     async Task AcceptLossAsync(
         ConsumerPartition source,
-        StoredLog stored,
+        OpenOffsetRow stored,
         PartitionExtent extent,
         CancellationToken cancellationToken
     )
     {
         var lost = extent.Start - stored.NextOffset;
-        if (!await UseAcceptanceAsync(source, "loss", cancellationToken))
-            throw new LogMismatchException(
+        if (!await TryConsumeAcceptanceAsync(source, "loss", cancellationToken))
+            throw new PartitionMismatchException(
                 source,
                 "records_expired",
                 $"{source}: {lost} offsets starting at {stored.NextOffset} were removed from the log "
@@ -204,7 +207,11 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
     /// Consumes an operator's one-time acceptance of a loss or a recreated topic. A replay consumes none. It always
     /// accepts a recreated topic and never accepts a loss.
     /// </summary>
-    async Task<bool> UseAcceptanceAsync(ConsumerPartition source, string kind, CancellationToken cancellationToken)
+    async Task<bool> TryConsumeAcceptanceAsync(
+        ConsumerPartition source,
+        string kind,
+        CancellationToken cancellationToken
+    )
     {
         if (rules.Replay is not null)
             return kind == "new_log";

@@ -47,7 +47,7 @@ static class PartitionBounds
         CancellationToken cancellationToken
     ) =>
         session
-            .Command(RecordRead, source.Topic, PartitionHistory.KafkaIdOf(source.TopicId), source.Partition, from)
+            .Command(RecordRead, source.Topic, PartitionHistory.GetKafkaId(source.TopicId), source.Partition, from)
             .RunAsync(cancellationToken);
 
     public static Task RecordAcceptedAsync(

@@ -31,13 +31,13 @@ sealed record PartitionHistory(string Topic, string TopicId, int Partition, IRea
     /// <summary>Returns SQL that extracts Kafka's topic id from a column that holds a generation id.</summary>
     public static string KafkaIdSql(string column) => $"split_part({column}, '~', 1)";
 
-    public static string KafkaIdOf(string id) => id.Split('~')[0];
+    public static string GetKafkaId(string id) => id.Split('~')[0];
 
-    public static int GenerationOf(string id) =>
+    public static int ParseGeneration(string id) =>
         id.Split('~') is [_, var number] ? int.Parse(number, CultureInfo.InvariantCulture) : 0;
 
     /// <summary>Returns the generation id of the record that is currently at this offset.</summary>
-    public string IdAt(long offset)
+    public string GetGenerationId(long offset)
     {
         for (var generation = Generation; generation > 0; generation--)
             if (Losses[generation - 1].FromOffset <= offset)
@@ -46,14 +46,15 @@ sealed record PartitionHistory(string Topic, string TopicId, int Partition, IRea
     }
 
     /// <summary>Returns the first offset that belongs to a later generation.</summary>
-    public long EndOf(int generation) => Losses.Skip(generation).Min(loss => (long?)loss.FromOffset) ?? long.MaxValue;
+    public long GetEndOffset(int generation) =>
+        Losses.Skip(generation).Min(loss => (long?)loss.FromOffset) ?? long.MaxValue;
 
-    /// <inheritdoc cref="EndOf(int)"/>
-    public long EndOf(string id) => EndOf(GenerationOf(id));
+    /// <inheritdoc cref="GetEndOffset(int)"/>
+    public long GetEndOffset(string id) => GetEndOffset(ParseGeneration(id));
 
     /// <summary>Returns the resume position of a consumer that has read a generation up to an offset.</summary>
-    public (string Id, long Offset) Resume(string id, long nextOffset) =>
-        EndOf(id) is var end && nextOffset >= end ? (IdAt(end), end) : (id, nextOffset);
+    public (string Id, long Offset) GetResumePosition(string id, long nextOffset) =>
+        GetEndOffset(id) is var end && nextOffset >= end ? (GetGenerationId(end), end) : (id, nextOffset);
 
     /// <summary>
     /// Returns the resume offset of a consumer group. The offset committed to Kafka has no generation and may refer to
@@ -63,13 +64,13 @@ sealed record PartitionHistory(string Topic, string TopicId, int Partition, IRea
     /// A generation that this consumer has read to its end, which neither offset may reflect yet. It is ignored if the
     /// topic was recreated or PostgreSQL was restored to an earlier state.
     /// </param>
-    public long ResumeGroup(long committed, SavedOffset? saved, string? finishedId = null)
+    public long GetGroupResumeOffset(long committed, SavedOffset? saved, string? finishedId = null)
     {
-        var offset = Math.Min(committed, EndOf(saved?.Generation ?? 0));
+        var offset = Math.Min(committed, GetEndOffset(saved?.Generation ?? 0));
         foreach (var loss in Losses.Where(loss => committed <= loss.ToOffset))
             offset = Math.Min(offset, Math.Max(loss.FromOffset, saved?.NextOffset ?? 0));
-        return finishedId is not null && KafkaIdOf(finishedId) == TopicId && EndOf(finishedId) <= Head
-            ? Math.Max(offset, EndOf(finishedId))
+        return finishedId is not null && GetKafkaId(finishedId) == TopicId && GetEndOffset(finishedId) <= Head
+            ? Math.Max(offset, GetEndOffset(finishedId))
             : offset;
     }
 

@@ -4,7 +4,7 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Sinks.Offsets;
 
 /// <summary>The settings for acquiring partitions, including those that don't match the stored offsets.</summary>
-sealed record OwnershipRules(string Owner, bool AcceptNewLogs, string TopicTenant)
+sealed record OwnershipRules(string Owner, bool AcceptRecreatedTopics, string TopicTenant)
 {
     /// <summary>The revision that a replay writes to. Null to write to whichever revision is live.</summary>
     public string? Replay { get; init; }
@@ -22,9 +22,9 @@ sealed class PartitionOwnership(OwnershipRules rules)
     /// Takes over a partition. If the previous owner has an open transaction, waits 5 s and then terminates its
     /// session.
     /// </summary>
-    /// <exception cref="LogMismatchException">
+    /// <exception cref="PartitionMismatchException">
     /// The partition doesn't match the stored offsets, and nothing was changed. If another topic id is stored, the
-    /// caller confirms the current id with Kafka and retries with <see cref="ConsumerPartition.Replaces"/>.
+    /// caller confirms the current id with Kafka and retries with <see cref="ConsumerPartition.ReplacesTopicId"/>.
     /// </exception>
     public async Task<Fence> AcquireAsync(
         NpgsqlConnection session,
@@ -74,7 +74,7 @@ sealed class PartitionOwnership(OwnershipRules rules)
             .Command("SELECT next_offset FROM offsets WHERE log_id = $1", fence.LogId)
             .FirstOrDefaultAsync<long>(cancellationToken);
         if (stored < fence.NextOffset)
-            throw new FencedException($"{fence.Log} went back from offset {fence.NextOffset} to {stored}");
+            throw new FencedException($"{fence.Source} went back from offset {fence.NextOffset} to {stored}");
     }
 
     /// <summary>
@@ -82,7 +82,7 @@ sealed class PartitionOwnership(OwnershipRules rules)
     /// are lost with their offsets and are read again. Anything that depends on a batch, such as a promotion, commits
     /// later and synchronously, which also flushes all earlier commits.
     /// </summary>
-    string Durability => rules.Replay is null ? "" : "; SET synchronous_commit = off";
+    string DurabilitySql => rules.Replay is null ? "" : "; SET synchronous_commit = off";
 
     /// <returns>Null if the partition got a new row, which must now be acquired.</returns>
     async Task<Fence?> TryAcquireAsync(
@@ -94,18 +94,18 @@ sealed class PartitionOwnership(OwnershipRules rules)
     {
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         await using (
-            var live = session.Command($"SET LOCAL lock_timeout = {(int)PreviousOwnerTimeout.TotalMilliseconds}")
+            var setTimeout = session.Command($"SET LOCAL lock_timeout = {(int)PreviousOwnerTimeout.TotalMilliseconds}")
         )
-            await live.ExecuteNonQueryAsync(cancellationToken);
-        var revision = await RevisionAsync(session, cancellationToken);
-        await using (var path = session.Command($"SET search_path = {revision}, pg_catalog{Durability}"))
-            await path.ExecuteNonQueryAsync(cancellationToken);
+            await setTimeout.ExecuteNonQueryAsync(cancellationToken);
+        var revision = await LockRevisionAsync(session, cancellationToken);
+        await using (var setSearchPath = session.Command($"SET search_path = {revision}, pg_catalog{DurabilitySql}"))
+            await setSearchPath.ExecuteNonQueryAsync(cancellationToken);
 
         var current = await new OffsetContinuity(session, rules).EnsureAsync(source, extent, cancellationToken);
         // A new row is committed before it is acquired, so that an operator sees it even if its records have expired.
         var fence = current is null
             ? null
-            : await RaiseEpochAsync(session, current, extent, revision, cancellationToken);
+            : await IncrementEpochAsync(session, current, extent, revision, cancellationToken);
         await transaction.CommitAsync(cancellationToken);
         return fence;
     }
@@ -115,7 +115,7 @@ sealed class PartitionOwnership(OwnershipRules rules)
     /// replay doesn't lock <c>control.live</c>, because a promotion holds that lock while it waits for the replay to
     /// catch up.
     /// </summary>
-    async Task<string> RevisionAsync(NpgsqlConnection session, CancellationToken cancellationToken)
+    async Task<string> LockRevisionAsync(NpgsqlConnection session, CancellationToken cancellationToken)
     {
         if (rules.Replay is not { } replay)
         {
@@ -134,7 +134,7 @@ sealed class PartitionOwnership(OwnershipRules rules)
             : throw new FencedException($"{replay} is no longer a running replay");
     }
 
-    async Task<Fence> RaiseEpochAsync(
+    async Task<Fence> IncrementEpochAsync(
         NpgsqlConnection session,
         ConsumerPartition source,
         PartitionExtent extent,
@@ -164,7 +164,7 @@ sealed class PartitionOwnership(OwnershipRules rules)
         );
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         if (!await reader.ReadAsync(cancellationToken))
-            throw new LogMismatchException(
+            throw new PartitionMismatchException(
                 source,
                 "topic_changed",
                 $"{source}: the topic with id {source.TopicId} was replaced by a recreated topic and cannot be read again."
@@ -172,9 +172,9 @@ sealed class PartitionOwnership(OwnershipRules rules)
         return new Fence(source, reader.GetInt32(0), reader.GetInt64(1), revision)
         {
             NextOffset = reader.GetInt64(2),
-            Tries = reader.GetInt32(3),
-            Trying = await reader.IsDBNullAsync(4, cancellationToken) ? null : reader.GetInt64(4),
-            TryingBefore = reader.GetInt64(5),
+            CrashCount = reader.GetInt32(3),
+            MarkedOffset = await reader.IsDBNullAsync(4, cancellationToken) ? null : reader.GetInt64(4),
+            MarkedRangeEnd = reader.GetInt64(5),
         };
     }
 

@@ -42,16 +42,16 @@ sealed class PoisonRecords(NpgsqlDataSource database)
         CancellationToken cancellationToken
     )
     {
-        var (seen, seenAt) = (-1L, clock.GetTimestamp());
-        while (clock.GetElapsedTime(seenAt) < timeout)
+        var (lastOffset, lastProgressAt) = (-1L, clock.GetTimestamp());
+        while (clock.GetElapsedTime(lastProgressAt) < timeout)
         {
             var next = (
                 await QueryAsync<long>(SelectNextOffset, [source.TopicId, source.Partition], cancellationToken)
             ).FirstOrDefault(-1);
             if (next >= end)
                 return;
-            if (next != seen)
-                (seen, seenAt) = (next, clock.GetTimestamp());
+            if (next != lastOffset)
+                (lastOffset, lastProgressAt) = (next, clock.GetTimestamp());
             await Task.Delay(PollInterval, clock, cancellationToken);
         }
     }

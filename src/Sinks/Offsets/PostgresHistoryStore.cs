@@ -13,13 +13,13 @@ sealed class PostgresHistoryStore(
     [FromKeyedServices(Dependencies.Postgres)] Breaker postgres
 ) : IHistoryStore
 {
-    const string OfPartition = "topic_id = $1 AND partition = $2";
+    const string PartitionFilter = "topic_id = $1 AND partition = $2";
 
-    const string Ranges = $"""
-        SELECT first_offset, next_offset, checksums, offsets FROM control.record_checksums WHERE {OfPartition}
+    const string SelectRanges = $"""
+        SELECT first_offset, next_offset, checksums, offsets FROM control.record_checksums WHERE {PartitionFilter}
         """;
 
-    static readonly string OfGenerations =
+    static readonly string AllGenerationsFilter =
         $"consumer = 'events-postgres' AND {PartitionHistory.KafkaIdSql("topic_id")} = $1 AND partition = $2";
 
     public async Task<PartitionHistory> OpenAsync(
@@ -34,12 +34,12 @@ sealed class PostgresHistoryStore(
                 INSERT INTO control.partition_heads (topic_id, partition) VALUES ($1, $2) ON CONFLICT DO NOTHING)
             SELECT coalesce(h.generation, 0), coalesce(h.next_offset, 0), coalesce(o.topic_id, $1),
                 coalesce(o.next_offset, 0)
-            FROM (SELECT) AS one LEFT JOIN control.partition_heads h ON {OfPartition}
-                LEFT JOIN (SELECT * FROM pipeline.offsets WHERE {OfGenerations} AND closed_at IS NULL) AS o ON true
+            FROM (SELECT) AS one LEFT JOIN control.partition_heads h ON {PartitionFilter}
+                LEFT JOIN (SELECT * FROM pipeline.offsets WHERE {AllGenerationsFilter} AND closed_at IS NULL) AS o ON true
             """;
         const string SelectLosses = $"""
             SELECT from_offset, to_offset, stops_partition AND acknowledged_at IS NULL AS stops_partition
-            FROM control.incidents WHERE {OfPartition} AND generation <= $3 ORDER BY generation
+            FROM control.incidents WHERE {PartitionFilter} AND generation <= $3 ORDER BY generation
             """;
         var history = new PartitionHistory(topic, topicId, partition, []);
         var heads = await QueryAsync<(int, long, string, long)>(selectHead, history, [], cancellationToken);
@@ -49,7 +49,7 @@ sealed class PostgresHistoryStore(
             {
                 Losses = await QueryAsync<LostTail>(SelectLosses, history, [generation], cancellationToken),
             };
-        return history with { Head = head, StoredTo = history.Resume(storedId, storedTo).Offset };
+        return history with { Head = head, StoredTo = history.GetResumePosition(storedId, storedTo).Offset };
     }
 
     public async Task<RecordedRanges?> ReadAsync(
@@ -61,10 +61,10 @@ sealed class PostgresHistoryStore(
     {
         const string Select = $"""
             SELECT h.generation, h.next_offset AS head, r.* FROM control.partition_heads h
-                LEFT JOIN ({Ranges} AND next_offset > $3 AND first_offset < $4 AND first_offset >= (
+                LEFT JOIN ({SelectRanges} AND next_offset > $3 AND first_offset < $4 AND first_offset >= (
                     SELECT coalesce(max(first_offset), 0) FROM control.record_checksums
-                    WHERE {OfPartition} AND first_offset <= $3)) AS r ON true
-            WHERE {OfPartition} ORDER BY r.first_offset
+                    WHERE {PartitionFilter} AND first_offset <= $3)) AS r ON true
+            WHERE {PartitionFilter} ORDER BY r.first_offset
             """;
         var rows = await QueryAsync<Row>(Select, history, [from, next], cancellationToken);
         return rows is [var first, ..]
@@ -79,9 +79,9 @@ sealed class PostgresHistoryStore(
     )
     {
         const string Select = $"""
-            ({Ranges} AND first_offset < $3 AND (offsets IS NULL OR offsets[1] < least($3, next_offset))
+            ({SelectRanges} AND first_offset < $3 AND (offsets IS NULL OR offsets[1] < least($3, next_offset))
                 ORDER BY first_offset DESC LIMIT 1)
-            UNION ALL ({Ranges} AND first_offset < $3 ORDER BY first_offset LIMIT 1)
+            UNION ALL ({SelectRanges} AND first_offset < $3 ORDER BY first_offset LIMIT 1)
             ORDER BY first_offset DESC LIMIT 1
             """;
         return (await QueryAsync<Row>(Select, history, [before], cancellationToken)).FirstOrDefault()?.ToRange();
@@ -97,7 +97,7 @@ sealed class PostgresHistoryStore(
         const string Append = $"""
             WITH head AS (
                 UPDATE control.partition_heads SET next_offset = $6
-                WHERE {OfPartition} AND generation = $3 AND next_offset = $4 RETURNING true),
+                WHERE {PartitionFilter} AND generation = $3 AND next_offset = $4 RETURNING true),
             added AS (
                 INSERT INTO control.record_checksums (topic_id, partition, first_offset, next_offset, checksums, offsets)
                 SELECT $1, $2, $5, $6, $7, $8::bigint[] FROM head WHERE $5 < $6)
@@ -123,7 +123,7 @@ sealed class PostgresHistoryStore(
                 SELECT "offset", false, logged_at, logged_at, NULL FROM pipeline.dead_letters
                 WHERE (consumer, topic_id, partition) = (o.consumer, o.topic_id, o.partition)
                     AND "offset" >= $3 AND "offset" < $4) AS r
-            WHERE {OfGenerations}
+            WHERE {AllGenerationsFilter}
             """;
         return QueryAsync<StoredOrigin>(select, history, [from, next], cancellationToken);
     }
@@ -137,16 +137,16 @@ sealed class PostgresHistoryStore(
     {
         // Lock in a separate statement, so that the next one sees the ranges that were appended during the wait.
         const string Lock = $"""
-            SELECT next_offset FROM control.partition_heads WHERE {OfPartition} AND generation = $3 FOR UPDATE
+            SELECT next_offset FROM control.partition_heads WHERE {PartitionFilter} AND generation = $3 FOR UPDATE
             """;
         const string Record = $"""
             WITH head AS (
                 UPDATE control.partition_heads SET generation = generation + 1, next_offset = least(next_offset, $3)
-                WHERE {OfPartition} RETURNING generation),
-            removed AS (DELETE FROM control.record_checksums WHERE {OfPartition} AND first_offset >= $3),
+                WHERE {PartitionFilter} RETURNING generation),
+            removed AS (DELETE FROM control.record_checksums WHERE {PartitionFilter} AND first_offset >= $3),
             shortened AS (
                 UPDATE control.record_checksums SET next_offset = $3
-                WHERE {OfPartition} AND first_offset < $3 AND next_offset > $3)
+                WHERE {PartitionFilter} AND first_offset < $3 AND next_offset > $3)
             INSERT INTO control.incidents (topic_id, partition, from_offset, to_offset, topic, is_event_topic,
                 lost_after, generation, stops_partition)
             SELECT $1, $2, $3, $4, $5, $6, CASE WHEN $7::timestamptz < now() THEN $7 END, generation, $6 AND EXISTS (

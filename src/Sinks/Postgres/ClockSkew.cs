@@ -11,7 +11,7 @@ sealed class ClockSkew
 {
     public const string MeterName = "Pipeline.Postgres";
 
-    const string Question =
+    const string ProbeSql =
         "SELECT clock_timestamp(), current_setting('transaction_read_only')::bool, pg_is_in_recovery()";
 
     readonly NpgsqlDataSource _database;
@@ -31,7 +31,7 @@ sealed class ClockSkew
     }
 
     /// <summary>A second pool for the same server, which is also cleared if the server is read-only.</summary>
-    public NpgsqlDataSource? Other { get; set; }
+    public NpgsqlDataSource? SecondaryPool { get; set; }
 
     /// <summary>This host's clock minus PostgreSQL's, or null before the first successful probe.</summary>
     public double? Seconds { get; private set; }
@@ -42,25 +42,25 @@ sealed class ClockSkew
     /// an hour.
     /// </summary>
     /// <exception cref="InvalidOperationException">The server doesn't accept writes.</exception>
-    public async Task AskAsync(CancellationToken stop)
+    public async Task ProbeAsync(CancellationToken cancellationToken)
     {
-        await using var command = _database.CreateCommand(Question);
+        await using var command = _database.CreateCommand(ProbeSql);
         var before = _clock.GetUtcNow();
-        await using var reader = await ExecuteAsync(command, stop);
-        await reader.ReadAsync(stop);
+        await using var reader = await ExecuteAsync(command, cancellationToken);
+        await reader.ReadAsync(cancellationToken);
         var after = _clock.GetUtcNow();
         if (reader.GetBoolean(1))
         {
             _database.Clear();
-            Other?.Clear();
-            var why = reader.GetBoolean(2) ? "it is a standby" : "it is in read-only mode";
-            throw new InvalidOperationException($"PostgreSQL does not accept writes because {why}.");
+            SecondaryPool?.Clear();
+            var reason = reader.GetBoolean(2) ? "it is a standby" : "it is in read-only mode";
+            throw new InvalidOperationException($"PostgreSQL does not accept writes because {reason}.");
         }
-        var there = reader.GetDateTime(0);
+        var serverTime = reader.GetDateTime(0);
         // The server read its clock during the round trip, so any time in that interval counts as no skew.
         Seconds =
-            there < before ? (before - there).TotalSeconds
-            : there > after ? (after - there).TotalSeconds
+            serverTime < before ? (before - serverTime).TotalSeconds
+            : serverTime > after ? (after - serverTime).TotalSeconds
             : 0;
     }
 

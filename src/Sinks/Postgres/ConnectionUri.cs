@@ -10,7 +10,7 @@ namespace Pipeline.Sinks.Postgres;
 static class ConnectionUri
 {
     /// <summary>Maps libpq keywords to their Npgsql equivalents.</summary>
-    static readonly Dictionary<string, string> Names = new(StringComparer.Ordinal)
+    static readonly Dictionary<string, string> NpgsqlKeywords = new(StringComparer.Ordinal)
     {
         ["dbname"] = "Database",
         ["user"] = "Username",
@@ -36,7 +36,7 @@ static class ConnectionUri
     /// <summary>
     /// The libpq keywords that Npgsql doesn't need. Any other unsupported keyword causes an error that names it.
     /// </summary>
-    static readonly HashSet<string> WithoutEffect =
+    static readonly HashSet<string> IgnoredKeywords =
     [
         "fallback_application_name",
         "keepalives",
@@ -47,16 +47,16 @@ static class ConnectionUri
         "gsslib",
     ];
 
-    public static bool Is(string text) =>
+    public static bool IsUri(string text) =>
         text.StartsWith("postgres", StringComparison.Ordinal) && text.Contains("://", StringComparison.Ordinal);
 
     /// <exception cref="ArgumentException">A parameter is unknown or has an invalid value.</exception>
-    public static NpgsqlConnectionStringBuilder Read(string text)
+    public static NpgsqlConnectionStringBuilder Parse(string text)
     {
         var rest = text[(text.IndexOf("://", StringComparison.Ordinal) + 3)..];
         try
         {
-            return ReadAfterScheme(rest);
+            return ParseAfterScheme(rest);
         }
         catch (ArgumentException) when (rest.IndexOfAny(['/', '?']) is >= 0 and var end && end < rest.LastIndexOf('@'))
         {
@@ -67,26 +67,29 @@ static class ConnectionUri
         }
     }
 
-    static NpgsqlConnectionStringBuilder ReadAfterScheme(string rest)
+    static NpgsqlConnectionStringBuilder ParseAfterScheme(string rest)
     {
         var end = rest.IndexOfAny(['/', '?']);
-        var (place, tail) = end < 0 ? (rest, "") : (rest[..end], rest[end..]);
-        var query = tail.IndexOf('?', StringComparison.Ordinal);
-        var database = query < 0 ? tail : tail[..query];
+        var (authority, pathAndQuery) = end < 0 ? (rest, "") : (rest[..end], rest[end..]);
+        var queryStart = pathAndQuery.IndexOf('?', StringComparison.Ordinal);
+        var database = queryStart < 0 ? pathAndQuery : pathAndQuery[..queryStart];
 
         var builder = new NpgsqlConnectionStringBuilder();
-        var at = place.LastIndexOf('@');
-        var user = place[..Math.Max(at, 0)].Split(':', 2);
-        Set(builder, "user", user[0]);
-        Set(builder, "password", user.ElementAtOrDefault(1) ?? "");
+        var atSign = authority.LastIndexOf('@');
+        var userInfo = authority[..Math.Max(atSign, 0)].Split(':', 2);
+        Set(builder, "user", userInfo[0]);
+        Set(builder, "password", userInfo.ElementAtOrDefault(1) ?? "");
         Set(builder, "dbname", database.TrimStart('/'));
-        var servers = place[(at + 1)..].Split(',').Select(HostAndPort).ToList();
+        var servers = authority[(atSign + 1)..].Split(',').Select(SplitHostAndPort).ToList();
         // If the host was left out, the password is where the port should be.
-        if (at < 0 && !servers.TrueForAll(s => s.Port.All(char.IsAsciiDigit)))
+        if (atSign < 0 && !servers.TrueForAll(s => s.Port.All(char.IsAsciiDigit)))
             throw new ArgumentException("its port is not a number, or @ and the host are missing after the password");
         var (hosts, ports) = (servers.Select(s => s.Host).ToArray(), servers.Select(s => s.Port).ToArray());
         foreach (
-            var parameter in (query < 0 ? "" : tail[(query + 1)..]).Split('&', StringSplitOptions.RemoveEmptyEntries)
+            var parameter in (queryStart < 0 ? "" : pathAndQuery[(queryStart + 1)..]).Split(
+                '&',
+                StringSplitOptions.RemoveEmptyEntries
+            )
         )
         {
             var parts = parameter.Split('=', 2);
@@ -96,11 +99,11 @@ static class ConnectionUri
                 hosts = value.Split(',');
             else if (name == "port")
                 ports = value.Split(',');
-            else if (name != "hostaddr" && !WithoutEffect.Contains(name))
+            else if (name != "hostaddr" && !IgnoredKeywords.Contains(name))
                 Set(builder, name, value);
         }
         SetServers(builder, [.. hosts.Select(Uri.UnescapeDataString)], ports);
-        Verify(builder);
+        SetCertificateVerification(builder);
         return builder;
     }
 
@@ -119,10 +122,10 @@ static class ConnectionUri
             _ => (name, value),
         };
         if (value.Length > 0)
-            builder[Names.GetValueOrDefault(name, name)] = value;
+            builder[NpgsqlKeywords.GetValueOrDefault(name, name)] = value;
     }
 
-    static (string Host, string Port) HostAndPort(string server)
+    static (string Host, string Port) SplitHostAndPort(string server)
     {
         var colon = server.LastIndexOf(':');
         // Colons inside brackets belong to an IPv6 address.
@@ -134,21 +137,21 @@ static class ConnectionUri
     {
         if (ports.Length > 1 && ports.Length != hosts.Length)
             throw new ArgumentException($"it lists {hosts.Length} hosts but {ports.Length} ports");
-        int Port(int i) =>
+        int ParsePort(int i) =>
             ports[Math.Min(i, ports.Length - 1)] is not { Length: > 0 } port ? NpgsqlConnection.DefaultPort
             : int.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
             : throw new ArgumentException($"{port} is not a valid port");
         if (hosts.Length == 1)
-            (builder.Host, builder.Port) = (hosts[0], Port(0));
+            (builder.Host, builder.Port) = (hosts[0], ParsePort(0));
         else
-            builder.Host = string.Join(',', hosts.Select((host, i) => $"{host}:{Port(i)}"));
+            builder.Host = string.Join(',', hosts.Select((host, i) => $"{host}:{ParsePort(i)}"));
     }
 
     /// <summary>
     /// Applies libpq's rules: a root certificate turns <c>require</c> into <c>verify-ca</c>, and
     /// <c>sslrootcert=system</c> implies <c>verify-full</c>.
     /// </summary>
-    static void Verify(NpgsqlConnectionStringBuilder builder)
+    static void SetCertificateVerification(NpgsqlConnectionStringBuilder builder)
     {
         if (builder.RootCertificate == "system")
             (builder.RootCertificate, builder.SslMode) = (null, SslMode.VerifyFull);

@@ -8,7 +8,7 @@ static class EventSql
     /// servers'. Table <c>events</c> is partitioned by Kafka timestamp, so a query by event time uses this to skip
     /// earlier weeks.
     /// </summary>
-    public const string SkewMax = "interval '25 hours'";
+    public const string MaxSkew = "interval '25 hours'";
 
     /// <summary>A condition: the row of <c>events</c> is not a <see cref="Contracts.Events.EventType.Label"/>.</summary>
     public const string IsNotLabel = "event_type <> 8";

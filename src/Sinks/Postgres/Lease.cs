@@ -16,14 +16,14 @@ static class Lease
     static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns an expression for the expiry time of a lease that starts now.</summary>
-    public static string End(string duration) => $"clock_timestamp() + {duration}";
+    public static string ExpiresAt(string duration) => $"clock_timestamp() + {duration}";
 
-    public static string Take(string owner, string duration) => $"owner = {owner}, {Renew(duration)}";
+    public static string Acquire(string owner, string duration) => $"owner = {owner}, {Renew(duration)}";
 
-    public static string Renew(string duration) => $"lease_until = {End(duration)}";
+    public static string Renew(string duration) => $"lease_until = {ExpiresAt(duration)}";
 
     /// <summary>SET clauses that free the row, which no process may take until the delay has passed.</summary>
-    public static string ReleaseAfter(string delay) => Take("NULL", delay);
+    public static string ReleaseAfter(string delay) => Acquire("NULL", delay);
 
     /// <summary>
     /// Returns a SET clause that stores the start time of a lease that has no owner and is never renewed.

@@ -12,8 +12,8 @@ static class PostgresErrors
     public static string? Describe(Exception exception) =>
         exception switch
         {
-            PostgresException e => $"PostgreSQL reported: {e.MessageText} ({e.SqlState}).{Advice(e)}",
-            NpgsqlException e => $"The connection to PostgreSQL failed: {Cause(e)}. Check the server and {Setting}.",
+            PostgresException e => $"PostgreSQL reported: {e.MessageText} ({e.SqlState}).{GetAdvice(e)}",
+            NpgsqlException e => $"The connection to PostgreSQL failed: {GetCause(e)}. Check the server and {Setting}.",
             _ => null,
         };
 
@@ -23,7 +23,7 @@ static class PostgresErrors
     internal static bool IsFromPooler(PostgresException e) =>
         e.SqlState is PostgresErrorCodes.DuplicatePreparedStatement or PostgresErrorCodes.InvalidSqlStatementName;
 
-    static string Advice(PostgresException e) =>
+    static string GetAdvice(PostgresException e) =>
         e.SqlState switch
         {
             _ when IsFromPooler(e) => " A pooler in transaction mode causes this. Use session pooling "
@@ -42,7 +42,7 @@ static class PostgresErrors
             _ => "",
         };
 
-    static string Cause(NpgsqlException e)
+    static string GetCause(NpgsqlException e)
     {
         var (reason, inner) = (Reason.Of(e), e.GetBaseException().Message);
         return (reason == e.Message && reason != inner ? $"{reason.TrimEnd('.')}: {inner}" : reason).TrimEnd('.');

@@ -14,10 +14,10 @@ sealed class FencedException(string message, Exception? inner = null) : Exceptio
 /// Thrown when the Kafka partition doesn't match the stored offsets, or has lost records that weren't stored yet. An
 /// operator must decide how to continue.
 /// </summary>
-sealed class LogMismatchException(ConsumerPartition log, string code, string message) : Exception(message)
+sealed class PartitionMismatchException(ConsumerPartition partition, string code, string message) : Exception(message)
 {
     /// <summary>The partition that stops.</summary>
-    public ConsumerPartition Log { get; } = log;
+    public ConsumerPartition Partition { get; } = partition;
 
     /// <summary>
     /// <c>topic_changed</c>, <c>records_expired</c>, <c>ledger_expired</c> or <c>offset_beyond_end</c>.
@@ -44,7 +44,7 @@ enum StoreFault
     Fenced,
 
     /// <summary>A value in the batch can never be stored.</summary>
-    Refused,
+    Rejected,
 
     /// <summary>A bug or a configuration error. Retrying won't help.</summary>
     Fatal,
@@ -52,10 +52,10 @@ enum StoreFault
 
 static class PostgresFaults
 {
-    public const string FencedState = "PL001";
+    public const string FencedSqlState = "PL001";
 
     /// <summary>Whether PostgreSQL rejected a value, so that the same statement can never succeed.</summary>
-    public static bool IsRejection(Exception exception) => Classify(exception) == StoreFault.Refused;
+    public static bool IsRejection(Exception exception) => Classify(exception) == StoreFault.Rejected;
 
     /// <summary>
     /// If a value is rejected just when Npgsql prepares its query automatically, the query's next use breaks the
@@ -68,11 +68,11 @@ static class PostgresFaults
         exception switch
         {
             FencedException => StoreFault.Fenced,
-            PostgresException { SqlState: FencedState } => StoreFault.Fenced,
+            PostgresException { SqlState: FencedSqlState } => StoreFault.Fenced,
             // 22: data exceptions, 54: limits such as an index row too large.
             PostgresException p
                 when p.SqlState.StartsWith("22", StringComparison.Ordinal)
-                    || p.SqlState.StartsWith("54", StringComparison.Ordinal) => StoreFault.Refused,
+                    || p.SqlState.StartsWith("54", StringComparison.Ordinal) => StoreFault.Rejected,
             // 23: constraint violations, which event data can't cause. The exception is 23514, a missing weekly table,
             // which is created after the partition is acquired again.
             PostgresException p when p.SqlState == PostgresErrorCodes.CheckViolation => StoreFault.Transient,

@@ -9,21 +9,21 @@ sealed class PostgresOptions : IValidatableObject
 {
     public const string Section = "Pipeline:Postgres";
     public const string ReplicaSetting = $"{Section}:{nameof(ReplicaConnectionString)}";
-    const string GssMode = "GSS Encryption Mode",
-        PoolMax = "Maximum Pool Size",
-        IdleTime = "Connection Idle Lifetime",
-        IdleLook = "Connection Pruning Interval";
+    const string GssModeKeyword = "GSS Encryption Mode",
+        MaxPoolSizeKeyword = "Maximum Pool Size",
+        IdleLifetimeKeyword = "Connection Idle Lifetime",
+        PruningIntervalKeyword = "Connection Pruning Interval";
 
     /// <summary>
     /// More connections would only compete for the server's cores, and use up connection slots that other hosts need.
     /// </summary>
-    const int ConnectionsMax = 20;
+    const int DefaultMaxPoolSize = 20;
 
     /// <summary>
     /// How long a connection may be idle before it is closed, and how often the pool checks for that.
     /// </summary>
-    const int IdleSeconds = 30,
-        IdleLookSeconds = 5;
+    const int IdleLifetimeSeconds = 30,
+        PruningIntervalSeconds = 5;
 
     /// <summary>
     /// A libpq URI such as <c>postgres://user:password@host:port/database?sslmode=verify-full</c>, or an Npgsql
@@ -72,7 +72,7 @@ sealed class PostgresOptions : IValidatableObject
 
     NpgsqlConnectionStringBuilder Build(string text, string applicationName)
     {
-        var builder = ConnectionUri.Is(text) ? ConnectionUri.Read(text) : ReadKeywords(text);
+        var builder = ConnectionUri.IsUri(text) ? ConnectionUri.Parse(text) : ParseKeywords(text);
         if (string.IsNullOrEmpty(builder.Host))
             throw new ArgumentException("it has no host");
         // Connection errors quote these three values.
@@ -85,38 +85,38 @@ sealed class PostgresOptions : IValidatableObject
             throw new ArgumentException(
                 "the password is part of another value. Separate keywords with semicolons, and start a URI's parameters with ?"
             );
-        void Default(string keyword, object value)
+        void SetDefault(string keyword, object value)
         {
             if (!builder.ShouldSerialize(keyword))
                 builder[keyword] = value;
         }
-        Default("Application Name", applicationName);
+        SetDefault("Application Name", applicationName);
         // Rounded up, because 0 means no timeout.
-        Default("Timeout", (int)Math.Ceiling(ConnectTimeout.TotalSeconds));
-        Default("Command Timeout", (int)Math.Ceiling(CommandTimeout.TotalSeconds));
-        Default("TCP Keepalive Time", 5);
-        Default("TCP Keepalive Interval", 1);
-        Default("Max Auto Prepare", 40);
-        Default("Auto Prepare Min Usages", 2);
-        Default("Include Error Detail", false);
+        SetDefault("Timeout", (int)Math.Ceiling(ConnectTimeout.TotalSeconds));
+        SetDefault("Command Timeout", (int)Math.Ceiling(CommandTimeout.TotalSeconds));
+        SetDefault("TCP Keepalive Time", 5);
+        SetDefault("TCP Keepalive Interval", 1);
+        SetDefault("Max Auto Prepare", 40);
+        SetDefault("Auto Prepare Min Usages", 2);
+        SetDefault("Include Error Detail", false);
         // With several hosts, connect to the one that accepts writes. Npgsql rejects this setting for a single host.
         if (builder.Host.Contains(',', StringComparison.Ordinal))
-            Default("Target Session Attributes", "read-write");
+            SetDefault("Target Session Attributes", "read-write");
         else if (builder.TargetSessionAttributes is "read-write" or "primary" or "prefer-primary")
             builder.TargetSessionAttributes = null;
-        BoundPool(builder);
+        SetPoolDefaults(builder);
         // Npgsql 10 tries Kerberos encryption first. If the server disconnects, the retry without it leaves a socket
         // open until garbage collection, so each attempt during an outage would leak a file descriptor. Disable it by
         // default.
         if (
-            !builder.ShouldSerialize(GssMode)
+            !builder.ShouldSerialize(GssModeKeyword)
             && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("PGGSSENCMODE"))
         )
             builder.GssEncryptionMode = GssEncryptionMode.Disable;
         return builder;
     }
 
-    static NpgsqlConnectionStringBuilder ReadKeywords(string text)
+    static NpgsqlConnectionStringBuilder ParseKeywords(string text)
     {
         try
         {
@@ -140,17 +140,17 @@ sealed class PostgresOptions : IValidatableObject
     /// Sets pool defaults that are compatible with the explicit settings. Npgsql rejects a minimum size above the
     /// maximum, and a pruning interval that is longer than the idle lifetime.
     /// </summary>
-    static void BoundPool(NpgsqlConnectionStringBuilder builder)
+    static void SetPoolDefaults(NpgsqlConnectionStringBuilder builder)
     {
-        if (!builder.ShouldSerialize(PoolMax))
-            builder.MaxPoolSize = Math.Max(ConnectionsMax, builder.MinPoolSize);
-        var looks = builder.ShouldSerialize(IdleLook);
-        if (!builder.ShouldSerialize(IdleTime))
-            builder.ConnectionIdleLifetime = looks
-                ? Math.Max(IdleSeconds, builder.ConnectionPruningInterval)
-                : IdleSeconds;
-        if (!looks)
-            builder.ConnectionPruningInterval = Math.Clamp(builder.ConnectionIdleLifetime, 1, IdleLookSeconds);
+        if (!builder.ShouldSerialize(MaxPoolSizeKeyword))
+            builder.MaxPoolSize = Math.Max(DefaultMaxPoolSize, builder.MinPoolSize);
+        var hasPruningInterval = builder.ShouldSerialize(PruningIntervalKeyword);
+        if (!builder.ShouldSerialize(IdleLifetimeKeyword))
+            builder.ConnectionIdleLifetime = hasPruningInterval
+                ? Math.Max(IdleLifetimeSeconds, builder.ConnectionPruningInterval)
+                : IdleLifetimeSeconds;
+        if (!hasPruningInterval)
+            builder.ConnectionPruningInterval = Math.Clamp(builder.ConnectionIdleLifetime, 1, PruningIntervalSeconds);
     }
 
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
@@ -168,11 +168,11 @@ sealed class PostgresOptions : IValidatableObject
     {
         try
         {
-            var built = build("");
-            if (built is { RootCertificate: { } authority, SslMode: >= SslMode.VerifyCA })
-                Authorities.Read(authority, "its root certificate");
+            var settings = build("");
+            if (settings is { RootCertificate: { } caPath, SslMode: >= SslMode.VerifyCA })
+                Authorities.Read(caPath, "its root certificate");
             // Create a data source without connecting, which detects settings that conflict with each other.
-            using var _ = NpgsqlDataSource.Create(built);
+            using var _ = NpgsqlDataSource.Create(settings);
             return null;
         }
         catch (Exception e)

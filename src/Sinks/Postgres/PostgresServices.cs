@@ -22,7 +22,7 @@ static class PostgresServices
         services
             .AddSingleton<DeadLetterCipher>()
             .AddSingleton<SchemaReady>()
-            .AddSingleton(new SchemaNeeds(needsSessions))
+            .AddSingleton(new SchemaRequirements(needsSessions))
             .AddSingleton<SchemaUpdate>()
             .AddHostedService<SchemaInitializer>();
     }

@@ -36,8 +36,8 @@ sealed class ReadReplica(
             EXISTS (SELECT FROM control.panel_roles WHERE role = $1::text) AS is_tenant_role
         """;
 
-    static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1),
-        PollIntervalMax = TimeSpan.FromMilliseconds(50);
+    static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1),
+        MaxPollInterval = TimeSpan.FromMilliseconds(50);
 
     sealed record ReplicaState(string Identity, bool IsStandby, NpgsqlLogSequenceNumber? Position, string Role);
 
@@ -120,9 +120,9 @@ sealed class ReadReplica(
 
     async Task WaitForAsync(NpgsqlLogSequenceNumber position, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(WaitMax, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var (token, isBehind) = (either.Token, false);
+        using var deadline = new CancellationTokenSource(MaxWait, clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        var (token, isBehind) = (linked.Token, false);
         try
         {
             // Npgsql takes seconds to cancel a query if the server hangs, so the request doesn't wait for that.
@@ -132,8 +132,8 @@ sealed class ReadReplica(
         {
             throw new TimeoutException(
                 isBehind
-                    ? $"The replica is more than {WaitMax.TotalSeconds} s behind the primary."
-                    : $"The replica did not respond within {WaitMax.TotalSeconds} s, or all its connections are busy."
+                    ? $"The replica is more than {MaxWait.TotalSeconds} s behind the primary."
+                    : $"The replica did not respond within {MaxWait.TotalSeconds} s, or all its connections are busy."
             );
         }
 
@@ -145,7 +145,7 @@ sealed class ReadReplica(
             {
                 isBehind = true;
                 await Task.Delay(pause, clock, token);
-                pause = pause * 2 < PollIntervalMax ? pause * 2 : PollIntervalMax;
+                pause = pause * 2 < MaxPollInterval ? pause * 2 : MaxPollInterval;
             }
         }
     }

@@ -18,7 +18,7 @@ static class RowMapping
     static RowMapping()
     {
         DefaultTypeMap.MatchNamesWithUnderscores = true;
-        SqlMapper.TypeMapProvider = type => new ByName(type);
+        SqlMapper.TypeMapProvider = type => new ByNameTypeMap(type);
     }
 
     public static async Task<List<T>> ToListAsync<T>(this NpgsqlCommand command, CancellationToken cancellationToken) =>
@@ -54,7 +54,7 @@ static class RowMapping
         await using (command)
         await using (var reader = await command.ExecuteReaderAsync(cancellationToken))
         {
-            var parse = reader.Parser<T>();
+            var parse = reader.CreateParser<T>();
             while (await reader.ReadAsync(cancellationToken))
                 yield return parse(reader);
         }
@@ -63,7 +63,7 @@ static class RowMapping
     /// <summary>Reads the current result set of a batch and moves to the next.</summary>
     public static async Task<List<T>> ToListAsync<T>(this NpgsqlDataReader reader, CancellationToken cancellationToken)
     {
-        var (parse, rows) = (reader.Parser<T>(), new List<T>());
+        var (parse, rows) = (reader.CreateParser<T>(), new List<T>());
         while (await reader.ReadAsync(cancellationToken))
             rows.Add(parse(reader));
         await reader.NextResultAsync(cancellationToken);
@@ -77,7 +77,7 @@ static class RowMapping
             return await command.ExecuteNonQueryAsync(cancellationToken);
     }
 
-    static Func<DbDataReader, T> Parser<T>(this DbDataReader reader)
+    static Func<DbDataReader, T> CreateParser<T>(this DbDataReader reader)
     {
         var type = Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T);
         if (type.IsAssignableTo(typeof(ITuple)))
@@ -85,7 +85,7 @@ static class RowMapping
         if (type.Namespace?.StartsWith("Pipeline.", StringComparison.Ordinal) != true)
             return row => default(T) is null && row.IsDBNull(0) ? default! : row.GetFieldValue<T>(0);
         var columns = Enumerable.Range(0, reader.FieldCount).Select(i => reader.GetName(i).Replace("_", "")).ToList();
-        foreach (var parameter in ConstructorOf(type)?.GetParameters() ?? [])
+        foreach (var parameter in GetLongestConstructor(type)?.GetParameters() ?? [])
             if (
                 parameter is not { HasDefaultValue: true, DefaultValue: null }
                 && !columns.Contains(parameter.Name, StringComparer.OrdinalIgnoreCase)
@@ -94,14 +94,15 @@ static class RowMapping
         return reader.GetRowParser<T>(type);
     }
 
-    static ConstructorInfo? ConstructorOf(Type type) => type.GetConstructors().MaxBy(c => c.GetParameters().Length);
+    static ConstructorInfo? GetLongestConstructor(Type type) =>
+        type.GetConstructors().MaxBy(c => c.GetParameters().Length);
 
     /// <summary>Dapper's default passes columns to a constructor only if they have its order and its exact types.</summary>
-    sealed class ByName(Type type) : SqlMapper.ITypeMap
+    sealed class ByNameTypeMap(Type type) : SqlMapper.ITypeMap
     {
         readonly DefaultTypeMap _members = new(type);
 
-        public ConstructorInfo? FindExplicitConstructor() => ConstructorOf(type);
+        public ConstructorInfo? FindExplicitConstructor() => GetLongestConstructor(type);
 
         public ConstructorInfo? FindConstructor(string[] names, Type[] types) => null;
 

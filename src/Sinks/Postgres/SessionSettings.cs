@@ -50,7 +50,7 @@ static class SessionSettings
     /// </param>
     public static NpgsqlDataSource CreateDataSource(NpgsqlConnectionStringBuilder settings, bool isStandby = false)
     {
-        var sql = $"SET transaction_isolation = 'read committed'; {Statements(settings)}";
+        var sql = $"SET transaction_isolation = 'read committed'; {BuildSql(settings)}";
         var builder = new NpgsqlDataSourceBuilder(settings.ConnectionString);
         builder.ConnectionStringBuilder.NoResetOnClose = true;
         if (isStandby)
@@ -66,12 +66,15 @@ static class SessionSettings
             .Build();
     }
 
-    public static string Statements(NpgsqlConnectionStringBuilder settings)
+    public static string BuildSql(NpgsqlConnectionStringBuilder settings)
     {
-        var given = settings.Options ?? Environment.GetEnvironmentVariable("PGOPTIONS") ?? "";
+        var userOptions = settings.Options ?? Environment.GetEnvironmentVariable("PGOPTIONS") ?? "";
         return string.Join(
             "; ",
-            Overridable.Where(s => !Regex.IsMatch(given, $@"(\b|-c){s.Name}=")).Select(s => s.Sql).Append(Required)
+            Overridable
+                .Where(s => !Regex.IsMatch(userOptions, $@"(\b|-c){s.Name}="))
+                .Select(s => s.Sql)
+                .Append(Required)
         );
     }
 

@@ -56,7 +56,7 @@ static class SqlCommands
         return command;
     }
 
-    public static NpgsqlBatchCommand InBatch(string sql, params object[] values)
+    public static NpgsqlBatchCommand BatchCommand(string sql, params object[] values)
     {
         var command = new NpgsqlBatchCommand(sql);
         foreach (var value in values)

@@ -7,35 +7,41 @@ namespace Pipeline.Sinks.Postgres;
 /// Opens unpooled connections for work that uses session locks, settings or temporary tables. A pooled connection would
 /// keep that state after it is returned. Opening waits until the schema is up to date.
 /// </summary>
-sealed class WorkSessions(NpgsqlDataSource sessions, SchemaReady schema)
+sealed class WorkSessions(NpgsqlDataSource dataSource, SchemaReady schema)
 {
-    public async Task<NpgsqlConnection> OpenAsync(CancellationToken stop)
+    public async Task<NpgsqlConnection> OpenAsync(CancellationToken cancellationToken)
     {
-        await schema.WaitAsync(stop);
-        return await sessions.OpenConnectionAsync(stop);
+        await schema.WaitAsync(cancellationToken);
+        return await dataSource.OpenConnectionAsync(cancellationToken);
     }
 
     /// <summary>
     /// Opens a session with an exclusive advisory lock, for work that only one process may do at a time. The lock is
     /// released when the session ends for any reason.
     /// </summary>
-    /// <param name="work">The lock's name, which must be the same in every process.</param>
+    /// <param name="lockName">The lock's name, which must be the same in every process.</param>
     /// <param name="settings">
     /// SET statements for the session, such as a timeout after which a frozen process loses the lock. They are
     /// statements because poolers reject startup options.
     /// </param>
     /// <returns>The session, or null if another process holds the lock.</returns>
-    public Task<NpgsqlConnection?> TakeTurnAsync(string work, string settings, CancellationToken stop) =>
-        TryLockAsync("pg_try_advisory_lock", work, settings, stop);
+    public Task<NpgsqlConnection?> TryLockExclusiveAsync(
+        string lockName,
+        string settings,
+        CancellationToken cancellationToken
+    ) => TryLockAsync("pg_try_advisory_lock", lockName, settings, cancellationToken);
 
     /// <summary>Opens a session with a shared advisory lock, for work that all processes share.</summary>
     /// <returns>The session, or null if a process of an earlier release holds the lock exclusively.</returns>
-    public Task<NpgsqlConnection?> TryJoinAsync(string work, string settings, CancellationToken cancellationToken) =>
-        TryLockAsync("pg_try_advisory_lock_shared", work, settings, cancellationToken);
+    public Task<NpgsqlConnection?> TryLockSharedAsync(
+        string lockName,
+        string settings,
+        CancellationToken cancellationToken
+    ) => TryLockAsync("pg_try_advisory_lock_shared", lockName, settings, cancellationToken);
 
     async Task<NpgsqlConnection?> TryLockAsync(
         string function,
-        string work,
+        string lockName,
         string settings,
         CancellationToken cancellationToken
     )
@@ -44,7 +50,7 @@ sealed class WorkSessions(NpgsqlDataSource sessions, SchemaReady schema)
         try
         {
             await using var command = new NpgsqlCommand(
-                $"{settings}SELECT {function}(hashtextextended('pipeline.{work}', 0))",
+                $"{settings}SELECT {function}(hashtextextended('pipeline.{lockName}', 0))",
                 session
             );
             if ((bool)(await command.ExecuteScalarAsync(cancellationToken))!)

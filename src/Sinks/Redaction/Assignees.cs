@@ -12,10 +12,10 @@ namespace Pipeline.Sinks.Redaction;
 static class Assignees
 {
     /// <summary>An SQL condition on column <c>value</c> that is true for every event with an assignee.</summary>
-    public const string MayHaveOne =
+    public const string MayBePresentSql =
         @"(position('assignee'::bytea IN value) > 0 OR position('\\u'::bytea IN value) > 0)";
 
-    public static List<string> Of(byte[] value)
+    public static List<string> FindAll(byte[] value)
     {
         var found = new List<string>();
         Remove(value, assignee =>
@@ -36,8 +36,8 @@ static class Assignees
         return result;
     }
 
-    /// <summary>Like <see cref="Of"/>, for a dead letter, whose event may be in an envelope.</summary>
-    public static List<string> OfRecord(byte[] value) => [.. Of(Unwrap(value)), .. Of(value)];
+    /// <summary>Like <see cref="FindAll"/>, for a dead letter, whose event may be in an envelope.</summary>
+    public static List<string> FindAllInRecord(byte[] value) => [.. FindAll(Unwrap(value)), .. FindAll(value)];
 
     /// <summary>
     /// Like <see cref="Remove"/>, for a dead letter. An event that changes loses its envelope, which may have encoded
@@ -49,7 +49,7 @@ static class Assignees
     /// <summary>Ignores the headers. They stay in the dead letter, so they needn't be copied into the event.</summary>
     static byte[] Unwrap(byte[] value) => Envelope.Open(value, []).ToEvent();
 
-    public static bool MayBeIn(ReadOnlySpan<byte> value) =>
+    public static bool MayBePresent(ReadOnlySpan<byte> value) =>
         value.IndexOf("assignee"u8) >= 0 || value.IndexOf(@"\u"u8) >= 0;
 
     static (int Start, int End)? Find(ReadOnlySpan<byte> value, Func<string, bool> matches)
@@ -73,7 +73,7 @@ static class Assignees
                     isInData = reader.ValueTextEquals("data"u8);
                 if (!isInData || reader.CurrentDepth != 2 || !reader.ValueTextEquals("assignee"u8))
                     continue;
-                if (!reader.Read() || IdOf(ref reader) is not { } assignee || !matches(assignee))
+                if (!reader.Read() || ReadId(ref reader) is not { } assignee || !matches(assignee))
                     continue;
                 var end = offset + (int)reader.BytesConsumed;
                 // Remove the comma before the field, or the comma after it if this is the first field.
@@ -88,7 +88,7 @@ static class Assignees
     }
 
     /// <summary>Clients send ids as strings or as numbers.</summary>
-    static string? IdOf(ref Utf8JsonReader reader) =>
+    static string? ReadId(ref Utf8JsonReader reader) =>
         reader.TokenType switch
         {
             JsonTokenType.String => reader.GetString(),

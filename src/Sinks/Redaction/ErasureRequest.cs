@@ -29,16 +29,20 @@ sealed record ErasureRequest(
     /// lowercase hex, and escaped in uppercase hex.
     /// </summary>
     internal byte[][] QuotedUserIds =>
-        [.. new[] { Quoted(null), Quoted("x4"), Quoted("X4") }.Distinct().Select(Encoding.UTF8.GetBytes)];
+        [
+            .. new[] { QuoteUserId(null), QuoteUserId("x4"), QuoteUserId("X4") }
+                .Distinct()
+                .Select(Encoding.UTF8.GetBytes),
+        ];
 
-    string Quoted(string? hexFormat) => $"\"{string.Concat(UserId.Select(c => Escaped(c, hexFormat)))}\"";
+    string QuoteUserId(string? hexFormat) => $"\"{string.Concat(UserId.Select(c => Escape(c, hexFormat)))}\"";
 
-    static string Escaped(char c, string? hexFormat) =>
+    static string Escape(char c, string? hexFormat) =>
         c is '"' or '\\' ? $"\\{c}"
         : char.IsAscii(c) || hexFormat is null ? $"{c}"
         : $"\\u{((int)c).ToString(hexFormat, CultureInfo.InvariantCulture)}";
 
-    internal bool IsWhole => From is null && To is null;
+    internal bool IsUnbounded => From is null && To is null;
 
     internal DateTime OccurredFrom => From ?? TimeLimits.Beginning;
 

@@ -19,7 +19,7 @@ static class RedactedEvents
 
     const string Select = $"""
         SELECT log_id, "offset", logged_at, event_id, value FROM events
-        WHERE tenant = $1 AND received_at <= $2 AND occurred_at >= $3 AND occurred_at < $4 AND {Assignees.MayHaveOne}
+        WHERE tenant = $1 AND received_at <= $2 AND occurred_at >= $3 AND occurred_at < $4 AND {Assignees.MayBePresentSql}
         """;
 
     const string Update = """
@@ -34,7 +34,7 @@ static class RedactedEvents
     /// <returns>Null if no row was redacted.</returns>
     public static NpgsqlBatchCommand? Record(List<EventRow> rows) =>
         rows.FindAll(r => r.IsRedacted) is [_, ..] redacted
-            ? SqlCommands.InBatch(
+            ? SqlCommands.BatchCommand(
                 "INSERT INTO control.redacted_events SELECT * FROM unnest($1::uuid[], $2::text[]) ORDER BY 1 ON CONFLICT DO NOTHING",
                 redacted.Select(r => r.EventId).ToArray(),
                 redacted.Select(r => r.Tenant).ToArray()
@@ -63,7 +63,9 @@ static class RedactedEvents
         );
         await foreach (var row in select.StreamAsync<Row>(cancellationToken))
             if (Assignees.Remove(row.Value, id => IdText.Normal(id) == user) is { } value)
-                updates.Add((row.EventId, SqlCommands.InBatch(Update, row.LogId, row.Offset, row.LoggedAt, value)));
+                updates.Add(
+                    (row.EventId, SqlCommands.BatchCommand(Update, row.LogId, row.Offset, row.LoggedAt, value))
+                );
         return [.. updates.OrderBy(u => u.EventId).Select(u => u.Update)];
     }
 

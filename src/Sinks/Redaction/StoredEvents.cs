@@ -10,12 +10,12 @@ namespace Pipeline.Sinks.Redaction;
 
 /// <summary>An event that was read from the table <c>events</c>.</summary>
 /// <param name="Task">The event's annotation task fields, if any.</param>
-sealed record StoredEvent(int LogId, EventRow Row, TaskPart? Task)
+sealed record StoredEvent(int LogId, EventRow Row, TaskReference? Task)
 {
     /// <summary>The object or task that the event is about, if any.</summary>
     public (bool IsTask, SubjectKey Key)? Subject =>
-        ObjectState.Concerns(Row) ? (false, new SubjectKey(Row.Tenant, Row.ProjectId, Row.ObjectId!))
-        : TaskSubjectState.Concerns(Row) ? (true, TaskSubjectState.KeyOf(Row))
+        ObjectState.IsAffectedBy(Row) ? (false, new SubjectKey(Row.Tenant, Row.ProjectId, Row.ObjectId!))
+        : TaskSubjectState.IsAffectedBy(Row) ? (true, TaskSubjectState.GetKey(Row))
         : null;
 }
 
@@ -25,16 +25,16 @@ sealed record StoredEvent(int LogId, EventRow Row, TaskPart? Task)
 static class StoredEvents
 {
     /// <summary>The columns that <see cref="Read"/> expects first. The value follows them.</summary>
-    public const string Attributes =
+    public const string MetadataColumns =
         "e.log_id, e.\"offset\", e.event_id, e.occurred_at, e.received_at, e.logged_at, e.tenant, e.tool, e.user_id, e.project_id, e.grown_us";
 
-    const string Columns = $"{Attributes}, e.value";
+    const string Columns = $"{MetadataColumns}, e.value";
 
     /// <summary>
     /// Selects all events of the user. The table has no index on the user, because it would slow down every write and
     /// erasures are rare.
     /// </summary>
-    public static NpgsqlCommand OfUser(NpgsqlConnection session, ErasureRequest request) =>
+    public static NpgsqlCommand SelectByUser(NpgsqlConnection session, ErasureRequest request) =>
         session.Command(
             $"SELECT {Columns} FROM unpacked_events e WHERE e.tenant = $1 AND e.user_id = $2",
             request.Tenant,
@@ -42,7 +42,7 @@ static class StoredEvents
         );
 
     /// <summary>Selects the annotation and task events of all users in these projects.</summary>
-    public static NpgsqlCommand OfProjects(NpgsqlConnection session, string tenant, string[] projects) =>
+    public static NpgsqlCommand SelectByProjects(NpgsqlConnection session, string tenant, string[] projects) =>
         session.Command(
             $"SELECT {Columns} FROM unpacked_events e WHERE e.tenant = $1 AND e.project_id = ANY ($2) AND e.event_type IN (1, 2)",
             tenant,
@@ -52,7 +52,7 @@ static class StoredEvents
     /// <summary>
     /// Selects the user's events and the projects' annotation and task events, starting at these offsets.
     /// </summary>
-    public static NpgsqlCommand Since(
+    public static NpgsqlCommand SelectFromOffsets(
         NpgsqlConnection session,
         ErasureRequest request,
         IReadOnlyDictionary<int, long> nextOffsets,
@@ -95,15 +95,15 @@ static class StoredEvents
         fault = EventParser.Parse(value, ref parsed);
         if (fault.Exists)
             return null;
-        var row = EventReading.Row(
+        var row = EventRowFactory.Create(
             parsed,
             value,
-            new EventOccasion(
+            new EventContext(
                 reader.GetInt64(1),
                 reader.GetGuid(2),
-                Us(reader.GetDateTime(3)),
-                Us(reader.GetDateTime(4)),
-                Us(reader.GetDateTime(5)),
+                ToUnixMicroseconds(reader.GetDateTime(3)),
+                ToUnixMicroseconds(reader.GetDateTime(4)),
+                ToUnixMicroseconds(reader.GetDateTime(5)),
                 reader.GetString(6),
                 reader.IsDBNull(7) ? null : reader.GetString(7),
                 default
@@ -111,13 +111,13 @@ static class StoredEvents
             {
                 UserId = reader.GetString(8),
                 ProjectId = reader.GetString(9),
-                GrownUs = reader.IsDBNull(10) ? null : reader.GetInt64(10),
+                IncreaseUs = reader.IsDBNull(10) ? null : reader.GetInt64(10),
             },
             Encoding.UTF8.GetString
         );
         row.DropValue();
-        return new StoredEvent(reader.GetInt32(0), row, TaskPart.Read(parsed, parsed.Text(value)));
+        return new StoredEvent(reader.GetInt32(0), row, TaskReference.Read(parsed, parsed.Text(value)));
     }
 
-    static long Us(DateTime time) => (time - DateTime.UnixEpoch).Ticks / 10;
+    static long ToUnixMicroseconds(DateTime time) => (time - DateTime.UnixEpoch).Ticks / 10;
 }

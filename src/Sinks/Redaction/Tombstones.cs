@@ -38,15 +38,15 @@ sealed class Tombstones
     /// Versions are based on the clock, so they don't repeat after PostgreSQL is restored to an earlier state. A
     /// repeated version would make caches miss a new erasure.
     /// </summary>
-    public const string RaiseVersion = """
+    public const string IncrementVersion = """
         UPDATE control.tombstone_state
         SET version = greatest(version + 1, (extract(epoch FROM clock_timestamp()) * 1000000)::bigint)
         """;
 
     /// <summary>The cache of user hashes is cleared when it reaches this size.</summary>
-    const int HashesMax = 20_000;
+    const int MaxCachedHashes = 20_000;
 
-    readonly Dictionary<(string Tenant, string Hash), List<Tombstone>> _all = [];
+    readonly Dictionary<(string Tenant, string Hash), List<Tombstone>> _tombstones = [];
 
     /// <summary>
     /// Every erasure, including those whose tombstones have expired. Earlier releases left assignees in stored records,
@@ -61,9 +61,9 @@ sealed class Tombstones
     /// <summary>Computes an HMAC of the user id, which doesn't reveal the user to anyone without the key.</summary>
     /// <remarks>The id is normalized first. Erasures that predate id normalization hashed the raw id.</remarks>
     public static byte[] Hash(byte[] key, string tenant, string userId) =>
-        HashAsSpelled(key, tenant, IdText.Normal(userId));
+        HashRawId(key, tenant, IdText.Normal(userId));
 
-    static byte[] HashAsSpelled(byte[] key, string tenant, string userId) =>
+    static byte[] HashRawId(byte[] key, string tenant, string userId) =>
         HMACSHA256.HashData(key, Encoding.UTF8.GetBytes($"{tenant}\0{userId}"));
 
     /// <summary>
@@ -80,7 +80,7 @@ sealed class Tombstones
             BatchCommands =
             {
                 new NpgsqlBatchCommand($"SELECT key, ({UndoneEvents.ReadLatest}) FROM control.tombstone_state"),
-                SqlCommands.InBatch(
+                SqlCommands.BatchCommand(
                     "SELECT tenant, user_hash, received_until, occurred_from, occurred_to FROM control.tombstones WHERE version > $1",
                     _version
                 ),
@@ -92,8 +92,8 @@ sealed class Tombstones
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
         await reader.ReadAsync(cancellationToken);
         _key = reader.GetFieldValue<byte[]>(0);
-        _undoneUntilUs = reader.IsDBNull(1) ? long.MinValue : Us(reader.GetDateTime(1));
-        await AddNextResultAsync(reader, _all, cancellationToken);
+        _undoneUntilUs = reader.IsDBNull(1) ? long.MinValue : ToUnixMicroseconds(reader.GetDateTime(1));
+        await AddNextResultAsync(reader, _tombstones, cancellationToken);
         _erasures.Clear();
         await AddNextResultAsync(reader, _erasures, cancellationToken);
         _version = version;
@@ -114,23 +114,24 @@ sealed class Tombstones
                 tombstones.Add(key, list = []);
             list.Add(
                 new Tombstone(
-                    Us(reader.GetDateTime(2)),
-                    reader.IsDBNull(3) ? long.MinValue : Us(reader.GetDateTime(3)),
-                    reader.IsDBNull(4) ? long.MaxValue : Us(reader.GetDateTime(4))
+                    ToUnixMicroseconds(reader.GetDateTime(2)),
+                    reader.IsDBNull(3) ? long.MinValue : ToUnixMicroseconds(reader.GetDateTime(3)),
+                    reader.IsDBNull(4) ? long.MaxValue : ToUnixMicroseconds(reader.GetDateTime(4))
                 )
             );
         }
     }
 
-    public bool Any => _all.Count > 0;
+    public bool Any => _tombstones.Count > 0;
 
     /// <summary>Whether the copy must be looked up in <see cref="UndoneEvents"/>, which are too many to cache.</summary>
     public bool MayBeUndone(Guid eventId, long receivedUs) =>
         receivedUs <= _undoneUntilUs && EventIdentity.IsOfSource(eventId);
 
     public bool WasErasedBefore(EventRow row, DateTime time) =>
-        Of(_erasures, row.Tenant, row.UserId)
-            ?.Exists(t => t.ReceivedUntilUs < Us(time) && t.Covers(row.ReceivedAtUs, row.OccurredAtUs)) == true;
+        Find(_erasures, row.Tenant, row.UserId)
+            ?.Exists(t => t.ReceivedUntilUs < ToUnixMicroseconds(time) && t.Covers(row.ReceivedAtUs, row.OccurredAtUs))
+        == true;
 
     /// <summary>
     /// Checks whether a dead letter belongs to an erased user or contains one of their events, as a batch or a Debezium
@@ -140,9 +141,9 @@ sealed class Tombstones
     {
         if (!Any)
             return false;
-        var owner = DeadLetterUser.Of(deadLetter);
+        var owner = DeadLetterUser.From(deadLetter);
         bool IsCovered(string user) =>
-            Of(deadLetter.Tenant, user)?.Exists(t => t.Covers(deadLetter.LoggedAtUs, owner.TimestampUs)) == true;
+            Find(deadLetter.Tenant, user)?.Exists(t => t.Covers(deadLetter.LoggedAtUs, owner.TimestampUs)) == true;
         if (owner.UserId is { } id && IsCovered(id))
             return true;
         return !owner.IsFromValue
@@ -157,7 +158,7 @@ sealed class Tombstones
     {
         if (
             _erasures.Count > 0
-            && Assignees.MayBeIn(row.Value)
+            && Assignees.MayBePresent(row.Value)
             && Assignees.Remove([.. row.Value], IsErased(row.Tenant, row.ReceivedAtUs, row.OccurredAtUs)) is { } value
         )
             row.Redact(value);
@@ -172,7 +173,7 @@ sealed class Tombstones
             || DeadLetterUser.IsUnsafeToParse(deadLetter.Fault.Code)
         )
             return;
-        var occurredUs = DeadLetterUser.Of(deadLetter).TimestampUs;
+        var occurredUs = DeadLetterUser.From(deadLetter).TimestampUs;
         deadLetter.Value = Assignees.RemoveFromRecord(
             value,
             IsErased(deadLetter.Tenant, deadLetter.LoggedAtUs, occurredUs)
@@ -180,20 +181,21 @@ sealed class Tombstones
     }
 
     Func<string, bool> IsErased(string tenant, long receivedUs, long? occurredUs) =>
-        assignee => Of(_erasures, tenant, assignee)?.Exists(t => t.Covers(receivedUs, occurredUs)) == true;
+        assignee => Find(_erasures, tenant, assignee)?.Exists(t => t.Covers(receivedUs, occurredUs)) == true;
 
     public bool Covers(string tenant, string userId, long receivedUs, long occurredUs) =>
-        Of(tenant, userId)?.Exists(t => t.Covers(receivedUs, occurredUs)) == true;
+        Find(tenant, userId)?.Exists(t => t.Covers(receivedUs, occurredUs)) == true;
 
     /// <summary>Whether events of this user were ever erased.</summary>
-    public bool Contains(string tenant, string userId) => Of(tenant, userId) is not null;
+    public bool Contains(string tenant, string userId) => Find(tenant, userId) is not null;
 
     /// <summary>Returns the user's hash if any of their events were erased, otherwise null.</summary>
-    public byte[]? HashOf(string tenant, string userId) => Contains(tenant, userId) ? Hash(_key, tenant, userId) : null;
+    public byte[]? GetHashIfErased(string tenant, string userId) =>
+        Contains(tenant, userId) ? Hash(_key, tenant, userId) : null;
 
-    List<Tombstone>? Of(string tenant, string userId) => Of(_all, tenant, userId);
+    List<Tombstone>? Find(string tenant, string userId) => Find(_tombstones, tenant, userId);
 
-    List<Tombstone>? Of(
+    List<Tombstone>? Find(
         Dictionary<(string Tenant, string Hash), List<Tombstone>> tombstones,
         string tenant,
         string userId
@@ -203,18 +205,18 @@ sealed class Tombstones
             return null;
         if (!_hashes.TryGetValue((tenant, userId), out var hash))
         {
-            if (_hashes.Count >= HashesMax)
+            if (_hashes.Count >= MaxCachedHashes)
                 _hashes.Clear();
             _hashes.Add((tenant, userId), hash = Convert.ToHexString(Hash(_key, tenant, userId)));
         }
         var found = tombstones.GetValueOrDefault((tenant, hash));
         if (ReferenceEquals(IdText.Normal(userId), userId))
             return found;
-        var before = tombstones.GetValueOrDefault((tenant, Convert.ToHexString(HashAsSpelled(_key, tenant, userId))));
-        return found is null ? before
-            : before is null ? found
-            : [.. found, .. before];
+        var legacy = tombstones.GetValueOrDefault((tenant, Convert.ToHexString(HashRawId(_key, tenant, userId))));
+        return found is null ? legacy
+            : legacy is null ? found
+            : [.. found, .. legacy];
     }
 
-    static long Us(DateTime time) => (time - DateTime.UnixEpoch).Ticks / 10;
+    static long ToUnixMicroseconds(DateTime time) => (time - DateTime.UnixEpoch).Ticks / 10;
 }

@@ -41,14 +41,14 @@ readonly record struct EventAttributes(
 );
 
 /// <summary>A traffic rule that keeps events from being stored.</summary>
-/// <param name="Keep">For a sample, the fraction of events that is stored.</param>
-sealed record EventRule(int Id, TrafficRuleKind Kind, EventFilter Filter, double Keep = 0)
+/// <param name="SampleRate">For a sample, the fraction of events that is stored.</param>
+sealed record EventRule(int Id, TrafficRuleKind Kind, EventFilter Filter, double SampleRate = 0)
 {
     /// <summary>
     /// Checks whether an event is in the sample. The result depends only on the event id, so every consumer and replay
     /// keeps the same events.
     /// </summary>
-    public bool Keeps(Guid eventId)
+    public bool IsInSample(Guid eventId)
     {
         if (Kind != TrafficRuleKind.Sample)
             return false;
@@ -56,7 +56,7 @@ sealed record EventRule(int Id, TrafficRuleKind Kind, EventFilter Filter, double
             hash = stackalloc byte[SHA256.HashSizeInBytes];
         eventId.TryWriteBytes(id, bigEndian: true, out _);
         SHA256.HashData(id, hash);
-        return System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(hash) < Keep * uint.MaxValue;
+        return System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(hash) < SampleRate * uint.MaxValue;
     }
 }
 
@@ -77,7 +77,7 @@ readonly record struct TrafficRuleRange(EventRule Rule, long From, long To)
 {
     public bool Contains(long offset) => offset >= From && offset < To;
 
-    public TrafficRuleRange Within(long from, long to) =>
+    public TrafficRuleRange Intersect(long from, long to) =>
         this with
         {
             From = Math.Max(From, from),

@@ -23,7 +23,7 @@ static class TrafficRuleFilter
                 row.Tool
             );
             if (
-                FindBlockingRule(ranges.Where(s => s.Contains(row.Offset)).Select(s => s.Rule), attributes)
+                FindBlockingRule(ranges.Where(r => r.Contains(row.Offset)).Select(r => r.Rule), attributes)
                 is not { } rule
             )
                 return false;
@@ -43,7 +43,7 @@ static class TrafficRuleFilter
 
     /// <returns>The rule that keeps the event from being stored, or null.</returns>
     public static EventRule? FindBlockingRule(IEnumerable<EventRule> rules, EventAttributes attributes) =>
-        rules.FirstOrDefault(s => s.Filter.Matches(attributes)) is { } first && !first.Keeps(attributes.EventId)
+        rules.FirstOrDefault(r => r.Filter.Matches(attributes)) is { } first && !first.IsInSample(attributes.EventId)
             ? first
             : null;
 }

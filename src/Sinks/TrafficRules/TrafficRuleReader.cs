@@ -51,7 +51,9 @@ sealed class TrafficRuleReader(NpgsqlDataSource database)
         var rows = await database
             .Command(SelectRanges, source.TopicId, source.Partition, from, to)
             .ToListAsync<Row>(cancellationToken);
-        return rows.ConvertAll(r => new TrafficRuleRange(r.ToEventRule(), r.FromOffset, r.ToOffset).Within(from, to));
+        return rows.ConvertAll(r =>
+            new TrafficRuleRange(r.ToEventRule(), r.FromOffset, r.ToOffset).Intersect(from, to)
+        );
     }
 
     sealed record Row(

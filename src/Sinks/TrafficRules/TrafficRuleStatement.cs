@@ -24,13 +24,13 @@ static class TrafficRuleStatement
     public static NpgsqlBatchCommand? Record(Fence fence, EventBatch batch) =>
         batch.Rules.Count == 0
             ? null
-            : SqlCommands.InBatch(
+            : SqlCommands.BatchCommand(
                 Sql,
                 fence.LogId,
-                batch.Rules.Select(s => s.Rule.Id).ToArray(),
-                batch.Rules.Select(s => s.From).ToArray(),
-                batch.Rules.Select(s => s.To).ToArray(),
-                batch.Rules.Select(s => Count(batch, s)).ToArray()
+                batch.Rules.Select(r => r.Rule.Id).ToArray(),
+                batch.Rules.Select(r => r.From).ToArray(),
+                batch.Rules.Select(r => r.To).ToArray(),
+                batch.Rules.Select(r => Count(batch, r)).ToArray()
             );
 
     static long Count(EventBatch batch, TrafficRuleRange range) =>

@@ -34,13 +34,17 @@ static class UndoneEvents
         CancellationToken cancellationToken
     )
     {
-        if (rows.FindAll(row => tombstones.MayBeUndone(row.EventId, row.ReceivedAtUs)) is not [_, ..] suspects)
+        if (rows.FindAll(row => tombstones.MayBeUndone(row.EventId, row.ReceivedAtUs)) is not [_, ..] candidates)
             return;
-        var copies = suspects.ConvertAll(r => new EventCopy(r.Tenant, r.EventId, EventStatements.Time(r.ReceivedAtUs)));
+        var copies = candidates.ConvertAll(r => new EventCopy(
+            r.Tenant,
+            r.EventId,
+            EventStatements.ToDateTime(r.ReceivedAtUs)
+        ));
         foreach (var (index, undoneAt) in await FindAsync(session, copies, cancellationToken))
         {
             // If the event was both erased and undone, the earlier operation determines whether its id can be reused.
-            var row = suspects[index];
+            var row = candidates[index];
             row.IsErased = tombstones.WasErasedBefore(row, undoneAt);
             row.IsUndone = !row.IsErased;
         }

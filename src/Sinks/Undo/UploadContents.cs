@@ -42,8 +42,8 @@ static class UploadContents
         DateOnly[] days = [.. times.Select(time => DateOnly.FromDateTime(time.UtcDateTime)).Distinct()];
         await using var batch = database.CreateBatch();
         batch.Timeout = 60;
-        batch.BatchCommands.Add(SqlCommands.InBatch($"SELECT pg_advisory_xact_lock_shared({LockKey})", tenant));
-        batch.BatchCommands.Add(SqlCommands.InBatch(Insert, importId, ids, days));
+        batch.BatchCommands.Add(SqlCommands.BatchCommand($"SELECT pg_advisory_xact_lock_shared({LockKey})", tenant));
+        batch.BatchCommands.Add(SqlCommands.BatchCommand(Insert, importId, ids, days));
         return await batch.ExecuteNonQueryAsync(cancellationToken) == 1;
     }
 }

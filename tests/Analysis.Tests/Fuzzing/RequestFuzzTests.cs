@@ -101,18 +101,18 @@ public sealed class RequestFuzzTests
     [Fact]
     public Task The_head_of_a_workers_frame()
     {
-        var head = new byte[FrameHead.Bytes];
-        new FrameHead(FrameType.Result, 10, 8).Write(head);
+        var head = new byte[FramePrefix.Bytes];
+        new FramePrefix(FrameType.Result, 10, 8).Write(head);
         return Fuzz.BytesAsync(
             [head],
             bytes =>
             {
-                Array.Resize(ref bytes, FrameHead.Bytes);
+                Array.Resize(ref bytes, FramePrefix.Bytes);
                 try
                 {
-                    var read = FrameHead.Read(bytes);
-                    Assert.InRange(read.Total, FrameHead.Bytes, FrameHead.Bytes + (17 << 20));
-                    var written = new byte[FrameHead.Bytes];
+                    var read = FramePrefix.Read(bytes);
+                    Assert.InRange(read.TotalBytes, FramePrefix.Bytes, FramePrefix.Bytes + (17 << 20));
+                    var written = new byte[FramePrefix.Bytes];
                     read.Write(written);
                     Assert.Equal(bytes, written);
                     return true;

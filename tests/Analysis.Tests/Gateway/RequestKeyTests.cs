@@ -19,5 +19,5 @@ public sealed class RequestKeyTests
     public void The_key_depends_only_on_what_the_result_depends_on(string tenant, string json, bool isEqual) =>
         Assert.Equal(isEqual, Key("a", Request) == Key(tenant, json));
 
-    static ulong Key(string tenant, string json) => RequestKey.Of(tenant, Encoding.UTF8.GetBytes(json));
+    static ulong Key(string tenant, string json) => RequestKey.Compute(tenant, Encoding.UTF8.GetBytes(json));
 }

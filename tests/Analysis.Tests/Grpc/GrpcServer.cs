@@ -31,7 +31,7 @@ sealed class GrpcServer : IAsyncDisposable
             kestrel.Listen(IPAddress.Loopback, 0, o => o.Protocols = HttpProtocols.Http1);
             kestrel.ListenUnixSocket(Socket, o => o.Protocols = HttpProtocols.Http2);
         });
-        builder.Services.AddSingleton(engine).AddSingleton(settings).AddSingleton<BinaryBodies>();
+        builder.Services.AddSingleton(engine).AddSingleton(settings).AddSingleton<BinaryBodyBudget>();
         builder.Services.AddAnalytics();
         // A call that holds up the stop is not ended by it, so that a test finds it.
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = TimeSpan.FromMinutes(5));
@@ -45,7 +45,7 @@ sealed class GrpcServer : IAsyncDisposable
     public bool IsReady { get; set; } = true;
 
     /// <summary>Of all messages that are being worked on.</summary>
-    public long BytesInFlight => _app.Services.GetRequiredService<BinaryBodies>().Bytes;
+    public long BytesInFlight => _app.Services.GetRequiredService<BinaryBodyBudget>().Bytes;
 
     public string Socket => Path.Combine(_folder, "grpc");
 

@@ -43,7 +43,7 @@ sealed class MeanEngine : IAnalysisEngine
         )),
     ];
 
-    public async Task<AnalysisOutcome> ExecuteAsync(AnalysisRequest request, CancellationToken stop)
+    public async Task<AnalysisOutcome> ExecuteAsync(AnalysisRequest request, CancellationToken cancellationToken)
     {
         Last = request;
         if (request.Algorithm == "throws")
@@ -65,7 +65,7 @@ sealed class MeanEngine : IAnalysisEngine
             if (request.Algorithm == "wait")
             {
                 Waiting.TrySetResult();
-                await Gate.Task.WaitAsync(stop);
+                await Gate.Task.WaitAsync(cancellationToken);
             }
             else
                 await Task.Yield();

@@ -79,7 +79,9 @@ public sealed class LabelScoreTests
                 Enumerable
                     .Range(0, 1000)
                     .Select(_ =>
-                        KrippendorffAlpha.Of(PairScores.OfChoices(Simulate(random, tasks, workers, classes, alpha)))
+                        KrippendorffAlpha.Compute(
+                            PairScores.FromChoices(Simulate(random, tasks, workers, classes, alpha))
+                        )
                     )
                     .Where(result => result.Low is not null)
                     .Average(result => result.Low <= alpha && alpha <= result.High ? 1 : 0)

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Pipeline.Analysis.Python;
-using Pipeline.Analysis.Tests.Grpc;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Support;
 
@@ -15,7 +14,7 @@ public sealed class DiscoveryTests
         $"import time\n\ndef versioned(data, params):\n    {(wait.Length > 0 ? wait : "pass")}\n    return {{'version': {n}}}\n";
 
     static async Task<int> CallAsync(PythonEngine engine, double value = 0) =>
-        (await engine.CallAsync(PythonCall.Of("versioned", new[] { value }, Plenty), CancellationToken.None))
+        (await engine.CallAsync(PythonCall.Create("versioned", new[] { value }, Plenty), CancellationToken.None))
             is { Result: { } result }
             ? result.Json.GetProperty("version").GetInt32()
             : -1;
@@ -91,7 +90,7 @@ public sealed class DiscoveryTests
         Assert.Matches("could not be loaded.*SyntaxError.*line 3", RequestError("broken"));
         Assert.Contains("no_such_package", RequestError("missing"), StringComparison.Ordinal);
         Assert.Contains("broken.py, crashing.py", RequestError("named_unlike_its_file"), StringComparison.Ordinal);
-        var call = await engine.CallAsync(PythonCall.Of("broken", new[] { 1.0 }, Plenty), CancellationToken.None);
+        var call = await engine.CallAsync(PythonCall.Create("broken", new[] { 1.0 }, Plenty), CancellationToken.None);
         Assert.Contains("SyntaxError", call.Error!.Message, StringComparison.Ordinal);
         folder.Write("broken.py", "def broken(data, params): return {}\n");
         await Until.DoneAsync(

@@ -17,7 +17,7 @@ public sealed class EmbeddedWorkerTests
         double[] values,
         string parameters = "{}",
         TimeSpan? deadline = null
-    ) => engine.CallAsync(PythonCall.Of(algorithm, values, deadline ?? Plenty, parameters), CancellationToken.None);
+    ) => engine.CallAsync(PythonCall.Create(algorithm, values, deadline ?? Plenty, parameters), CancellationToken.None);
 
     static void One(PythonOptions options) => (options.Python, options.PythonWorkersMax) = (PythonUse.Embedded, 1);
 
@@ -120,7 +120,7 @@ public sealed class EmbeddedWorkerTests
             One(o);
             o.PythonInterpreter = fake;
         });
-        Assert.Equal(PythonStatus.Restarting, engine.State.Status);
+        Assert.Equal(PythonStatus.RecordRestart, engine.State.Status);
         Assert.Contains("/nowhere/libpython3.so", engine.State.Reason, StringComparison.Ordinal);
     }
 }

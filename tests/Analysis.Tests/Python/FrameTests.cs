@@ -13,10 +13,10 @@ public sealed class FrameTests
         {
             writer.Begin(FrameType.Call).WriteNumber("call", 7);
             writer.EndHeader();
-            "12345678"u8.CopyTo(writer.Payload(8));
+            "12345678"u8.CopyTo(writer.ReservePayload(8));
             var frame = writer.End().Span;
-            Assert.Equal(new FrameHead(FrameType.Call, 10, 8), FrameHead.Read(frame));
-            Assert.Equal("""{"call":7}12345678""", Encoding.ASCII.GetString(frame[FrameHead.Bytes..]));
+            Assert.Equal(new FramePrefix(FrameType.Call, 10, 8), FramePrefix.Read(frame));
+            Assert.Equal("""{"call":7}12345678""", Encoding.ASCII.GetString(frame[FramePrefix.Bytes..]));
         }
     }
 
@@ -27,5 +27,5 @@ public sealed class FrameTests
     [InlineData("504C505901000700010000010000000000")]
     [InlineData("504C50590100070002000000FFFFFFFF00")]
     public void What_is_no_frame_is_refused_before_room_is_made_for_it(string hex) =>
-        Assert.Throws<FrameException>(() => FrameHead.Read(Convert.FromHexString(hex.PadRight(32, '0'))));
+        Assert.Throws<FrameException>(() => FramePrefix.Read(Convert.FromHexString(hex.PadRight(32, '0'))));
 }

@@ -181,7 +181,9 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
         for (var i = 0; i < 3; i++)
             Assert.Equal(
                 PythonErrorCode.Crashed,
-                (await _engine.CallAsync(PythonCall.Of("segfaults", large, Plenty), CancellationToken.None)).Error?.Code
+                (await _engine.CallAsync(PythonCall.Create("segfaults", large, Plenty), CancellationToken.None))
+                    .Error
+                    ?.Code
             );
         await Until.TrueAsync("no mapping of a dead worker's memory is left", TimeSpan.FromSeconds(30), () =>
             File.ReadLines("/proc/self/maps").Count(l => l.Contains("memfd:pipeline-call", StringComparison.Ordinal))
@@ -193,7 +195,7 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
     public async Task A_cancelled_call_is_called_so_and_its_worker_replaced()
     {
         using var stop = new CancellationTokenSource();
-        var running = _engine.CallAsync(PythonCall.Of("sleeps_visibly", new double[] { 1 }, Plenty), stop.Token);
+        var running = _engine.CallAsync(PythonCall.Create("sleeps_visibly", new double[] { 1 }, Plenty), stop.Token);
         await _running.Folder.WaitForSleepingWorkerAsync();
         await stop.CancelAsync();
         var outcome = await running;
@@ -203,7 +205,7 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
 
     Task<PythonOutcome> CallAsync(string algorithm, TimeSpan deadline, string parameters = "{}") =>
         _engine.CallAsync(
-            PythonCall.Of(algorithm, new double[] { 1, 2, 3 }, deadline, parameters),
+            PythonCall.Create(algorithm, new double[] { 1, 2, 3 }, deadline, parameters),
             CancellationToken.None
         );
 
@@ -215,7 +217,7 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
         {
             var there = _running.Folder.Processes();
             // The zygote, the process outside its namespace, two workers.
-            return there.Count <= 4 && (unless || !there.Contains(worker.Value)) && _engine.Pool.Living == 2;
+            return there.Count <= 4 && (unless || !there.Contains(worker.Value)) && _engine.Pool.WorkerCount == 2;
         });
     }
 
@@ -234,7 +236,7 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
                 for (var n = 0; n < 3 || !_stop.IsCancellationRequested; n++)
                 {
                     var outcome = await engine.CallAsync(
-                        PythonCall.Of("echo", new double[] { n, 1 }, Plenty),
+                        PythonCall.Create("echo", new double[] { n, 1 }, Plenty),
                         CancellationToken.None
                     );
                     if (outcome.Error is not null || outcome.Result!.Json.GetProperty("sum").GetDouble() != n + 1)

@@ -1,7 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using Microsoft.Extensions.Logging.Abstractions;
 using Pipeline.Analysis.Python;
-using Pipeline.Analysis.Tests.Grpc;
 using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Python;
@@ -17,7 +16,7 @@ public sealed class PythonEngineTests
         double[] values,
         string parameters = "{}",
         TimeSpan? deadline = null
-    ) => engine.CallAsync(PythonCall.Of(algorithm, values, deadline ?? Plenty, parameters), CancellationToken.None);
+    ) => engine.CallAsync(PythonCall.Create(algorithm, values, deadline ?? Plenty, parameters), CancellationToken.None);
 
     [Fact]
     public async Task The_algorithms_of_this_repository_are_found_and_run()
@@ -49,7 +48,7 @@ public sealed class PythonEngineTests
             {
                 Algorithm = "sentiment_analysis",
                 Texts = ["VADER is smart, handsome, and funny!", "naïve “quotes” 😀 \u0000"],
-                Deadline = Plenty,
+                Timeout = Plenty,
             },
             CancellationToken.None
         );
@@ -61,7 +60,7 @@ public sealed class PythonEngineTests
             {
                 Algorithm = "linear_regression",
                 Columns = [new("x", x), new("y", y)],
-                Deadline = Plenty,
+                Timeout = Plenty,
             },
             CancellationToken.None
         );
@@ -222,7 +221,7 @@ public sealed class PythonEngineTests
         var engine = await folder.StartAsync(o =>
             (o.PythonFolder, o.PythonInterpreter) = (folder.Folder, "/usr/bin/python3")
         );
-        Assert.Equal(PythonStatus.Restarting, engine.State.Status);
+        Assert.Equal(PythonStatus.RecordRestart, engine.State.Status);
         Assert.Contains("protocol version 9, but this host uses 1", engine.State.Reason, StringComparison.Ordinal);
         Assert.Equal(PythonErrorCode.UnknownAlgorithm, (await CallAsync(engine, "echo", [1])).Error?.Code);
     }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Pipeline.Analysis.Python;
-using Pipeline.Analysis.Tests.Grpc;
 using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Python;
@@ -11,7 +10,7 @@ public sealed class PythonFaultTests
     static readonly TimeSpan Plenty = TimeSpan.FromMinutes(2);
 
     static Task<PythonOutcome> CallAsync(PythonEngine engine, string algorithm) =>
-        engine.CallAsync(PythonCall.Of(algorithm, new double[] { 1, 2 }, Plenty), CancellationToken.None);
+        engine.CallAsync(PythonCall.Create(algorithm, new double[] { 1, 2 }, Plenty), CancellationToken.None);
 
     [Fact]
     [Slow]

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Pipeline.Analysis.Python;
 using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Python;

@@ -32,16 +32,16 @@ public sealed class JobReplayEngineTests
             clock,
             NullLogger<PythonEngine>.Instance
         );
-        var runs = new AlgorithmRuns(
+        var runs = new AlgorithmRunner(
             new AnalysisSettings { MaxConcurrent = 1 },
             python,
             clock,
-            NullLogger<AlgorithmRuns>.Instance
+            NullLogger<AlgorithmRunner>.Instance
         );
         var registry = new AlgorithmRegistry(python);
         // It reads no stored events.
         var engine = new JobReplayEngine(registry, runs, python, null!, clock);
-        Assert.True(runs.TryEnter());
+        Assert.True(runs.TryReserveSlot());
         var replayed = engine.ExecuteAsync(Request, Stop);
         for (var waits = 0; waits < 200; waits++)
             await PassAsync(TimeSpan.FromSeconds(1));

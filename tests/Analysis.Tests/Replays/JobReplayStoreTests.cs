@@ -144,7 +144,7 @@ public sealed class JobReplayStoreTests
         await using var store = await Store.MigratedAsync();
         var claims = await StartedAsync(store, "paged");
         var requests = new ReplayedJobStore(store.Pool);
-        var text = new string('x', JobDiffReader.ListedBytesMax);
+        var text = new string('x', JobDiffReader.MaxListedBytes);
         double[] sizes = [0, 1e-12, 0.1, 0.5, 0.5, double.PositiveInfinity];
         foreach (var (i, size) in sizes.Index())
             await requests.WriteAsync(
@@ -209,7 +209,7 @@ public sealed class JobReplayStoreTests
         Assert.False(found.ShouldSkip);
         Assert.Equal(
             ("""{"value":1}""", "1.0", 2.5, "anna bert dora"),
-            (found.Result!.Result, found.Result.Version, found.Result.Ms, string.Join(' ', found.Result.Users))
+            (found.Result!.Result, found.Result.Version, found.Result.DurationMs, string.Join(' ', found.Result.Users))
         );
         // A different request with the same id.
         Assert.True((await requests.FindAsync("r", task, [2], Stop)).ShouldSkip);
@@ -217,6 +217,6 @@ public sealed class JobReplayStoreTests
             await requests.FindAsync("r", new JobKey("acme", "a"), [1], Stop) is { ShouldSkip: false, Result: null }
         );
         const string cached = """{"duration_ms":0.1,"cached":true}""";
-        Assert.Null(OriginalJob.Read("{}", null, cached, null).Ms);
+        Assert.Null(OriginalJob.Read("{}", null, cached, null).DurationMs);
     }
 }

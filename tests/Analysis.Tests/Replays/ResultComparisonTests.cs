@@ -40,7 +40,7 @@ public sealed class ResultComparisonTests
     {
         var difference = ResultComparison.Compare(before, now);
         Assert.Equal(size, difference.Size, size * 1e-9);
-        Assert.Equal((at, old, recent), (difference.At, difference.Before, difference.Now));
+        Assert.Equal((at, old, recent), (difference.Path, difference.Original, difference.Replayed));
     }
 
     [Theory]
@@ -58,7 +58,7 @@ public sealed class ResultComparisonTests
         var difference = ResultComparison.Compare(before, now);
         Assert.Equal(
             (double.PositiveInfinity, at, old, recent),
-            (difference.Size, difference.At, difference.Before, difference.Now)
+            (difference.Size, difference.Path, difference.Original, difference.Replayed)
         );
     }
 
@@ -68,6 +68,6 @@ public sealed class ResultComparisonTests
         var cut = ResultComparison.Truncate(new string('x', 199) + "😀" + "more");
         Assert.Equal(new string('x', 199) + "…", cut);
         var key = new string('k', 100_000);
-        Assert.Equal($"/{key[..199]}…", ResultComparison.Compare($$"""{"{{key}}":1}""", "{}").At);
+        Assert.Equal($"/{key[..199]}…", ResultComparison.Compare($$"""{"{{key}}":1}""", "{}").Path);
     }
 }

@@ -33,7 +33,7 @@ public sealed class DueTimesTests
     [InlineData(" 0  0 * * *\n", "2026-11-22 10:00", "2026-11-22 00:00")]
     [InlineData("59 23 * * *", "2026-03-01 00:00", "2026-02-28 23:59")]
     public void The_latest_due_time_is_found(string cron, string now, string due) =>
-        Assert.Equal(Time(due), DueTimes.Parse(cron).Before(Time(now)));
+        Assert.Equal(Time(due), DueTimes.Parse(cron).GetPreviousOccurrence(Time(now)));
 
     [Theory]
     [InlineData("* * * *", "five")]
@@ -60,8 +60,8 @@ public sealed class DueTimesTests
     public void Due_times_follow_daylight_saving_time()
     {
         var berlin = DueTimes.Parse("30 4 * * *", TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"));
-        Assert.Equal(Time("2026-07-01 02:30"), berlin.Before(Time("2026-07-01 12:00")));
-        Assert.Equal(Time("2026-12-01 03:30"), berlin.Before(Time("2026-12-01 12:00")));
+        Assert.Equal(Time("2026-07-01 02:30"), berlin.GetPreviousOccurrence(Time("2026-07-01 12:00")));
+        Assert.Equal(Time("2026-12-01 03:30"), berlin.GetPreviousOccurrence(Time("2026-12-01 12:00")));
     }
 
     /// <summary>Compares with the definition: the latest minute that matches every field.</summary>
@@ -95,7 +95,7 @@ public sealed class DueTimesTests
                 30,
                 DateTimeKind.Utc
             );
-            var found = DueTimes.Parse($"{minute} {hour} {day} {month} {weekday}").Before(now);
+            var found = DueTimes.Parse($"{minute} {hour} {day} {month} {weekday}").GetPreviousOccurrence(now);
             var time = new DateTime(now.Ticks - (now.Ticks % TimeSpan.TicksPerMinute), DateTimeKind.Utc);
             var isDue = Matcher(minute, hour, day, month, weekday);
             for (var looked = 0; looked < 400 * 1440 && !isDue(time); looked++)

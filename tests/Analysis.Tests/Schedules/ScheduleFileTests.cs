@@ -89,7 +89,7 @@ public sealed class ScheduleFileTests
         DateTime To(string bucket) =>
             Read(Good.Replace("bucket: day", $"bucket: {bucket}", StringComparison.Ordinal))
                 .Single()
-                .Window(new DateTime(2026, 11, 22, 4, 20, 0, DateTimeKind.Utc))
+                .GetWindow(new DateTime(2026, 11, 22, 4, 20, 0, DateTimeKind.Utc))
                 .To;
         Assert.Equal(new DateTime(2026, 11, 16), To("week"));
         Assert.Equal(new DateTime(2026, 11, 22, 4, 0, 0), To("hour"));
@@ -107,11 +107,11 @@ public sealed class ScheduleFileTests
         var due = new DateTime(2026, 10, 26, 3, 20, 0, DateTimeKind.Utc);
         Assert.Equal(
             (new DateTime(2026, 10, 23, 22, 0, 0), new DateTime(2026, 10, 25, 23, 0, 0)),
-            schedule.Window(due)
+            schedule.GetWindow(due)
         );
         Assert.Equal(
             [new DateTime(2026, 10, 25, 23, 0, 0), new DateTime(2026, 10, 26, 23, 0, 0)],
-            schedule.Buckets(schedule.Window(due).To).Take(2)
+            schedule.EnumerateBuckets(schedule.GetWindow(due).To).Take(2)
         );
         Assert.Null(AnalysisRequestReader.Read(schedule.Request(due, "p", "anna").Request, out var request));
         Assert.Equal("Europe/Berlin", Assert.IsType<EventsInput>(request!.Input).Zone);
@@ -201,7 +201,7 @@ public sealed class ScheduleFileTests
     public void Unknown_names_are_reported(string algorithm, bool runsHere, string fault)
     {
         var settings = new AnalysisSettings { PythonFolder = Path.Combine(TestServers.Repository, "python") };
-        var faults = ScheduleNames.FindUnknown(
+        var faults = ScheduleNameValidator.FindUnknown(
             Read(Good.Replace("anomaly_detection", algorithm, StringComparison.Ordinal)),
             "a.yaml",
             settings,

@@ -221,8 +221,8 @@ public sealed class ScheduledRunsTests
             string.Join(
                 " ",
                 (
-                    await runs.SubjectsAsync(
-                        new ScheduledSubjects("default", project, days, users, each),
+                    await runs.FindSubjectsAsync(
+                        new ScheduleSubjectFilter("default", project, days, users, each),
                         from ?? November(10),
                         to ?? November(13),
                         Stop

@@ -18,7 +18,7 @@ static class ApiMessages
         "Hosting/Http/JsonBody",
         "Hosting/Http/RequestBody",
         "Ingest/Backlog/BacklogFilter",
-        "Ingest/Limits/KeyLimits",
+        "Ingest/Limits/KeyRateLimiter",
         "Metrics/MetricValues",
         "Operations/Keys/GrantEndpoints",
         "Operations/Keys/Invitees",

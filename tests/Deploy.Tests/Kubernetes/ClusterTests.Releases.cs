@@ -1,5 +1,3 @@
-using Pipeline.Support;
-
 namespace Pipeline.Deploy.Tests.Kubernetes;
 
 public sealed partial class ClusterTests

@@ -22,7 +22,7 @@ public sealed class HttpBatchTests
                     0,
                     0,
                     skewMs,
-                    IsRepeat: false,
+                    IsDuplicate: false,
                     Encoding.UTF8.GetBytes($$"""{"n":{{i}}}""")
                 )
             );
@@ -44,7 +44,7 @@ public sealed class HttpBatchTests
     [Fact]
     public void What_an_answer_does_not_name_is_accepted_and_what_is_to_come_again_stays()
     {
-        var (batch, tally) = (Batch(), new Tally());
+        var (batch, tally) = (Batch(), new SendCounts());
         batch.Settle(
             new Dictionary<int, (string, string)>
             {
@@ -53,18 +53,18 @@ public sealed class HttpBatchTests
             },
             tally
         );
-        Assert.Equal((1, 1, 1), (tally.Accepted, tally.Refused, batch.Pending));
+        Assert.Equal((1, 1, 1), (tally.Accepted, tally.Rejected, batch.Pending));
         Assert.Equal("""[{"n":2}]""", Events(batch));
         batch.Settle(new Dictionary<int, (string, string)>(), tally);
-        Assert.Equal((2, 1, 0), (tally.Accepted, tally.Refused, batch.Pending));
+        Assert.Equal((2, 1, 0), (tally.Accepted, tally.Rejected, batch.Pending));
     }
 
     [Fact]
     public void A_batch_of_which_nothing_is_valid_is_refused_as_a_whole()
     {
-        var (batch, tally) = (Batch(), new Tally());
+        var (batch, tally) = (Batch(), new SendCounts());
         batch.RefuseAll("nothing_valid", tally);
-        Assert.Equal((0, 3, 0), (tally.Accepted, tally.Refused, batch.Pending));
+        Assert.Equal((0, 3, 0), (tally.Accepted, tally.Rejected, batch.Pending));
     }
 
     static string Events(HttpBatch batch)

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Pipeline.Cli.Demo.Simulation;
-using Pipeline.Support;
 
 namespace Pipeline.DevTool.Tests.Simulation;
 
@@ -55,7 +54,7 @@ sealed record Seen(
 
     /// <summary>Who did what in the order of time; repeats are left out.</summary>
     public static IEnumerable<IGrouping<string, Seen>> By(IEnumerable<Seen> events, Func<Seen, string?> key) =>
-        events.Where(e => !e.Event.IsRepeat && key(e) is not null).OrderBy(e => e.At).GroupBy(e => key(e)!);
+        events.Where(e => !e.Event.IsDuplicate && key(e) is not null).OrderBy(e => e.At).GroupBy(e => key(e)!);
 
     static Seen Read(SimulatedEvent e)
     {

@@ -103,12 +103,16 @@ public sealed class ShapeTests
         };
         foreach (var user in Seen.By(Seen.FourWeeks, e => e.User))
         {
-            var zone = Habits.Draw(options, user.First().Event.User).ZoneMinutes;
+            var zone = Habits.Generate(options, user.First().Event.User).ZoneMinutes;
             var local = user.Select(e => DateTimeOffset.FromUnixTimeMilliseconds(e.At).AddMinutes(zone)).ToList();
             Assert.All(local, time => Assert.InRange(time.DayOfWeek, DayOfWeek.Monday, DayOfWeek.Friday));
             Assert.All(local, time => Assert.InRange(time.TimeOfDay.TotalHours, 6, 22));
         }
-        var zones = Enumerable.Range(0, 12).Select(user => Habits.Draw(options, user).ZoneMinutes).Distinct().Count();
+        var zones = Enumerable
+            .Range(0, 12)
+            .Select(user => Habits.Generate(options, user).ZoneMinutes)
+            .Distinct()
+            .Count();
         Assert.InRange(zones, 4, 12);
     }
 
@@ -126,7 +130,7 @@ public sealed class ShapeTests
         Project[] projects = [new(options.Seed, 0), new(options.Seed, 1)];
         var newcomers = Enumerable
             .Range(0, options.Users)
-            .Where(user => Annotator.Draw(options, user, projects).DaysWorked == 0)
+            .Where(user => Annotator.Generate(options, user, projects).DaysWorked == 0)
             .ToHashSet();
         var events = Seen.Of(options).Where(e => newcomers.Contains(e.Event.User));
         var created = events.Where(e => e.Is("annotation create")).OrderBy(e => e.At).ToList();

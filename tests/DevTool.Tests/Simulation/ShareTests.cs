@@ -22,7 +22,7 @@ public sealed class ShareTests
     {
         var options = Options with { Rate = rate, Users = rate < 10 ? 200 : 20, Days = 28 };
         Assert.InRange(
-            new SimulatedWork(options).Events().Count() / Schedule.WorkedHours(options),
+            new SimulatedWork(options).Events().Count() / Schedule.SumWorkedHours(options),
             0.9 * rate,
             1.1 * rate
         );
@@ -67,7 +67,7 @@ public sealed class ShareTests
     {
         var options = Options with { Users = 200, Days = 70 };
         Assert.InRange(
-            Schedule.WorkedHours(options with { Presence = 0.1 }) / Schedule.WorkedHours(options),
+            Schedule.SumWorkedHours(options with { Presence = 0.1 }) / Schedule.SumWorkedHours(options),
             0.08,
             0.12
         );
@@ -90,12 +90,12 @@ public sealed class ShareTests
             all = 0;
         foreach (var e in Seen.Of(Options with { DuplicateShare = 0.1, LateShare = 0.1 }))
         {
-            Assert.Equal(e.Event.IsRepeat, !seen.Add(e.ToString()));
-            repeats += e.Event.IsRepeat ? 1 : 0;
+            Assert.Equal(e.Event.IsDuplicate, !seen.Add(e.ToString()));
+            repeats += e.Event.IsDuplicate ? 1 : 0;
             all++;
         }
         Assert.InRange(repeats / (double)(all - repeats), 0.095, 0.105);
-        Assert.Equal(0, Share(Options, e => e.IsRepeat));
+        Assert.Equal(0, Share(Options, e => e.IsDuplicate));
     }
 
     [Theory]

@@ -28,7 +28,7 @@ public sealed class SimulatedWorkTests
     public void How_events_come_in_does_not_change_what_happens()
     {
         static IEnumerable<string> Once(SimulationOptions options) =>
-            Seen.Of(options).Where(e => !e.Event.IsRepeat).Select(e => e.ToString()).Order();
+            Seen.Of(options).Where(e => !e.Event.IsDuplicate).Select(e => e.ToString()).Order();
         Assert.Equal(Once(Small with { LateShare = 0, DuplicateShare = 0 }), Once(Small));
     }
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Pipeline.Contracts;
-using Pipeline.Faults.Requests;
 using Pipeline.Support;
 
 namespace Pipeline.Faults.Harness;

@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using Pipeline.Support;
 
 namespace Pipeline.Faults.Requests;
 

@@ -14,7 +14,7 @@ public sealed class OwnPayTests
     public async Task An_annotator_reads_their_pay_unless_the_key_hides_it(bool hidesPay, string? code)
     {
         var caller = new Caller("annotator", Scope.Figures, "t", "anna") { HidesPay = hidesPay };
-        var http = new DefaultHttpContext { User = CallerIdentity.Principal(caller) };
+        var http = new DefaultHttpContext { User = CallerIdentity.CreatePrincipal(caller) };
         var metadata = new EndpointMetadataCollection(
             new CallNeeds(Scope.Figures),
             new FiltersByCaller("user_id"),

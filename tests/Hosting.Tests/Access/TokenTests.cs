@@ -126,15 +126,15 @@ public sealed class TokenTests
         var (lines, clock) = (new CollectingLog<TokenLog>(), new ManualClock(DateTimeOffset.UnixEpoch));
         var log = new TokenLog(lines, clock);
         for (var i = 0; i < 1000; i++)
-            log.Rejected(new("Wrong issuer.", $"{i}\n{new string('x', 10_000)}"));
-        Assert.Equal(TokenLog.ValuesPerReasonMax, lines.Lines.Count);
+            log.LogRejection(new("Wrong issuer.", $"{i}\n{new string('x', 10_000)}"));
+        Assert.Equal(TokenLog.MaxValuesPerReason, lines.Lines.Count);
         Assert.DoesNotContain(lines.Lines, line => line.Length > 1000 || line.Contains('\n'));
-        log.Rejected(new("Expired."));
-        log.Rejected(new("Expired."));
-        Assert.Equal(TokenLog.ValuesPerReasonMax + 1, lines.Lines.Count);
+        log.LogRejection(new("Expired."));
+        log.LogRejection(new("Expired."));
+        Assert.Equal(TokenLog.MaxValuesPerReason + 1, lines.Lines.Count);
         clock.Advance(TimeSpan.FromMinutes(1));
-        log.Rejected(new("Expired."));
-        Assert.Equal(TokenLog.ValuesPerReasonMax + 2, lines.Lines.Count);
+        log.LogRejection(new("Expired."));
+        Assert.Equal(TokenLog.MaxValuesPerReason + 2, lines.Lines.Count);
     }
 
     static Task<TokenHost> StartAsync(string configured = "/realm") =>

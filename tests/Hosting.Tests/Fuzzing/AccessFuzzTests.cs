@@ -47,7 +47,7 @@ public sealed class AccessFuzzTests
             ["00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"],
             parent =>
             {
-                if (Traces.Read(parent) is not { } context)
+                if (Traces.ParseSampled(parent) is not { } context)
                     return false;
                 Assert.True(context.IsRemote);
                 Assert.NotEqual(default, context.TraceId);

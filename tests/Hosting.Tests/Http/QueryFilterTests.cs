@@ -13,12 +13,12 @@ public sealed class QueryFilterTests(QueryFilterTests.Server server) : IClassFix
 {
     sealed record Key(DateTime At, string Id) : IPageKey<Key>
     {
-        public static int PartsMax => 3;
+        public static int MaxParts => 3;
 
         public object[] ToParts() => ["row", At, Id];
 
         public static Key? FromParts(string[] parts) =>
-            parts is ["row", var at, var id] && Pager.Time(at) is { } time ? new(time, id) : null;
+            parts is ["row", var at, var id] && Pager.ParseTime(at) is { } time ? new(time, id) : null;
     }
 
     sealed class Filter

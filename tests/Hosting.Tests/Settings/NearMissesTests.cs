@@ -60,12 +60,12 @@ public sealed class NearMissesTests
     public void A_mistyped_option_of_a_host_gets_a_warning() =>
         Assert.EndsWith(
             "--urls.",
-            Assert.Single(NearMisses.FlagWarnings(["--url=a", "--roles", "b"])),
+            Assert.Single(NearMisses.GetFlagWarnings(["--url=a", "--roles", "b"])),
             StringComparison.Ordinal
         );
 
     static IEnumerable<string> Warnings(params (string Name, string? Value)[] settings) =>
-        NearMisses.Warnings(
+        NearMisses.GetWarnings(
             new ConfigurationBuilder()
                 .AddInMemoryCollection(settings.Select(s => KeyValuePair.Create(s.Name, s.Value)))
                 .Build()

@@ -55,7 +55,7 @@ public sealed class CvatStoredTests
         await pipeline.TasksFollowedAsync();
 
         Assert.Equal(0, (await PostAsync(api, "", Export(",", events))).GetProperty("accepted").GetInt32());
-        var ada = new Pseudonyms(new PrivacyOptions { PseudonymKey = pseudonymKey }).Of("default", "cvat:7");
+        var ada = new Pseudonyms(new PrivacyOptions { PseudonymKey = pseudonymKey }).Pseudonymize("default", "cvat:7");
         Assert.Equal(
             [$"job-1 {ada}", $"job-2 {ada}", $"job-3 {ada}", $"job-4 {ada}"],
             await RowsAsync("SELECT task_id || ' ' || user_id FROM pipeline.task_submissions ORDER BY 1")

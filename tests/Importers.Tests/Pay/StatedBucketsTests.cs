@@ -32,14 +32,14 @@ public sealed class StatedBucketsTests
         var buckets = new ActivityBuckets();
         // The stored credits: this event's, and that of an object with an id.
         buckets
-            .Of(new ActivityBuckets.Key("default", "ada", "streets", BucketUs, EventType.Annotation, "", ""))
+            .GetOrAdd(new ActivityBuckets.Key("default", "ada", "streets", BucketUs, EventType.Annotation, "", ""))
             .Completed = 2;
-        buckets.UncreditWithoutObject(row);
-        buckets.Add(row, CountingRules.Before);
+        buckets.SubtractWithoutObjectId(row);
+        buckets.Add(row, CountingRules.Legacy);
         buckets.RemoveUnoccupied(_ => true);
         Assert.Equal(
             ["Measured 1 0", "Stated 1 5000"],
-            buckets.InKeyOrder().Select(b => $"{b.Key.TimeKind} {b.Value.Completed} {b.Value.StatedUs}").Order()
+            buckets.ToSortedList().Select(b => $"{b.Key.TimeKind} {b.Value.Completed} {b.Value.StatedUs}").Order()
         );
     }
 }

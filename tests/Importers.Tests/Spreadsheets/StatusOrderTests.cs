@@ -23,15 +23,15 @@ public sealed class StatusOrderTests
                 (await TableUnderTest.ImportAsync($"user,project,task,date,status\nada,p,1,2026-12-01,{status}")).Events
             );
         var task = new TaskGenerations(events.DistinctBy(e => e.SourceKey).Select(StepOf), []);
-        Assert.Equal(Enum.Parse<TaskPhase>(state), Assert.Single(task.Histories).Moves[^1].State);
+        Assert.Equal(Enum.Parse<TaskPhase>(state), Assert.Single(task.Histories).Transitions[^1].State);
     }
 
     static TaskStep StepOf(ImportedEvent e) =>
         new(
-            TaskStepRows.Us(e.At.UtcDateTime),
+            TaskStepRows.ToUnixUs(e.At.UtcDateTime),
             Guid.Empty,
             Enum.Parse<TaskAction>(EventWords.Task.Find($"{e.Data["type"]}")!.Replace("_", ""), ignoreCase: true),
-            TaskPerson.Of(e.UserId, null),
+            TaskPerson.Create(e.UserId, null),
             null,
             ""
         );

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Routing;
-using Pipeline.Support;
 using Pipeline.Support.Http;
 using static Pipeline.Ingest.Tests.Events.Bodies;
 

@@ -33,11 +33,11 @@ public sealed class BacklogTests
             broker.Servers
         );
         await Until.TrueAsync("the schema is there", Noticed, host.Database!.HasSchemaAsync);
-        await BacklogAsync(host, b => b.GetProperty("kept_bytes").GetInt64() == LogBound.Embedded.Bytes);
+        await BacklogAsync(host, b => b.GetProperty("kept_bytes").GetInt64() == RetentionLimits.Embedded.Bytes);
         var users = Enumerable
             .Range(0, 100)
             .Select(i => $"u{i}")
-            .GroupBy(u => KeyPartition.Of(u.Bytes(), Partitions))
+            .GroupBy(u => KeyPartitioner.GetPartition(u.Bytes(), Partitions))
             .Select(g => g.First())
             .ToArray();
 
@@ -72,7 +72,7 @@ public sealed class BacklogTests
         );
         var metrics = await host.MetricsAsync();
         Assert.Equal(
-            (Partitions, LogBound.Embedded.Bytes!.Value),
+            (Partitions, RetentionLimits.Embedded.Bytes!.Value),
             (
                 metrics.Value("pipeline_ingest_backlog_closed_partitions"),
                 metrics.Value("pipeline_ingest_backlog_limit_bytes")
@@ -80,8 +80,8 @@ public sealed class BacklogTests
         );
         Assert.InRange(
             metrics.Value("pipeline_ingest_backlog_bytes"),
-            LogBound.Embedded.Bytes.Value / 2,
-            LogBound.Embedded.Bytes.Value
+            RetentionLimits.Embedded.Bytes.Value / 2,
+            RetentionLimits.Embedded.Bytes.Value
         );
         Assert.True(metrics.Value("pipeline_ingest_refused_batches_total", "code", "backlog_full") >= 1);
 
@@ -136,8 +136,8 @@ public sealed class BacklogTests
     [Fact]
     public void Only_what_a_topic_deletes_is_a_bound()
     {
-        static LogBound Of(string policy, string bytes) =>
-            LogBound.Of(
+        static RetentionLimits Of(string policy, string bytes) =>
+            RetentionLimits.FromConfig(
                 new Dictionary<string, string>
                 {
                     ["cleanup.policy"] = policy,
@@ -145,10 +145,10 @@ public sealed class BacklogTests
                     ["retention.ms"] = "1000",
                 }
             );
-        Assert.Equal(new LogBound(5, 1000), Of("delete", "5"));
-        Assert.Equal(new LogBound(5, 1000, IsCompacted: true), Of("compact,delete", "5"));
-        Assert.Equal(new LogBound(null, 1000), Of("delete", "-1"));
-        Assert.Equal(LogBound.None with { IsCompacted = true }, Of("compact", "5"));
+        Assert.Equal(new RetentionLimits(5, 1000), Of("delete", "5"));
+        Assert.Equal(new RetentionLimits(5, 1000, IsCompacted: true), Of("compact,delete", "5"));
+        Assert.Equal(new RetentionLimits(null, 1000), Of("delete", "-1"));
+        Assert.Equal(RetentionLimits.None with { IsCompacted = true }, Of("compact", "5"));
         Assert.Contains("cleanup.policy", Of("compact", "5").Warning, StringComparison.Ordinal);
     }
 
@@ -201,7 +201,7 @@ public sealed class BacklogTests
         var id = (await admin.DescribeTopicsAsync(TopicCollection.OfTopicNames([topic])))
             .TopicDescriptions[0]
             .TopicId.ToString();
-        foreach (var (partition, held) in await TopicQuestions.HeldAsync(new(admin), topic, Partitions))
+        foreach (var (partition, held) in await OffsetQueries.GetOffsetRangesAsync(new(admin), topic, Partitions))
             await host.Database!.RowsAsync(
                 "INSERT INTO rev_1.offsets (consumer, topic_id, partition, topic, first_offset, next_offset) VALUES ('events-postgres', $1, $2, $3, 0, $4)",
                 _ => 0,

@@ -33,7 +33,7 @@ public sealed class FirstLookTests
 
         Assert.Equal([Verdict.Retry, Verdict.Rejected], await ProduceAsync(producer));
         Assert.Equal(0, (await topic.EndsAsync()).Values.Sum());
-        backlog.NoteLook();
+        backlog.MarkProbed();
         Assert.Equal([Verdict.Accepted, Verdict.Rejected], await ProduceAsync(producer));
     }
 
@@ -49,8 +49,8 @@ public sealed class FirstLookTests
             await body.ReadTextAsync(request, TestContext.Current.CancellationToken) ?? BatchReader.Read(batch)
         );
         var now = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
-        batch.CheckTimes(now * 1000);
-        await producer.ProduceAsync(batch, batch.Headers(now, Topics.DefaultTenant));
+        batch.ValidateTimestamps(now * 1000);
+        await producer.ProduceAsync(batch, batch.CreateHeaders(now, Topics.DefaultTenant));
         return [batch[0].Verdict, batch[1].Verdict];
     }
 }

@@ -14,7 +14,7 @@ sealed class LogCourse(long keptBytes, int senders, Random random, bool withHuge
 
     readonly Sender[] _senders =
     [
-        .. Enumerable.Range(0, senders).Select(_ => new Sender(new PartitionRoom(keptBytes, keepsNoMore: true))),
+        .. Enumerable.Range(0, senders).Select(_ => new Sender(new PartitionCapacity(keptBytes, isHardLimit: true))),
     ];
     readonly Queue<(long First, long Bytes)> _sets = new();
     long _bytes,
@@ -44,7 +44,7 @@ sealed class LogCourse(long keptBytes, int senders, Random random, bool withHuge
                 break;
             case < 96:
                 // PostgreSQL's place is the one of a moment ago.
-                sender.Room.Look(new HeldOffsets(_start, _end), sender.KnownNext);
+                sender.Room.Update(new OffsetRange(_start, _end), sender.KnownNext);
                 sender.KnownNext = _next;
                 break;
             case < 99:
@@ -62,9 +62,9 @@ sealed class LogCourse(long keptBytes, int senders, Random random, bool withHuge
         for (var i = random.Next(300); i > 0; i--)
         {
             var bytes = _isHuge ? random.Next(50_000, 900_000) : random.Next(200, 1_200);
-            var room = sender.Room.TryTake(bytes);
-            Refused += room == Room.Full ? 1 : 0;
-            if (room != Room.Taken)
+            var room = sender.Room.TryReserve(bytes);
+            Refused += room == ReservationResult.Full ? 1 : 0;
+            if (room != ReservationResult.Reserved)
                 return;
             sender.Waiting.Enqueue(bytes);
         }
@@ -94,14 +94,14 @@ sealed class LogCourse(long keptBytes, int senders, Random random, bool withHuge
     {
         while (sender.Appended.TryDequeue(out var record))
         {
-            sender.Room.GiveBack(record.Bytes);
+            sender.Room.Release(record.Bytes);
             sender.Room.Append(record.Offset, record.Bytes);
         }
     }
 
-    sealed class Sender(PartitionRoom room)
+    sealed class Sender(PartitionCapacity room)
     {
-        public PartitionRoom Room => room;
+        public PartitionCapacity Room => room;
         public Queue<int> Waiting { get; } = new();
         public Queue<(long Offset, int Bytes)> Appended { get; } = new();
         public long KnownNext { get; set; }

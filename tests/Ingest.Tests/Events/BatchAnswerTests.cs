@@ -81,7 +81,7 @@ public sealed class BatchAnswerTests
             Performance.Replace("2024", "0001", StringComparison.Ordinal),
             Performance.Replace("2024", "9999", StringComparison.Ordinal),
         ]);
-        batch.CheckTimes(received);
+        batch.ValidateTimestamps(received);
         Assert.Equal(
             [Verdict.Rejected, Verdict.Pending, Verdict.Rejected, Verdict.Rejected, Verdict.Rejected],
             Enumerable.Range(0, 5).Select(i => batch[i].Verdict)
@@ -94,7 +94,7 @@ public sealed class BatchAnswerTests
         using var batch = await BatchAsync(events);
         for (var i = 0; i < verdicts.Length; i++)
             batch[i].Verdict = verdicts[i];
-        return JsonSerializer.Serialize(BatchAnswer.Of(batch, Now, null), ApiJson.Options);
+        return JsonSerializer.Serialize(BatchAnswer.Create(batch, Now, null), ApiJson.Options);
     }
 
     static async Task<EventBatch> BatchAsync(string[] events)

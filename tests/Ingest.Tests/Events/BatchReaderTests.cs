@@ -64,7 +64,7 @@ public sealed class BatchReaderTests
             )
         );
         Assert.Equal($"{described}|none: {Performance}", Describe(BatchReader.Read(batch), batch));
-        Assert.Equal(notes, string.Join(", ", batch.Notes.Warnings.Select(w => $"{w.Code} {w.Field} {w.Sent}")));
+        Assert.Equal(notes, string.Join(", ", batch.Warnings.Items.Select(w => $"{w.Code} {w.Field} {w.Sent}")));
     }
 
     [Theory]

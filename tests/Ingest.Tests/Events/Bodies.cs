@@ -55,7 +55,7 @@ static class Bodies
                 .Append(':')
                 .Append(batch[i].Fault.Field)
                 .Append(' ')
-                .Append(Encoding.UTF8.GetString(batch.Bytes(i)));
+                .Append(Encoding.UTF8.GetString(batch.GetOriginalBytes(i)));
         return text.ToString();
     }
 

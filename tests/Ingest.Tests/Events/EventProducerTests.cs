@@ -33,7 +33,7 @@ public sealed class EventProducerTests
             database,
             DeliveryTimeout
         );
-        using var producer = host.Services.GetRequiredService<EventProducer>().Rent();
+        using var producer = host.Services.GetRequiredService<EventProducer>().RentClient();
         var batch = Batch(Event("a"), Event("b"), "{}");
 
         // 1. Two events and a request wait in the client for a broker that says nothing.

@@ -78,10 +78,10 @@ public sealed class IngestCountsTests
             TimeProvider.System,
             NullLogger<IngestCounts>.Instance
         );
-        for (var i = 0; i < IngestCounts.HeldMax + 10; i++)
+        for (var i = 0; i < IngestCounts.MaxPendingEntries + 10; i++)
             counts.Add("tenant", IngestCount.Rejected, $"reason-{i}", 1);
         await Assert.ThrowsAnyAsync<NpgsqlException>(counts.FlushAsync);
-        Assert.Equal(IngestCounts.HeldMax, counts.Held);
+        Assert.Equal(IngestCounts.MaxPendingEntries, counts.PendingEntries);
     }
 
     static Task<int> SumAsync(IngestUnderTest host, string kind, string reason) =>

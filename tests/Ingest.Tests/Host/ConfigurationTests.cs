@@ -13,7 +13,7 @@ public sealed class ConfigurationTests
     public void The_producer_uses_the_configured_delivery_timeout()
     {
         var options = new KafkaOptions { DeliveryTimeout = TimeSpan.FromSeconds(2) };
-        Assert.Equal(2000, options.Producer(1024 * 1024).MessageTimeoutMs);
+        Assert.Equal(2000, options.CreateProducerConfig(1024 * 1024).MessageTimeoutMs);
     }
 
     [Theory]
@@ -25,7 +25,7 @@ public sealed class ConfigurationTests
     {
         var options = new KafkaOptions { Client = { [name] = value, ["acks"] = "all" } };
         Assert.Empty(options.Validate(new ValidationContext(options)));
-        Assert.Equal(value, options.Producer(1024 * 1024).Get(property), ignoreCase: true);
+        Assert.Equal(value, options.CreateProducerConfig(1024 * 1024).Get(property), ignoreCase: true);
     }
 
     [Theory]

@@ -24,7 +24,7 @@ public sealed class AdaptiveLimitTests
         {
             _clock.Advance(TimeSpan.FromSeconds(1));
             for (var i = 0; i < 100; i++)
-                _limit.Note(Late);
+                _limit.RecordLatency(Late);
             seen.Add(_limit.Current);
         }
         Assert.Equal([48_000, 36_000, 27_000, 20_250, Min, Min], seen);
@@ -34,14 +34,14 @@ public sealed class AdaptiveLimitTests
     public void It_rises_to_the_most_again_while_none_waits()
     {
         _clock.Advance(TimeSpan.FromSeconds(1));
-        _limit.Note(Late);
+        _limit.RecordLatency(Late);
         Assert.Equal(48_000, _limit.Current);
-        _limit.Note(Soon);
+        _limit.RecordLatency(Soon);
         Assert.Equal(48_000, _limit.Current);
         for (var second = 0; second < 10; second++)
         {
             _clock.Advance(TimeSpan.FromSeconds(1));
-            _limit.Note(Soon);
+            _limit.RecordLatency(Soon);
             Assert.Equal(Math.Min(Max, 48_000 + (2000 * (second + 1))), _limit.Current);
         }
         Assert.Equal(Max, _limit.Current);

@@ -13,7 +13,7 @@ public sealed class PrivateHost : IAsyncLifetime
 
     internal IngestUnderTest Ingest { get; private set; } = null!;
 
-    internal static string PseudonymOf(string user) => Pseudonyms.Of("default", user);
+    internal static string PseudonymOf(string user) => Pseudonyms.Pseudonymize("default", user);
 
     public async ValueTask InitializeAsync()
     {

@@ -20,13 +20,13 @@ public sealed class PseudonymTests
     [InlineData("default", "Zo\u00e9", "p_5jxmev5mj5mut4sv5zn3benwov")]
     [InlineData("default", "cvat:nobody", "cvat:nobody")]
     public void Each_spelling_of_a_person_has_one_pseudonym_in_a_tenant(string tenant, string id, string pseudonym) =>
-        Assert.Equal(pseudonym, Ours.Of(tenant, id));
+        Assert.Equal(pseudonym, Ours.Pseudonymize(tenant, id));
 
     [Fact]
     public void An_id_that_looks_like_a_pseudonym_is_an_id()
     {
-        var twice = Ours.Of("default", Ours.Of("default", "ada"));
-        Assert.NotEqual(Ours.Of("default", "ada"), twice);
+        var twice = Ours.Pseudonymize("default", Ours.Pseudonymize("default", "ada"));
+        Assert.NotEqual(Ours.Pseudonymize("default", "ada"), twice);
         Assert.Matches("^p_[a-z2-7]{26}$", twice);
     }
 
@@ -34,7 +34,10 @@ public sealed class PseudonymTests
     public void Without_a_key_an_id_is_itself()
     {
         var none = new Pseudonyms(new PrivacyOptions());
-        Assert.Equal((false, "ada", null), (none.IsOn, none.Of("default", "ada"), none.AlternateId("default", "ada")));
+        Assert.Equal(
+            (false, "ada", null),
+            (none.IsEnabled, none.Pseudonymize("default", "ada"), none.AlternateId("default", "ada"))
+        );
     }
 
     [Fact]
@@ -46,7 +49,7 @@ public sealed class PseudonymTests
             File.WriteAllText(file, Base64[..20] + "\n" + Base64[20..] + "\n");
             var options = new PrivacyOptions { PseudonymKeyFile = file };
             Assert.Empty(Wrong(options));
-            Assert.Equal(Ours.Of("default", "ada"), new Pseudonyms(options).Of("default", "ada"));
+            Assert.Equal(Ours.Pseudonymize("default", "ada"), new Pseudonyms(options).Pseudonymize("default", "ada"));
             Assert.Contains(
                 "set both directly and as a file",
                 Wrong(new() { PseudonymKeyFile = file, PseudonymKey = Base64 }),

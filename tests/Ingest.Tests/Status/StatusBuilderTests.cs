@@ -14,7 +14,7 @@ public sealed class StatusBuilderTests
 
     static readonly DateTimeOffset Now = new(2026, 3, 2, 12, 0, 0, TimeSpan.Zero);
 
-    static readonly Unstored Nothing = new(0, null);
+    static readonly UnstoredSummary Nothing = new(0, null);
 
     [Theory]
     [InlineData("running", 0, 0, "stored", null)]
@@ -34,7 +34,7 @@ public sealed class StatusBuilderTests
     )
     {
         var status = Build(
-            new Unstored(events, Now.AddSeconds(-ageS)),
+            new UnstoredSummary(events, Now.AddSeconds(-ageS)),
             Processor(Partition(0), Partition(1) with { State = partition })
         );
 
@@ -58,7 +58,7 @@ public sealed class StatusBuilderTests
     {
         var other = Partition(0) with { Topic = "other", End = 130, OldestAt = Now.AddMinutes(-5), AppendedPerS = 4 };
 
-        var status = Build(new Unstored(2, Now), Processor(Partition(0), Partition(1), other));
+        var status = Build(new UnstoredSummary(2, Now), Processor(Partition(0), Partition(1), other));
 
         Assert.Equal(("behind", 32, Now.AddMinutes(-5)), (status.State, status.EventsBehind, status.BehindSince));
         Assert.Equal([new("events", 2, 7, 2), new TopicStatus("other", 1, 4, 30)], status.Topics);
@@ -83,7 +83,7 @@ public sealed class StatusBuilderTests
     public void Events_in_flight_do_not_hide_an_unknown_backlog(long? otherEnd, bool isTruncated, bool isUnknown)
     {
         var processor = Processor(Partition(0), Partition(1), Partition(0) with { Topic = "other", End = otherEnd });
-        var builder = Builder(new Unstored(1, Now), new([processor], 0, HasOtherTopics: true), isTruncated);
+        var builder = Builder(new UnstoredSummary(1, Now), new([processor], 0, HasOtherTopics: true), isTruncated);
 
         var status = builder.Build(Now);
 
@@ -137,12 +137,13 @@ public sealed class StatusBuilderTests
         return instance;
     }
 
-    static PipelineStatus Build(Unstored unstored, params Instance[] instances) =>
+    static PipelineStatus Build(UnstoredSummary unstored, params Instance[] instances) =>
         Build(unstored, new DatabaseSnapshot(instances, 0, HasOtherTopics: false));
 
-    static PipelineStatus Build(Unstored unstored, DatabaseSnapshot database) => Builder(unstored, database).Build(Now);
+    static PipelineStatus Build(UnstoredSummary unstored, DatabaseSnapshot database) =>
+        Builder(unstored, database).Build(Now);
 
-    static StatusBuilder Builder(Unstored unstored, DatabaseSnapshot database, bool isTruncated = false)
+    static StatusBuilder Builder(UnstoredSummary unstored, DatabaseSnapshot database, bool isTruncated = false)
     {
         var topic = new TopicSnapshot(new Dictionary<int, long> { [0] = 100, [1] = 100 }, RatePerS: 7, unstored)
         {

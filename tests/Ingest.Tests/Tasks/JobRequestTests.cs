@@ -90,7 +90,7 @@ public sealed class JobRequestTests : IAsyncLifetime
     public async Task A_request_of_the_maximum_size_can_be_resubmitted()
     {
         const string Empty = """{"algorithm":"sentiment_analysis","input":{"texts":[""]}}""";
-        var text = new string('é', (JobLimits.RequestBytesMax - Empty.Length) / 2);
+        var text = new string('é', (JobLimits.MaxRequestBytes - Empty.Length) / 2);
         var id = await SubmitAsync(Empty.Insert(Empty.Length - 4, text));
 
         var copy = await RequestOfAsync(IdOf(await ResubmitAsync(id, "copy")));

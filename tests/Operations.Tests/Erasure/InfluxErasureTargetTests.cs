@@ -68,7 +68,7 @@ public sealed class InfluxErasureTargetTests
             Bucket = influx.Bucket,
         };
         using var writer = new InfluxWriter(options);
-        Assert.Null(await writer.MakeBucketAsync("acme", Stop));
+        Assert.Null(await writer.EnsureBucketAsync("acme", Stop));
         await influx.WriteAsync(Line(2023));
         await influx.WriteAsync(Line(2025));
         await writer.WriteAsync("acme", Encoding.UTF8.GetBytes(Line(2025)), Stop);

@@ -1,4 +1,3 @@
-using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Support;
 

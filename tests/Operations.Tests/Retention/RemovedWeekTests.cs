@@ -1,7 +1,6 @@
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Replays.Points;
 using Pipeline.Operations.Retention;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Support;
 using static Pipeline.Support.Samples.Rows;

@@ -30,7 +30,7 @@ public sealed class TrafficRuleMonitorTests
         var clock = new ManualClock(DateTimeOffset.UtcNow);
         using var monitor = new TrafficRuleMonitor(
             new TrafficRuleReader(database),
-            SchemaReady.Now,
+            SchemaReady.Completed,
             clock,
             NullLogger<TrafficRuleMonitor>.Instance
         );

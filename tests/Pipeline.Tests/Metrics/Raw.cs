@@ -1,6 +1,5 @@
 using System.Globalization;
 using Pipeline.Oracle;
-using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Metrics;
 

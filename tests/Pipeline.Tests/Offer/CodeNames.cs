@@ -53,7 +53,7 @@ static class CodeNames
             .. HostFlags("Processors"),
             // The commands that start hosts parse these flags by hand.
             .. from literal in All<LiteralExpressionSyntax>()
-            where IsInType(literal, "HostWords") || IsInType(literal, "AllHosts")
+            where IsInType(literal, "HostSubcommands") || IsInType(literal, "AllHosts")
             where Regex.IsMatch(literal.Token.ValueText, "^--[a-z-]+$")
             select $"pipeline host flag {literal.Token.ValueText}",
             .. Constants<int>(ProductAssemblies.Type("CommandLine")).Select(code => $"pipeline exit code {code}"),
@@ -87,7 +87,7 @@ static class CodeNames
             select $"http {code} {status.Groups[1]}".TrimEnd(),
             .. Enumerable
                 .Range(400, 200)
-                .Select(s => $"http {ProductAssemblies.Call<dynamic>("Problem", "OfStatus", s).Code}"),
+                .Select(s => $"http {ProductAssemblies.Call<dynamic>("Problem", "FromStatus", s).Code}"),
             .. Enum.GetValues<FaultReason>().Select(r => $"event {new EventFault(r).Code}"),
             .. Enum.GetValues<AnalysisFaultCode>().Select(r => $"analysis {new AnalysisFault(r, "").Code}"),
             .. Constants<string>(typeof(NoteCodes)).Select(code => $"note {code}"),
@@ -122,7 +122,7 @@ static class CodeNames
                 "WriteStartObject",
                 "WriteStartArray"
             )
-            where IsInType(call, "AnalysisAnswer")
+            where IsInType(call, "AnalysisResponseWriter")
             from field in Strings(call.ArgumentList)
             select $"analysis response field {field}",
         ];
@@ -152,7 +152,7 @@ static class CodeNames
 
     public static IEnumerable<string> InfluxDb()
     {
-        const string Scheduled = InfluxErasure.Analyses;
+        const string Scheduled = InfluxErasure.AnalysesMeasurement;
         return
         [
             .. Enum.GetValues<EventType>()
@@ -174,7 +174,7 @@ static class CodeNames
         var body = Encoding.UTF8.GetBytes(EventSchema.Example(type).ToJsonString());
         var (parsed, line) = (new ParsedEvent(), new LineProtocol());
         Assert.False(EventParser.Parse(body, ref parsed).Exists);
-        EventPoint.Write(line, parsed, body, new(Guid.Empty, "tool"u8.ToArray(), CorrectedUs: 1));
+        EventPoint.Write(line, parsed, body, new(Guid.Empty, "tool"u8.ToArray(), CorrectionUs: 1));
         var parts = Encoding.UTF8.GetString(line.Bytes.Span).Split(' ', 2);
         IEnumerable<string> Keys(string kind, string pairs) =>
             Regex.Matches(pairs, @"(\w+)=").Select(m => $"{parts[0].Split(',')[0]} {kind} {m.Groups[1]}");

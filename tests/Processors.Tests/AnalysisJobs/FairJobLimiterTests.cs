@@ -22,7 +22,7 @@ public sealed class FairJobLimiterTests
             lock (order)
                 order.Add(priority);
         }
-        Assert.All(FairJobLimiter.Shares.Keys, p => Assert.Equal(80, limiter.Waiting(p)));
+        Assert.All(FairJobLimiter.Shares.Keys, p => Assert.Equal(80, limiter.CountWaiting(p)));
         held.Dispose();
         await Task.WhenAll(waiting);
         // After 120 permits, the high-priority jobs run out.

@@ -15,15 +15,15 @@ public sealed class JobRecordTests
         JobRecord.Read(
             new FailedRecord
             {
-                Log = new ConsumerPartition("analysis", "analysis.requests", "topic-id", 3),
+                Source = new ConsumerPartition("analysis", "analysis.requests", "topic-id", 3),
                 Offset = offset,
                 Tenant = "acme",
                 Key = key,
                 Value = value is null ? null : Encoding.UTF8.GetBytes(value),
-                LoggedAt = DateTimeOffset.UnixEpoch,
+                AppendedAt = DateTimeOffset.UnixEpoch,
                 Cause = JobRecord.Pending,
-                FailedFirst = DateTimeOffset.UnixEpoch,
-                FailedLast = DateTimeOffset.UnixEpoch,
+                FirstFailedAt = DateTimeOffset.UnixEpoch,
+                LastFailedAt = DateTimeOffset.UnixEpoch,
                 Attempt = 0,
             }
         );
@@ -60,12 +60,14 @@ public sealed class JobRecordTests
     {
         var metadata = new AnalysisMetadata("native", "1", TimeSpan.FromMilliseconds(3), 9);
         var whole = new AnalysisOutcome(
-            Encoding.UTF8.GetBytes($$"""{"values":"{{new string('1', JobLimits.ResultBytesMax - 13)}}"}"""),
+            Encoding.UTF8.GetBytes($$"""{"values":"{{new string('1', JobLimits.MaxResultBytes - 13)}}"}"""),
             null,
             metadata
         );
-        Assert.Same(whole, JobLimits.Bounded(whole));
-        Assert.Null(AnalysisResultReader.Read(JobOutcomes.Result(new("acme", "id"), whole, 2), out var result));
+        Assert.Same(whole, JobLimits.EnforceSizeLimit(whole));
+        Assert.Null(
+            AnalysisResultReader.Read(JobOutcomes.SerializeResult(new("acme", "id"), whole, 2), out var result)
+        );
         Assert.Equal(
             ("id", TaskState.Completed, whole.Result.Length),
             (result!.RequestId, result.State, result.Result!.Length)
@@ -73,13 +75,13 @@ public sealed class JobRecordTests
         Assert.Contains("\"attempts\":2", result.Metadata, StringComparison.Ordinal);
         Assert.Equal(
             AnalysisFaultCode.TooLarge,
-            JobLimits.Bounded(whole with { Result = new byte[JobLimits.ResultBytesMax + 1] }).Fault!.Reason
+            JobLimits.EnforceSizeLimit(whole with { Result = new byte[JobLimits.MaxResultBytes + 1] }).Fault!.Reason
         );
         // Large metadata counts too.
         Assert.Equal(
             AnalysisFaultCode.TooLarge,
             JobLimits
-                .Bounded(
+                .EnforceSizeLimit(
                     new AnalysisOutcome(
                         "{}"u8.ToArray(),
                         null,
@@ -101,11 +103,12 @@ public sealed class JobRecordTests
     public void The_error_of_a_dead_letter_has_the_code_and_path_of_the_engine_or_else_its_own_code()
     {
         static AnalysisResult? Answer(FailureCause cause) =>
-            AnalysisResultReader.Read(JobOutcomes.Abandoned(new("acme", "id"), cause), out var result) is { } problem
+            AnalysisResultReader.Read(JobOutcomes.SerializeAbandoned(new("acme", "id"), cause), out var result)
+                is { } problem
                 ? throw new InvalidOperationException(problem)
                 : result;
         var refused = Answer(
-            JobOutcomes.Cause(
+            JobOutcomes.ToCause(
                 new AnalysisFault(AnalysisFaultCode.InvalidParameters, "must be: a number", "/parameters/ddof"),
                 null
             )
@@ -114,7 +117,7 @@ public sealed class JobRecordTests
             ("id", TaskState.Abandoned, "invalid_parameters", "must be: a number", "/parameters/ddof"),
             (refused.RequestId, refused.State, refused.ErrorCode, refused.ErrorMessage, refused.ErrorPath)
         );
-        var exhausted = JobOutcomes.Cause(new AnalysisFault(AnalysisFaultCode.WorkerCrashed, "it died"), null) with
+        var exhausted = JobOutcomes.ToCause(new AnalysisFault(AnalysisFaultCode.WorkerCrashed, "it died"), null) with
         {
             Reason = FaultReason.RetriesExhausted,
         };
@@ -141,7 +144,7 @@ public sealed class JobRecordTests
         string fingerprint
     )
     {
-        var cause = JobOutcomes.Cause(new AnalysisFault(code, "why", "/at"), null);
+        var cause = JobOutcomes.ToCause(new AnalysisFault(code, "why", "/at"), null);
         Assert.Equal(
             (kind, reason, fingerprint, "/at: why", "receiving"),
             (cause.Kind, new EventFault(cause.Reason).Code, cause.Fingerprint, cause.Message, cause.Stage)
@@ -152,14 +155,14 @@ public sealed class JobRecordTests
     public void Estimates_follow_what_was_measured_and_one_slow_call_moves_them_little()
     {
         var costs = new CostCorrections();
-        Assert.Equal(1, costs.Correction("mean"));
-        costs.Note("mean", TimeSpan.FromMilliseconds(1), TimeSpan.FromHours(1));
-        Assert.Equal(10.9, costs.Correction("mean"), 9);
+        Assert.Equal(1, costs.GetFactor("mean"));
+        costs.Record("mean", TimeSpan.FromMilliseconds(1), TimeSpan.FromHours(1));
+        Assert.Equal(10.9, costs.GetFactor("mean"), 9);
         for (var i = 0; i < 200; i++)
-            costs.Note("mean", TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(20));
-        Assert.Equal(2, costs.Correction("mean"), 6);
-        costs.Note("mean", TimeSpan.FromMilliseconds(1), TimeSpan.FromMicroseconds(10));
-        Assert.Equal(2, costs.Correction("mean"), 6);
-        Assert.Equal(1, costs.Correction("median"));
+            costs.Record("mean", TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(20));
+        Assert.Equal(2, costs.GetFactor("mean"), 6);
+        costs.Record("mean", TimeSpan.FromMilliseconds(1), TimeSpan.FromMicroseconds(10));
+        Assert.Equal(2, costs.GetFactor("mean"), 6);
+        Assert.Equal(1, costs.GetFactor("median"));
     }
 }

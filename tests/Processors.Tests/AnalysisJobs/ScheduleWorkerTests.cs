@@ -31,7 +31,7 @@ public sealed class ScheduleWorkerTests
     {
         await using var store = await Store.MigratedAsync();
         await using var topic = await TestTopic.CreateAsync($"schedules-{Guid.NewGuid():N}", 1);
-        var now = await new ScheduledRuns(store.Pool).NowAsync(Stop);
+        var now = await new ScheduledRuns(store.Pool).GetDatabaseTimeAsync(Stop);
         // Due daily, an hour ago. By the wrong clock, that is the same hour of another day.
         var due = new DateTime(now.Ticks - (now.Ticks % TimeSpan.TicksPerMinute), DateTimeKind.Utc).AddHours(-1);
         var schedule = new Schedule(
@@ -64,7 +64,7 @@ public sealed class ScheduleWorkerTests
         using var analyses = new ScheduleWorker(
             new ScheduleList([schedule], "schedules.yaml"),
             requests,
-            SchemaReady.Now,
+            SchemaReady.Completed,
             clock,
             NullLogger<ScheduleWorker>.Instance
         );

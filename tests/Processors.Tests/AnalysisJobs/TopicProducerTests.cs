@@ -41,11 +41,13 @@ public sealed class TopicProducerTests
 
         // 1. Two calls wait for a broker that doesn't respond.
         Task[] waiting = [ProduceAsync("a", "b"), ProduceAsync("c")];
-        await Until.TrueAsync("all three are with the client", Within, () => producer.InUse!.Flush(TimeSpan.Zero) == 3);
+        await Until.TrueAsync("all three are with the client", Within, () =>
+            producer.CurrentClient!.Flush(TimeSpan.Zero) == 3
+        );
         Assert.DoesNotContain(waiting, w => w.IsCompleted);
 
         // 2. The client has a fatal error. Both calls fail before the delivery timeout.
-        FatalError.Raise(producer.InUse!.Handle);
+        FatalError.Raise(producer.CurrentClient!.Handle);
         foreach (var one in waiting)
             Assert.NotEqual(
                 ErrorCode.Local_MsgTimedOut,
@@ -53,7 +55,7 @@ public sealed class TopicProducerTests
             );
 
         // 3. The retries go through a new client.
-        await Until.TrueAsync("the broken one is out", Within, () => producer.InUse is null);
+        await Until.TrueAsync("the broken one is out", Within, () => producer.CurrentClient is null);
         relay.GoOn();
         await ProduceAsync("a", "b").WaitAsync(Within);
         await ProduceAsync("c").WaitAsync(Within);

@@ -125,7 +125,7 @@ public sealed class BreakerTests
         foreach (
             var e in (Exception[])
                 [
-                    new InfluxRefusedException("400"),
+                    new InfluxRejectedException("400"),
                     new FencedException("other owner"),
                     new OperationCanceledException(),
                     new TopicUnavailableException("gone", unknownTopic),

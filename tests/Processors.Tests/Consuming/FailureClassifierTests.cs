@@ -29,14 +29,14 @@ public sealed class FailureClassifierTests
             { new TimeoutException(), FailureKind.Transient, Dependencies.Postgres },
             { new FencedException("lost"), FailureKind.Fenced, Dependencies.Postgres },
             {
-                new LogMismatchException(new ConsumerPartition("c", "t", "id", 0), "topic_changed", "m"),
+                new PartitionMismatchException(new ConsumerPartition("c", "t", "id", 0), "topic_changed", "m"),
                 FailureKind.Stopped,
                 null
             },
             { new TopicUnavailableException("none"), FailureKind.Transient, Dependencies.Kafka },
             { new KafkaException(ErrorCode.Local_AllBrokersDown), FailureKind.Transient, Dependencies.Kafka },
             { new InfluxUnavailableException("503"), FailureKind.Transient, Dependencies.Influx },
-            { new InfluxRefusedException("400"), FailureKind.Invalid, Dependencies.Influx },
+            { new InfluxRejectedException("400"), FailureKind.Invalid, Dependencies.Influx },
             {
                 new DependencyUnavailableException(Dependencies.RabbitMq, TimeSpan.Zero),
                 FailureKind.Transient,

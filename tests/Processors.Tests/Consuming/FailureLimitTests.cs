@@ -14,8 +14,8 @@ public sealed class FailureLimitTests
     {
         var limit = new FailureLimit(3, _clock);
         for (var i = 0; i < 100; i++)
-            limit.Note(Record(i % 3), new InvalidOperationException());
-        Assert.Throws<ProcessorFaultyException>(() => limit.Note(Record(3), new InvalidOperationException()));
+            limit.Add(Record(i % 3), new InvalidOperationException());
+        Assert.Throws<ProcessorFaultyException>(() => limit.Add(Record(3), new InvalidOperationException()));
     }
 
     [Fact]
@@ -23,9 +23,9 @@ public sealed class FailureLimitTests
     {
         var limit = new FailureLimit(3, _clock);
         for (var i = 0; i < 3; i++)
-            limit.Note(Record(i), new InvalidOperationException());
+            limit.Add(Record(i), new InvalidOperationException());
         var cause = new InvalidOperationException("the bug");
-        Assert.Same(cause, Assert.Throws<ProcessorFaultyException>(() => limit.Note(Record(3), cause)).InnerException);
+        Assert.Same(cause, Assert.Throws<ProcessorFaultyException>(() => limit.Add(Record(3), cause)).InnerException);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class FailureLimitTests
         var limit = new FailureLimit(3, _clock);
         for (var i = 0; i < 100; i++)
         {
-            limit.Note(Record(i), new InvalidOperationException());
+            limit.Add(Record(i), new InvalidOperationException());
             _clock.Advance(TimeSpan.FromSeconds(21));
         }
     }

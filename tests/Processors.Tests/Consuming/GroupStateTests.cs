@@ -23,6 +23,6 @@ public sealed class GroupStateTests
         var statistics = $$$"""
             {"cgrp":{"state":"{{{state}}}","join_state":"init","rebalance_cnt":0,"assignment_size":0,"rebalance_reason":""}}
             """;
-        return Enumerable.Repeat(statistics, reports).Aggregate(group, (last, report) => last.After(report));
+        return Enumerable.Repeat(statistics, reports).Aggregate(group, (last, report) => last.Apply(report));
     }
 }

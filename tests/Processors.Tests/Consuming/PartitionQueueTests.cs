@@ -40,7 +40,7 @@ public sealed class PartitionQueueTests
         foreach (var offset in (long[])[0, 1, 2, 5])
             queue.Add(Record(offset));
         queue.Add(End(8));
-        await queue.FilledAsync(1, 1_000_000, TimeSpan.Zero, Stop);
+        await queue.WaitForBatchAsync(1, 1_000_000, TimeSpan.Zero, Stop);
         var stretches = new[] { 2L, 4, 7, long.MaxValue }.Select(before => queue.Take(10, 1_000_000, before)).ToList();
         Assert.Equal(
             [(0L, 2L, 2), (2, 4, 1), (4, 7, 1), (7, 8, 0)],
@@ -102,7 +102,7 @@ public sealed class PartitionQueueTests
         var queue = Queue(6);
         queue.Add(End(6));
         queue.Add(End(3));
-        var filled = queue.FilledAsync(1, 1, TimeSpan.Zero, Stop);
+        var filled = queue.WaitForBatchAsync(1, 1, TimeSpan.Zero, Stop);
         Assert.False(filled.IsCompleted);
         queue.Add(Record(6));
         await filled;
@@ -124,11 +124,11 @@ public sealed class PartitionQueueTests
     {
         var queue = Queue(records: 4);
         Assert.Equal([false, false, false, true], Enumerable.Range(0, 4).Select(i => queue.Add(Record(i))));
-        Assert.False(queue.BelowLowMark);
+        Assert.False(queue.IsAtMostHalfFull);
         queue.Take(1, long.MaxValue);
-        Assert.False(queue.BelowLowMark);
+        Assert.False(queue.IsAtMostHalfFull);
         queue.Take(1, long.MaxValue);
-        Assert.True(queue.BelowLowMark);
+        Assert.True(queue.IsAtMostHalfFull);
     }
 
     [Fact]
@@ -137,11 +137,11 @@ public sealed class PartitionQueueTests
         var queue = Queue(bytes: 100_000);
         Assert.False(queue.Add(Record(0, new byte[60_000])));
         Assert.True(queue.Add(Record(1, new byte[60_000])));
-        Assert.False(queue.BelowLowMark);
+        Assert.False(queue.IsAtMostHalfFull);
         // A batch ends with the record that fills it.
         Assert.Single((await TakeAsync(queue, 10, 50_000)).Records);
         Assert.Single((await TakeAsync(queue, 10, 50_000)).Records);
-        Assert.True(queue.BelowLowMark);
+        Assert.True(queue.IsAtMostHalfFull);
         // Records without a value count too.
         Assert.Contains(Enumerable.Range(2, 500), i => queue.Add(Record(i)));
     }
@@ -150,7 +150,7 @@ public sealed class PartitionQueueTests
     public async Task A_batch_that_is_not_full_waits_for_company_and_no_longer()
     {
         var queue = Queue();
-        var filled = queue.FilledAsync(5, long.MaxValue, Linger, Stop);
+        var filled = queue.WaitForBatchAsync(5, long.MaxValue, Linger, Stop);
         queue.Add(Record(0));
         await Until.TrueAsync("it lingers", TimeSpan.FromSeconds(10), () => _clock.Waiting > 0);
         queue.Add(Record(1));
@@ -169,7 +169,7 @@ public sealed class PartitionQueueTests
         queue.Add(Record(0));
         queue.Add(Record(1));
         await queue
-            .FilledAsync(2, long.MaxValue, TimeSpan.FromHours(1), Stop)
+            .WaitForBatchAsync(2, long.MaxValue, TimeSpan.FromHours(1), Stop)
             .WaitAsync(TimeSpan.FromSeconds(10), Stop);
     }
 
@@ -180,18 +180,18 @@ public sealed class PartitionQueueTests
     {
         var queue = Queue(records: records, bytes: bytes);
         Assert.True(queue.Add(Record(0)));
-        Assert.True(queue.FilledAsync(5, long.MaxValue, Linger, Stop).IsCompletedSuccessfully);
+        Assert.True(queue.WaitForBatchAsync(5, long.MaxValue, Linger, Stop).IsCompletedSuccessfully);
     }
 
     [Fact]
     public async Task A_broken_queue_fails_its_worker_until_it_is_suspended()
     {
         var queue = Queue();
-        var filled = queue.FilledAsync(1, 1, Linger, Stop);
-        queue.Break();
+        var filled = queue.WaitForBatchAsync(1, 1, Linger, Stop);
+        queue.MarkUnreadable();
         await Assert.ThrowsAsync<TopicUnavailableException>(() => filled);
         queue.Add(Record(0));
-        await Assert.ThrowsAsync<TopicUnavailableException>(() => queue.FilledAsync(1, 1, Linger, Stop));
+        await Assert.ThrowsAsync<TopicUnavailableException>(() => queue.WaitForBatchAsync(1, 1, Linger, Stop));
         Assert.Throws<TopicUnavailableException>(() => queue.Take(1, 1));
         queue.Suspend();
         queue.Restart(0);
@@ -231,7 +231,7 @@ public sealed class PartitionQueueTests
     {
         using var stop = new CancellationTokenSource();
         var queue = Queue();
-        var waiting = queue.FilledAsync(1, 1, Linger, stop.Token);
+        var waiting = queue.WaitForBatchAsync(1, 1, Linger, stop.Token);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
     }
@@ -247,7 +247,7 @@ public sealed class PartitionQueueTests
             {
                 for (var offset = 0; offset < count; offset++)
                     if (queue.Add(Record(offset)))
-                        await Until.TrueAsync("it empties", TimeSpan.FromSeconds(30), () => queue.BelowLowMark);
+                        await Until.TrueAsync("it empties", TimeSpan.FromSeconds(30), () => queue.IsAtMostHalfFull);
             },
             Stop
         );
@@ -255,7 +255,7 @@ public sealed class PartitionQueueTests
             taken = 0;
         while (next < count)
         {
-            await queue.FilledAsync(370, long.MaxValue, TimeSpan.FromMilliseconds(1), Stop);
+            await queue.WaitForBatchAsync(370, long.MaxValue, TimeSpan.FromMilliseconds(1), Stop);
             var batch = queue.Take(370, long.MaxValue);
             Assert.Equal(next, batch.From);
             Assert.False(batch.HasGaps);
@@ -273,7 +273,7 @@ public sealed class PartitionQueueTests
         bool lingers = false
     )
     {
-        var filled = queue.FilledAsync(records, bytes, Linger, Stop);
+        var filled = queue.WaitForBatchAsync(records, bytes, Linger, Stop);
         if (lingers)
         {
             await Until.TrueAsync("it lingers", TimeSpan.FromSeconds(10), () => _clock.Waiting > 0);

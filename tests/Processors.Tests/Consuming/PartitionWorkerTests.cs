@@ -31,11 +31,11 @@ public sealed class PartitionWorkerTests
         var consumer = new MisconfiguredProcessor();
         var settings = Settings(services, e => failed.TrySetResult(e));
         var worker = new PartitionWorker(new TopicPartition("t", 0), consumer, new NoSource(), settings);
-        worker.Begin();
+        worker.Start();
         Assert.IsType<PostgresException>(
             await failed.Task.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken)
         );
-        await worker.EndAsync();
+        await worker.StopAsync();
         Assert.Equal(["release", "dispose"], consumer.Calls);
         Assert.Equal(PartitionState.Stopped, worker.State);
     }
@@ -47,8 +47,8 @@ public sealed class PartitionWorkerTests
         var consumer = new MisconfiguredProcessor { ReleaseFails = true };
         var settings = Settings(services, _ => { });
         var worker = new PartitionWorker(new TopicPartition("t", 0), consumer, new NoSource(), settings);
-        worker.Begin();
-        await worker.EndAsync();
+        worker.Start();
+        await worker.StopAsync();
         Assert.Equal(["release", "dispose"], consumer.Calls);
     }
 
@@ -59,9 +59,9 @@ public sealed class PartitionWorkerTests
         var limited = new Limited();
         var settings = Settings(services, _ => { });
         var worker = new PartitionWorker(new TopicPartition("t", 0), limited, new Log(5), settings);
-        worker.Begin();
+        worker.Start();
         await Until.TrueAsync("all are processed", TimeSpan.FromSeconds(10), () => limited.Next == 5);
-        await worker.EndAsync();
+        await worker.StopAsync();
         Assert.Equal(["acquired at 0", "0 to 2", "2 to 3", "acquired at 3", "3 to 5"], limited.Calls);
     }
 
@@ -77,15 +77,16 @@ public sealed class PartitionWorkerTests
 
         public PartitionCounts Counts => PartitionCounts.None;
 
-        public Task<long> AcquireAsync(CancellationToken stop)
+        public Task<long> AcquireAsync(CancellationToken cancellationToken)
         {
             Calls.Add($"acquired at {Next}");
             return Task.FromResult(Next);
         }
 
-        public Task<long> LimitAsync(long from, CancellationToken stop) => Task.FromResult(_limits.Dequeue());
+        public Task<long> WaitForOffsetLimitAsync(long from, CancellationToken cancellationToken) =>
+            Task.FromResult(_limits.Dequeue());
 
-        public Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop)
+        public Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken)
         {
             Calls.Add($"{batch.From} to {batch.Next}");
             Volatile.Write(ref _next, batch.Next);
@@ -107,9 +108,9 @@ public sealed class PartitionWorkerTests
 
         public void Resume(PartitionWorker worker) { }
 
-        public void Store(PartitionWorker worker, long nextOffset) { }
+        public void StoreOffset(PartitionWorker worker, long nextOffset) { }
 
-        public Task<long?> CommittedAsync(TopicPartition partition, CancellationToken stop) =>
+        public Task<long?> ReadCommittedOffsetAsync(TopicPartition partition, CancellationToken cancellationToken) =>
             Task.FromResult<long?>(null);
     }
 
@@ -131,7 +132,7 @@ public sealed class PartitionWorkerTests
             e => Assert.Fail(e.ToString())
         );
         var worker = new PartitionWorker(new TopicPartition("t", 0), quiet, new NoSource(), settings);
-        worker.Begin();
+        worker.Start();
         for (var hour = 1; hour <= 3; hour++)
         {
             await Until.TrueAsync("it waits for records", TimeSpan.FromSeconds(10), () => clock.Waiting == 1);
@@ -141,7 +142,7 @@ public sealed class PartitionWorkerTests
         worker.Queue.Restart(5);
         worker.Queue.Add(Record(5));
         await Until.TrueAsync("the record is processed", TimeSpan.FromSeconds(10), () => worker.NextOffset == 6);
-        await worker.EndAsync();
+        await worker.StopAsync();
         Assert.Equal((1, 3), (quiet.Acquired, quiet.Tended));
     }
 
@@ -169,18 +170,18 @@ public sealed class PartitionWorkerTests
                 clock.Advance(TimeSpan.FromSeconds(4));
                 return condition();
             });
-        worker.Begin();
+        worker.Start();
         await Until.TrueAsync("it has failed", TimeSpan.FromSeconds(10), () => worker.Failures.Count > 0);
         Assert.False(worker.KeepsFailing);
         clock.Advance(TimeSpan.FromMinutes(3));
         Assert.True(worker.KeepsFailing);
 
         quiet.IsUnavailable = false;
-        await AdvanceUntilAsync("it is acquired", () => worker.HasPlace);
+        await AdvanceUntilAsync("it is acquired", () => worker.HasOffset);
         worker.Queue.Restart(5);
         worker.Queue.Add(Record(5));
         await AdvanceUntilAsync("the record is processed", () => worker is { NextOffset: 6, KeepsFailing: false });
-        await worker.EndAsync();
+        await worker.StopAsync();
     }
 
     sealed class Quiet : IPartitionProcessor
@@ -193,18 +194,19 @@ public sealed class PartitionWorkerTests
 
         public PartitionCounts Counts => PartitionCounts.None;
 
-        public Task<long> AcquireAsync(CancellationToken stop) =>
+        public Task<long> AcquireAsync(CancellationToken cancellationToken) =>
             IsUnavailable ? throw new NpgsqlException("unavailable") : Task.FromResult((long)++Acquired);
 
-        public Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop) => Task.FromResult(batch.Next);
+        public Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken) =>
+            Task.FromResult(batch.Next);
 
-        public Task TendAsync(CancellationToken stop)
+        public Task MaintainAsync(CancellationToken cancellationToken)
         {
             Tended++;
             return Task.CompletedTask;
         }
 
-        public Task ReleaseAsync(CancellationToken stop) => Task.CompletedTask;
+        public Task ReleaseAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
@@ -218,13 +220,13 @@ public sealed class PartitionWorkerTests
 
         public PartitionCounts Counts => PartitionCounts.None;
 
-        public Task<long> AcquireAsync(CancellationToken stop) =>
+        public Task<long> AcquireAsync(CancellationToken cancellationToken) =>
             throw new PostgresException("permission denied for table activity", "ERROR", "ERROR", "42501");
 
-        public Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop) =>
+        public Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken) =>
             throw new InvalidOperationException("nothing was acquired");
 
-        public Task ReleaseAsync(CancellationToken stop)
+        public Task ReleaseAsync(CancellationToken cancellationToken)
         {
             Calls.Add("release");
             return ReleaseFails ? throw new NpgsqlException("gone") : Task.CompletedTask;
@@ -245,9 +247,9 @@ public sealed class PartitionWorkerTests
 
         public void Resume(PartitionWorker worker) { }
 
-        public void Store(PartitionWorker worker, long nextOffset) { }
+        public void StoreOffset(PartitionWorker worker, long nextOffset) { }
 
-        public Task<long?> CommittedAsync(TopicPartition partition, CancellationToken stop) =>
+        public Task<long?> ReadCommittedOffsetAsync(TopicPartition partition, CancellationToken cancellationToken) =>
             Task.FromResult<long?>(null);
     }
 }

@@ -11,15 +11,15 @@ public sealed class PoisonGuardTests
         new(new ConsumerPartition("c", "t", "id", 0), log, 1, "rev_1")
         {
             NextOffset = next,
-            Tries = tries,
-            Trying = trying,
-            TryingBefore = before,
+            CrashCount = tries,
+            MarkedOffset = trying,
+            MarkedRangeEnd = before,
         };
 
     static PoisonGuard Guard(Fence fence, long end = LogEnd)
     {
         var guard = new PoisonGuard(100);
-        guard.Acquired(fence, end);
+        guard.OnAcquired(fence, end);
         return guard;
     }
 
@@ -38,9 +38,9 @@ public sealed class PoisonGuardTests
         )
         {
             // Batches of the size that the consumer takes.
-            var (reading, count) = guard.First(rest.Split(100).First);
+            var (reading, count) = guard.PlanNextPart(rest.Split(100).First);
             pieces.Add((count, reading));
-            guard.Passed(count);
+            guard.Advance(count);
             rest = rest.Split(count).Others;
         }
         var text = new List<string>();
@@ -92,7 +92,10 @@ public sealed class PoisonGuardTests
     public void After_six_the_record_that_was_tried_is_not_read_again_and_its_neighbours_are()
     {
         var guard = Guard(Fence(40, 6, 42, before: 50));
-        Assert.Equal((Reading.Alone, Reading.Never, Reading.Alone), (guard.Of(41), guard.Of(42), guard.Of(43)));
+        Assert.Equal(
+            (Reading.Alone, Reading.Never, Reading.Alone),
+            (guard.GetMode(41), guard.GetMode(42), guard.GetMode(43))
+        );
     }
 
     [Fact]
@@ -106,12 +109,12 @@ public sealed class PoisonGuardTests
     public void Only_after_owners_vanished_that_had_read_all_they_marked_does_a_mark_stand_until_the_batch_is_stored()
     {
         var guard = Guard(Fence(40, 3));
-        Assert.Equal(3, guard.TriesOnceRead);
-        guard.Passed(20);
-        Assert.Equal(0, guard.TriesOnceRead);
+        Assert.Equal(3, guard.CrashCountAfterParsing);
+        guard.Advance(20);
+        Assert.Equal(0, guard.CrashCountAfterParsing);
         guard = Guard(Fence(40, 4));
-        guard.Passed(20);
-        Assert.Null(guard.TriesOnceRead);
+        guard.Advance(20);
+        Assert.Null(guard.CrashCountAfterParsing);
     }
 
     [Fact]
@@ -125,23 +128,23 @@ public sealed class PoisonGuardTests
     public void Acquired_again_after_some_progress_it_goes_on_where_it_was()
     {
         var guard = Guard(Fence(40, 3, before: 50));
-        guard.Passed(5);
-        guard.Acquired(Fence(45, before: 50), LogEnd);
-        Assert.Equal((Reading.Alone, Reading.Marked), (guard.Of(49), guard.Of(50)));
+        guard.Advance(5);
+        guard.OnAcquired(Fence(45, before: 50), LogEnd);
+        Assert.Equal((Reading.Alone, Reading.Marked), (guard.GetMode(49), guard.GetMode(50)));
     }
 
     [Fact]
     public void A_new_log_inherits_nothing()
     {
         var guard = Guard(Fence(1_000_000, 3, before: 1_000_100));
-        guard.Acquired(Fence(0, log: 2), LogEnd);
-        Assert.Equal((Reading.Together, false), (guard.Of(0), guard.IsLooking(0)));
+        guard.OnAcquired(Fence(0, log: 2), LogEnd);
+        Assert.Equal((Reading.Together, false), (guard.GetMode(0), guard.IsSearching(0)));
     }
 
     [Fact]
     public void What_came_into_the_log_later_was_in_no_batch_that_a_process_died_of()
     {
         var guard = Guard(Fence(40, 1), end: 50);
-        Assert.Equal((Reading.Marked, Reading.Together), (guard.Of(49), guard.Of(50)));
+        Assert.Equal((Reading.Marked, Reading.Together), (guard.GetMode(49), guard.GetMode(50)));
     }
 }

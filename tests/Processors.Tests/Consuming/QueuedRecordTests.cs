@@ -35,7 +35,7 @@ public sealed class QueuedRecordTests
         Assert.All(records, (record, i) =>
             Assert.Equal(
                 record.Message.Headers.TryGetLastBytes("ingest", out var last) ? Hex(last) : null,
-                read.InPlace(i).FindHeader("ingest") is { } found ? Hex(found.AsArray()) : null
+                read.GetInPlace(i).FindHeader("ingest") is { } found ? Hex(found.AsArray()) : null
             )
         );
     }

@@ -161,7 +161,7 @@ public sealed class RecordPollerTests
         {
             await _stop.CancelAsync();
             await Polling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await _poller.EndedAsync();
+            await _poller.WaitForWorkersAsync();
             _poller.Close();
             _poller.Dispose();
             _stop.Dispose();
@@ -187,21 +187,21 @@ public sealed class RecordPollerTests
 
         public bool IsAcquiring { get; private set; }
 
-        public async Task<long> AcquireAsync(CancellationToken stop)
+        public async Task<long> AcquireAsync(CancellationToken cancellationToken)
         {
             IsAcquiring = true;
             if (Waits)
-                await Task.Delay(Timeout.Infinite, stop);
+                await Task.Delay(Timeout.Infinite, cancellationToken);
             return 0;
         }
 
-        public Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop)
+        public Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken)
         {
             Records += batch.Records.Count;
             return Task.FromResult(batch.Next);
         }
 
-        public Task ReleaseAsync(CancellationToken stop) => Task.CompletedTask;
+        public Task ReleaseAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }

@@ -53,7 +53,7 @@ public sealed class StuckClientTests : IAsyncLifetime
         var config = TestTopic.ProducerSettings(SilentServer);
         (config.StatisticsIntervalMs, config.MessageTimeoutMs) = (20, 1000);
         using var producer = new LastingProducer<Null, string>(() => new(config), Within, _ => { });
-        producer.WatchedBy(Watchdog, "producer");
+        producer.WithWatchdog(Watchdog, "producer");
         var deliveries = new List<Task>();
         using (var first = producer.Rent())
         {

@@ -34,7 +34,7 @@ public sealed class DeadLetterOutboxTests
                 )
             );
             Assert.True(dead);
-            places.Add((deadLetter!.Log.TopicId, deadLetter.Log.Partition, deadLetter.Offset));
+            places.Add((deadLetter!.Source.TopicId, deadLetter.Source.Partition, deadLetter.Offset));
             Assert.Equal("ffffffffffffffffffff", Convert.ToHexStringLower(deadLetter.Value!));
             Assert.Equal(
                 [("ingest", "\x01"), ("other", null)],
@@ -64,7 +64,7 @@ public sealed class DeadLetterOutboxTests
             r => (DeadLetters: r.GetInt32(0), Bytes: r.GetInt64(1))
         );
         Assert.Equal(12, chunks.Sum(c => c.DeadLetters));
-        Assert.All(chunks, c => Assert.True(c.DeadLetters == 1 || c.Bytes <= DeadLetterOutbox.BytesMax, $"{c}"));
+        Assert.All(chunks, c => Assert.True(c.DeadLetters == 1 || c.Bytes <= DeadLetterOutbox.MaxChunkBytes, $"{c}"));
         Assert.Contains(chunks, c => c.DeadLetters > 1);
         Assert.Equal((1, 9_000_000), chunks[^1]);
     }

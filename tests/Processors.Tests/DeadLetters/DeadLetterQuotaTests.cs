@@ -1,5 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using Pipeline.Oracle;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Support;
 

@@ -23,7 +23,7 @@ public sealed class DeadLetterReceiverTests
                 AlgorithmVersion = "2",
             },
             failures.Rabbit.Names.DeadLetters,
-            dead: true
+            isDeadLetter: true
         );
         long counted = 0;
         using var listener = new MeterListener();
@@ -65,7 +65,7 @@ public sealed class DeadLetterReceiverTests
         await server.ControlAsync("set_policy", "general", ".*", """{"delivery-limit":2}""", "--apply-to", "queues");
         await using var failures = await FailuresUnderTest.StartAsync(await Rabbit.StartOnAsync(server.Uri));
         var queue = failures.Rabbit.Names.DeadLetters;
-        await failures.Publisher.PublishAsync([FailureMessage.Write(Record(), queue, dead: true)], Rabbit.Stop);
+        await failures.Publisher.PublishAsync([FailureMessage.Write(Record(), queue, isDeadLetter: true)], Rabbit.Stop);
         for (var stops = 0; stops < 6; stops++)
         {
             // PostgreSQL is away, so that it holds the dead letter until it is stopped, and gives it back.
@@ -90,7 +90,7 @@ public sealed class DeadLetterReceiverTests
         await using var server = await OwnRabbit.StartAsync();
         await using var failures = await FailuresUnderTest.StartAsync(await Rabbit.StartOnAsync(server.Uri));
         var queue = failures.Rabbit.Names.DeadLetters;
-        await failures.Publisher.PublishAsync([FailureMessage.Write(Record(), queue, dead: true)], Rabbit.Stop);
+        await failures.Publisher.PublishAsync([FailureMessage.Write(Record(), queue, isDeadLetter: true)], Rabbit.Stop);
         var receiver = await failures.StartReceiverAsync("postgres://nobody@127.0.0.1:1/none");
         await Until.DoneAsync(
             "it holds the dead letter",
@@ -130,7 +130,7 @@ public sealed class DeadLetterReceiverTests
             // It passes through the retry queue to no consumer at all.
             await c.BasicPublishAsync(
                 "",
-                names.Retry(failures.Rabbit.Options.Delays[0]),
+                names.RetryQueue(failures.Rabbit.Options.Delays[0]),
                 "astray"u8.ToArray(),
                 Rabbit.Stop
             );
@@ -138,8 +138,8 @@ public sealed class DeadLetterReceiverTests
         // One that looks like ours, with a text that no table holds.
         await failures.Publisher.PublishAsync(
             [
-                FailureMessage.Write(Record(8) with { Tenant = "nul \0" }, names.DeadLetters, dead: true),
-                FailureMessage.Write(Record(9), names.DeadLetters, dead: true),
+                FailureMessage.Write(Record(8) with { Tenant = "nul \0" }, names.DeadLetters, isDeadLetter: true),
+                FailureMessage.Write(Record(9), names.DeadLetters, isDeadLetter: true),
             ],
             Rabbit.Stop
         );
@@ -167,7 +167,9 @@ public sealed class DeadLetterReceiverTests
             [
                 .. Enumerable
                     .Range(0, 100)
-                    .Select(i => FailureMessage.Write(Record(i), failures.Rabbit.Names.DeadLetters, dead: true)),
+                    .Select(i =>
+                        FailureMessage.Write(Record(i), failures.Rabbit.Names.DeadLetters, isDeadLetter: true)
+                    ),
             ],
             Rabbit.Stop
         );
@@ -191,18 +193,23 @@ public sealed class DeadLetterReceiverTests
             [
                 FailureMessage.Write(
                     Record(),
-                    failures.Rabbit.Names.Retry(failures.Rabbit.Options.Delays[0]),
-                    dead: false
+                    failures.Rabbit.Names.RetryQueue(failures.Rabbit.Options.Delays[0]),
+                    isDeadLetter: false
                 ),
             ],
             Rabbit.Stop
         );
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 1);
         var message = await failures.Rabbit.TakeAsync(failures.Rabbit.Names.DeadLetters);
-        var deadLetter = DeadMessages.Read("dead-letters", message.BasicProperties, message.Body.ToArray(), At);
+        var deadLetter = DeadLetterMessageReader.Read(
+            "dead-letters",
+            message.BasicProperties,
+            message.Body.ToArray(),
+            At
+        );
         Assert.Equal(
             ("failing", 7L, "RabbitMQ could not route the retry to a queue. it failed"),
-            (deadLetter.Log.Consumer, deadLetter.Offset, deadLetter.Cause.Message)
+            (deadLetter.Source.Consumer, deadLetter.Offset, deadLetter.Cause.Message)
         );
     }
 }

@@ -22,7 +22,7 @@ public sealed class PointBatchTests
                     )
             )
             .ToList();
-        var reader = new EventRecord(new TopicOptions { Name = "t" }, "id", TimeProvider.System);
+        var reader = new EventRecordReader(new TopicOptions { Name = "t" }, "id", TimeProvider.System);
         var batch = new PointBatch();
         batch.Reset(records);
         foreach (var index in (int[])[2, 1, 3])
@@ -31,9 +31,9 @@ public sealed class PointBatchTests
             batch.Add(index, reader);
         }
 
-        batch.Arrange(without: new HashSet<int> { 0 });
+        batch.GroupByTenant(excluded: new HashSet<int> { 0 });
 
-        Assert.Equal([103, 101], Enumerable.Range(0, batch.Count).Select(i => batch.DeadLetter(i, "").Offset));
-        Assert.Contains("user_id=u3 ", Encoding.UTF8.GetString(batch.Reduced(0).Span));
+        Assert.Equal([103, 101], Enumerable.Range(0, batch.Count).Select(i => batch.CreateDeadLetter(i, "").Offset));
+        Assert.Contains("user_id=u3 ", Encoding.UTF8.GetString(batch.GetLineWithoutCustomFields(0).Span));
     }
 }

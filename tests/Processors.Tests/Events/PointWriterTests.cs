@@ -45,17 +45,17 @@ public sealed class PointWriterTests
         var writer = new PointWriter(
             new InfluxPoints(
                 influx,
-                new TenantPoints(
+                new TenantPointWriter(
                     influx,
                     new PointBuckets(database),
-                    new PointTroubles(TimeProvider.System, NullLogger<PointTroubles>.Instance)
+                    new BucketFailures(TimeProvider.System, NullLogger<BucketFailures>.Instance)
                 ),
                 TestBreaker.New(Dependencies.Influx)
             ),
             new DeadLetterStore(
                 deadLetters,
                 TestBreaker.New(Dependencies.Postgres),
-                SchemaReady.Now,
+                SchemaReady.Completed,
                 ActivatorUtilities.CreateInstance<RetryMetrics>(services),
                 metrics
             ),
@@ -66,7 +66,7 @@ public sealed class PointWriterTests
             writer.WriteAsync(
                 new ConsumerPartition("events-influx", "t", "id", 0),
                 Points(4),
-                new PointStretch("default", 0, 4),
+                new PointRange("default", 0, 4),
                 counts => counted += counts,
                 Stop
             )
@@ -77,7 +77,7 @@ public sealed class PointWriterTests
 
     static PointBatch Points(int n)
     {
-        var record = new EventRecord(new TopicOptions { Name = "t" }, "id", TimeProvider.System);
+        var record = new EventRecordReader(new TopicOptions { Name = "t" }, "id", TimeProvider.System);
         var points = new PointBatch();
         for (var i = 0; i < n; i++)
         {

@@ -28,7 +28,10 @@ public sealed class PostgresBatchBuilderTests
                 20
             )
         );
-        Assert.Equal((10L, 20L, 7L, "topic-tenant"), (batch.From, batch.Next, batch.Absent, batch.TopicTenant));
+        Assert.Equal(
+            (10L, 20L, 7L, "topic-tenant"),
+            (batch.FirstOffset, batch.NextOffset, batch.Absent, batch.TopicTenant)
+        );
         Assert.Equal([11L], batch.Events.Select(e => e.Offset));
         Assert.Equal(
             [(12L, "malformed_json"), (15L, "malformed_json")],
@@ -51,7 +54,7 @@ public sealed class PostgresBatchBuilderTests
         Assert.Same(queued.Value.Array, row.Value.Array);
         Assert.Equal(record.Message.Value, deadLetter.Value);
         Assert.Equal(record.Message.Key, deadLetter.Key);
-        Assert.Equal(EventRecord.HeadersOf(record), deadLetter.Headers);
+        Assert.Equal(EventRecordReader.GetHeaders(record), deadLetter.Headers);
     }
 
     [Theory]
@@ -74,11 +77,14 @@ public sealed class PostgresBatchBuilderTests
         var topic = new TopicOptions { Name = "efficiency.events", TrustHeaders = trusted };
         var builder = new PostgresBatchBuilder(topic, "topic-id", Reading(), TimeProvider.System);
         var batch = builder.Build(new RecordBatch(records, 1, 6));
-        Assert.Equal(counted, builder.UntrustedHeaders(batch));
-        Assert.Equal(counted, records.Count(new EventRecord(topic, "topic-id", TimeProvider.System).IgnoresHeaderOf));
+        Assert.Equal(counted, builder.CountUntrustedHeaders(batch));
+        Assert.Equal(
+            counted,
+            records.Count(new EventRecordReader(topic, "topic-id", TimeProvider.System).HasUntrustedHeader)
+        );
         // Half by half, as a store that refuses the whole is given them.
         Assert.True(batch.TrySplit(out var first, out var second));
-        Assert.Equal(counted, builder.UntrustedHeaders(first) + builder.UntrustedHeaders(second));
+        Assert.Equal(counted, builder.CountUntrustedHeaders(first) + builder.CountUntrustedHeaders(second));
     }
 
     [Fact]
@@ -145,7 +151,7 @@ public sealed class PostgresBatchBuilderTests
         // And so does a valid event that the store refuses later.
         var refused = Builder
             .Build(new RecordBatch([Record(1, Event("performance", "{}").Bytes(), headers)], 1, 2))
-            .Refused(new EventFault(FaultReason.StoreRefused), "why");
+            .WithEventDeadLettered(new EventFault(FaultReason.StoreRefused), "why");
         var deadLetter = Assert.Single(refused.DeadLetters);
         Assert.Equal(["ingest", "traceparent", "nothing"], deadLetter.Headers.Select(h => h.Key));
         Assert.Equal("u"u8.ToArray(), deadLetter.Key);
@@ -157,7 +163,7 @@ public sealed class PostgresBatchBuilderTests
         var records = Enumerable.Range(0, 3).Select(i => Record(i, Event("performance", "{}").Bytes())).ToList();
         var rows = Builder.Build(new RecordBatch(records, 0, 3)).Events;
         Assert.All(rows, r => Assert.Same(rows[0].UserId, r.UserId));
-        var strings = new Utf8Strings();
+        var strings = new Utf8StringPool();
         for (var i = 0; i < 120_000; i++)
             Assert.Equal($"s{i}", strings.Get($"s{i}".Bytes()));
         Assert.Equal("", strings.Get([]));

@@ -39,7 +39,7 @@ public sealed class RedrivenEventTests
     {
         var row = Assert.Single(Read(Value, Written(Place)).Events);
         Assert.Equal((Place.DerivedId, "team", Received * 1000), (row.EventId, row.Tenant, row.ReceivedAtUs));
-        Assert.Equal(Place, row.Redriven);
+        Assert.Equal(Place, row.RedrivenFrom);
     }
 
     [Fact]
@@ -47,14 +47,14 @@ public sealed class RedrivenEventTests
     {
         const string id = "0190a2c4-5b1e-7c3d-8a5f-ffffffffffff";
         var row = Assert.Single(Read(Value.Insert(1, $"\"event_id\":\"{id}\","), Written(Place)).Events);
-        Assert.Equal((id, Place), (row.EventId.ToString(), row.Redriven));
+        Assert.Equal((id, Place), (row.EventId.ToString(), row.RedrivenFrom));
     }
 
     [Fact]
     public void One_that_fails_again_says_which_dead_letter_it_was_and_when_it_was_received()
     {
         var deadLetter = Assert.Single(Read("{", Written(Place)).DeadLetters);
-        Assert.Equal((Place, Received * 1000), (deadLetter.Redriven, deadLetter.LoggedAtUs));
+        Assert.Equal((Place, Received * 1000), (deadLetter.RedrivenFrom, deadLetter.LoggedAtUs));
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class RedrivenEventTests
     {
         var deadLetter = Assert.Single(Read(Value, "1;t;0").DeadLetters);
         Assert.Equal(new EventFault(FaultReason.InvalidHeader, Topics.RedriveHeaderName), deadLetter.Fault);
-        Assert.Null(deadLetter.Redriven);
+        Assert.Null(deadLetter.RedrivenFrom);
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class RedrivenEventTests
         var row = Assert.Single(Read(Value, Written(Place), trust: false).Events);
         Assert.Equal(
             (EventIdentity.FromLog("topic-id", 3, 100), null, "default"),
-            (row.EventId, row.Redriven, row.Tenant)
+            (row.EventId, row.RedrivenFrom, row.Tenant)
         );
         Assert.False(Assert.Single(Read("{", Written(Place), trust: false).DeadLetters).HeadersTrusted);
     }

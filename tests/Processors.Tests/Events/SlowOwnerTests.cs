@@ -65,7 +65,7 @@ public sealed class SlowOwnerTests
             new Answers(ids),
             _ => new PostgresEventStore(
                 store.Sessions,
-                new PartitionOwnership(new OwnershipRules("slow", AcceptNewLogs: true, "tenant"))
+                new PartitionOwnership(new OwnershipRules("slow", AcceptRecreatedTopics: true, "tenant"))
             ),
             TestBreaker.New(Dependencies.Postgres, new BreakerOptions(), FailureClassifier.CountsForBreaker),
             Records.Reading(),
@@ -77,7 +77,7 @@ public sealed class SlowOwnerTests
     }
 
     /// <summary>What the cluster says, one answer after the other.</summary>
-    sealed class Answers(string[] ids) : ITopicLogs
+    sealed class Answers(string[] ids) : ITopicMetadata
     {
         int _next;
 

@@ -46,7 +46,7 @@ public sealed class MessageFuzzTests
     [Fact]
     public Task The_body_of_a_failed_record()
     {
-        var framed = FailureMessage.Write(Failed with { Key = new byte[20_000] }, "", dead: false);
+        var framed = FailureMessage.Write(Failed with { Key = new byte[20_000] }, "", isDeadLetter: false);
         byte[] small = [0, 0, 0, 1, 107, 0, 0, 0, 1, 0, 0, 0, 1, 104, 0xFF, 0xFF, 0xFF, 0xFF, 0, 0, 0, 2, 1, 2];
         return Fuzz.BytesAsync([framed.Body.ToArray(), small], body => IsRead(framed.Properties.Headers!, body));
     }
@@ -55,7 +55,7 @@ public sealed class MessageFuzzTests
     [Fact]
     public Task The_headers_of_a_failed_record()
     {
-        var good = FailureMessage.Write(Failed, "", dead: true);
+        var good = FailureMessage.Write(Failed, "", isDeadLetter: true);
         var names = good.Properties.Headers!.Keys.Order(StringComparer.Ordinal).ToArray();
         return Fuzz.Utf8Async(names.Select((_, i) => $"{(char)('A' + i)}"), bytes =>
         {
@@ -90,7 +90,7 @@ public sealed class MessageFuzzTests
     public Task The_header_of_an_event() =>
         Fuzz.TextAsync(["1;1704067200123;team%3B1;b%25%C3%A9;9;1704067199000;pc-tool;1.0.0"], header =>
         {
-            var reader = new EventRecord(
+            var reader = new EventRecordReader(
                 new TopicOptions { Name = "efficiency.events", TrustHeaders = true },
                 "topic-id",
                 new ManualClock(DateTimeOffset.FromUnixTimeMilliseconds(1_800_000_000_000))

@@ -17,7 +17,7 @@ public sealed class ScheduleFuzzTests
             {
                 try
                 {
-                    var last = DueTimes.Parse(text).Before(Due);
+                    var last = DueTimes.Parse(text).GetPreviousOccurrence(Due);
                     Assert.True(last is null || last <= Due);
                     return true;
                 }

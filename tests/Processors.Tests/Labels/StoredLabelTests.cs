@@ -32,7 +32,9 @@ public sealed class StoredLabelTests : IAsyncLifetime
     {
         SourceEvent[] copies = [Label("ann", 1), Label("ann", 1)];
         _store.Send(copies, _receivedAt);
-        foreach (var (crash, labels) in new[] { (ArmedPoint.BeforeCommit, ""), (ArmedPoint.AfterCommit, "ann1") })
+        foreach (
+            var (crash, labels) in new[] { (WriteFailpoint.BeforeCommit, ""), (WriteFailpoint.AfterCommit, "ann1") }
+        )
         {
             await Assert.ThrowsAsync<IOException>(() =>
                 _store.StoreAsync(failpoint: point =>

@@ -145,26 +145,29 @@ public sealed class DailyRollupTests
     }
 
     [Theory]
-    [InlineData(DaysPoint.InsideMove, 1)]
-    [InlineData(DaysPoint.InsideDays, 1)]
-    [InlineData(DaysPoint.InsideDays, 2)]
-    [InlineData(DaysPoint.InsideDays, 3)]
-    [InlineData(DaysPoint.InsideRecount, 1)]
-    [InlineData(DaysPoint.InsideChanged, 1)]
-    internal async Task A_crash_during_a_pass_changes_no_metric_and_the_next_pass_continues(DaysPoint point, int time)
+    [InlineData(RollupFailpoint.InsideMove, 1)]
+    [InlineData(RollupFailpoint.InsideDays, 1)]
+    [InlineData(RollupFailpoint.InsideDays, 2)]
+    [InlineData(RollupFailpoint.InsideDays, 3)]
+    [InlineData(RollupFailpoint.InsideRecount, 1)]
+    [InlineData(RollupFailpoint.InsideChanged, 1)]
+    internal async Task A_crash_during_a_pass_changes_no_metric_and_the_next_pass_continues(
+        RollupFailpoint point,
+        int time
+    )
     {
         var random = new Random(AgreementTests.Seed);
         var trace = Traces.Of(AgreementTests.Seed);
         var half = trace.Count / 2;
         await using var store = await MetricsStore.CreateAsync();
         await store.WriteAsync([.. trace.Take(half)], _ => random.Next(Partitions), () => random.Next(1, 60));
-        if (point == DaysPoint.InsideChanged)
+        if (point == RollupFailpoint.InsideChanged)
             await store.AddUpAsync(DateTime.UtcNow);
         else
             await EndAsync(store, point, time);
         // These events are late for days that are partly rolled up.
         await store.WriteAsync([.. trace.Skip(half)], _ => random.Next(Partitions), () => random.Next(1, 60));
-        if (point == DaysPoint.InsideChanged)
+        if (point == RollupFailpoint.InsideChanged)
             await EndAsync(store, point, time);
         Assert.Empty(await store.WrongDaysAsync());
         await AgreementTests.AssertAgreesAsync(store.Reader, MetricsOracle.Of(trace), random);
@@ -185,7 +188,7 @@ public sealed class DailyRollupTests
         Assert.Equal(0, await store.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.activity_days"));
     }
 
-    static async Task EndAsync(MetricsStore store, DaysPoint point, int time)
+    static async Task EndAsync(MetricsStore store, RollupFailpoint point, int time)
     {
         var left = time;
         await Assert.ThrowsAsync<CrashException>(() =>

@@ -56,13 +56,13 @@ sealed class MetricsStore : IAsyncDisposable
     }
 
     /// <summary>Runs the daily rollup as if it were the given time.</summary>
-    public async Task<RollupPass> AddUpAsync(DateTime now, Action<DaysPoint>? armed = null)
+    public async Task<RollupPass> AddUpAsync(DateTime now, Action<RollupFailpoint>? armed = null)
     {
-        await using var session = (await DailyRollup.TryJoinAsync(_store.Work, Stop))!;
+        await using var session = (await DailyRollup.TryOpenSessionAsync(_store.Work, Stop))!;
         await session.Command(AllowPauses).RunAsync(Stop);
         try
         {
-            return await new DailyRollup(session, armed, keysAtOnce: 2).PassAsync(now, Stop);
+            return await new DailyRollup(session, armed, keysPerTransaction: 2).RunPassAsync(now, Stop);
         }
         finally
         {
@@ -144,9 +144,9 @@ sealed class MetricsStore : IAsyncDisposable
     /// <summary>Brings states, verdicts and times of tasks up to what is stored, as a processor does.</summary>
     public async Task<FollowPass> FollowAsync(Action<FollowPoint>? armed = null, int rangeOffsets = 5000)
     {
-        await using var session = await TaskFollower.TryJoinAsync(_store.Work, Stop);
+        await using var session = await TaskFollower.TryOpenSessionAsync(_store.Work, Stop);
         await session!.Command(AllowPauses).RunAsync(Stop);
-        return await new TaskFollower(session!, armed, rangeOffsets).PassAsync(TimeSpan.Zero, Stop);
+        return await new TaskFollower(session!, armed, rangeOffsets).RunPassAsync(TimeSpan.Zero, Stop);
     }
 
     public async Task<EventWriter> OwnerAsync(int partition)

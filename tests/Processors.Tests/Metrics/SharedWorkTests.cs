@@ -102,7 +102,9 @@ public sealed class SharedWorkTests
         RollupPass other = default;
         await Assert.ThrowsAsync<CrashException>(() =>
             store.AddUpAsync(DateTime.UtcNow, point =>
-                CrashIf(point == DaysPoint.InsideChanged, async () => other = await store.AddUpAsync(DateTime.UtcNow))
+                CrashIf(point == RollupFailpoint.InsideChanged, async () =>
+                    other = await store.AddUpAsync(DateTime.UtcNow)
+                )
             )
         );
 
@@ -165,11 +167,11 @@ public sealed class SharedWorkTests
     {
         var trace = Projects(days: 2, "a");
         await using var store = await StoreAsync(trace);
-        await using var session = await TaskFollower.TryJoinAsync(store.Work, Stop);
+        await using var session = await TaskFollower.TryOpenSessionAsync(store.Work, Stop);
         var follower = new TaskFollower(session!);
 
-        Assert.True(await follower.PassAsync(TimeSpan.FromHours(1), Stop) is { Tasks: > 0, Days: 0 });
-        Assert.True(await follower.PassAsync(TimeSpan.FromHours(1), Stop) is { Tasks: 0, Days: > 0 });
+        Assert.True(await follower.RunPassAsync(TimeSpan.FromHours(1), Stop) is { Tasks: > 0, Days: 0 });
+        Assert.True(await follower.RunPassAsync(TimeSpan.FromHours(1), Stop) is { Tasks: 0, Days: > 0 });
         await AssertFinalAsync(store, trace);
     }
 
@@ -197,7 +199,7 @@ public sealed class SharedWorkTests
         (settings.MaxPoolSize, settings.Timeout, settings.NoResetOnClose) = (1, 5, false);
         await using var single = TestDatabase.CreateDataSource(settings);
         var clock = new ManualClock(DateTimeOffset.UnixEpoch);
-        using var worker = await StartWorkerAsync(new WorkSessions(single, SchemaReady.Now), clock, "rev_2");
+        using var worker = await StartWorkerAsync(new WorkSessions(single, SchemaReady.Completed), clock, "rev_2");
         await Until.TrueAsync("the failure is logged", TimeSpan.FromSeconds(60), () =>
             _log.Lines.Any(line => line.Contains("failed"))
         );
@@ -239,10 +241,10 @@ public sealed class SharedWorkTests
     public async Task Processes_of_earlier_releases_never_work_at_the_same_time()
     {
         await using var store = await MetricsStore.CreateAsync();
-        await using var earlierRollup = await store.Work.TakeTurnAsync("closed_days", "", Stop);
-        Assert.Null(await DailyRollup.TryJoinAsync(store.Work, Stop));
-        await using var follower = await TaskFollower.TryJoinAsync(store.Work, Stop);
-        Assert.Null(await store.Work.TakeTurnAsync("followed_tasks", "", Stop));
+        await using var earlierRollup = await store.Work.TryLockExclusiveAsync("closed_days", "", Stop);
+        Assert.Null(await DailyRollup.TryOpenSessionAsync(store.Work, Stop));
+        await using var follower = await TaskFollower.TryOpenSessionAsync(store.Work, Stop);
+        Assert.Null(await store.Work.TryLockExclusiveAsync("followed_tasks", "", Stop));
     }
 
     [Fact]
@@ -303,7 +305,7 @@ public sealed class SharedWorkTests
             TimeSpan.Zero,
             sessions,
             (_, _, _) => Task.FromResult<IReadOnlyList<string>>(replays),
-            new LiveWork(TimeProvider.System),
+            new LiveLoad(TimeProvider.System),
             new Failpoints(),
             clock,
             _log

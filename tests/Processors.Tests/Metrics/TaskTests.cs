@@ -1,5 +1,4 @@
 using Pipeline.Contracts;
-using Pipeline.Metrics;
 using Pipeline.Oracle;
 using Pipeline.Reporting.AnnotationTasks;
 using Pipeline.Reporting.Queries;

@@ -190,7 +190,7 @@ public sealed class AbandonedTopicTests
                 {
                     if (reading.IsCompleted)
                         await reading;
-                    clock.Advance(ReplayPartition.LookForLate);
+                    clock.Advance(ReplayPartition.OrphanCheckInterval);
                     return await store.CountAsync(rows);
                 },
                 count => count == 1
@@ -203,7 +203,7 @@ public sealed class AbandonedTopicTests
     static ReplayPartition Open(Store store, Replay replay, TimeProvider clock, EmptyTopic kafka)
     {
         var records = new StoredRecords(store.Pool);
-        var logs = new ReplayedLogs(kafka);
+        var logs = new ReplayTopicMetadata(kafka);
         var events = new EventsPostgresProcessor(
             new KafkaOptions { EventTopics = [new TopicOptions { Name = Quiet.Topic }] },
             logs,
@@ -233,7 +233,7 @@ public sealed class AbandonedTopicTests
             [Quiet.Topic],
             records,
             new ReplayPositions(store.Pool),
-            new ReplayPace(TimeProvider.System),
+            new ReplayThrottle(TimeProvider.System),
             new Turns(1),
             clock,
             // The topic is empty, so nothing is scanned.

@@ -124,7 +124,7 @@ sealed class AgedStore : IAsyncDisposable
         string? replay = null,
         double share = 1,
         double lost = 0,
-        Action<ArmedPoint>? failpoint = null
+        Action<WriteFailpoint>? failpoint = null
     )
     {
         for (var partition = 0; partition < Partitions; partition++)
@@ -159,7 +159,7 @@ sealed class AgedStore : IAsyncDisposable
         var stored = (await Rows.PartitionsByIdAsync(TopicId, Stop)).Single(l => l.Partition == partition);
         var (records, next) = await Rows.ReadAsync(stored, from, to, Stop);
         return new RecordBatch(
-            [.. records.Select(r => StoredResult.Of(new TopicPartition(Topic.Name, partition), r))],
+            [.. records.Select(r => StoredConsumeResult.Create(new TopicPartition(Topic.Name, partition), r))],
             from,
             next
         );
@@ -182,13 +182,13 @@ sealed class AgedStore : IAsyncDisposable
                 new TrafficRuleReader(Pool),
                 new LiveCopies(Pool)
             );
-            TrafficRuleFilter.Apply(batch, await live.TrafficRulesAsync(place, batch, Stop));
+            TrafficRuleFilter.Apply(batch, await live.ReadTrafficRulesAsync(place, batch, Stop));
             await live.ApplyAsync(place, batch, Stop);
         }
         else
             TrafficRuleFilter.Apply(
                 batch,
-                [.. Rules.Select(rule => new TrafficRuleRange(rule, batch.From, batch.Next))]
+                [.. Rules.Select(rule => new TrafficRuleRange(rule, batch.FirstOffset, batch.NextOffset))]
             );
         await writer.WriteAsync(batch, Stop);
     }
@@ -262,7 +262,8 @@ sealed class AgedStore : IAsyncDisposable
         await using var session = await _store.Sessions.OpenConnectionAsync(Stop);
         foreach (var revision in revisions)
             while (
-                await new TaskFollower(session).PassAsync(TimeSpan.Zero, Stop, revision) is not { Offsets: 0, Days: 0 }
+                await new TaskFollower(session).RunPassAsync(TimeSpan.Zero, Stop, revision)
+                    is not { Offsets: 0, Days: 0 }
             )
             {
                 // In a replay, one pass does only a few steps.
@@ -273,7 +274,7 @@ sealed class AgedStore : IAsyncDisposable
     public async Task RollUpAsync(string? revision)
     {
         await using var session = await _store.Sessions.OpenConnectionAsync(Stop);
-        await new DailyRollup(session).PassAsync(DateTime.UtcNow, Stop, revision);
+        await new DailyRollup(session).RunPassAsync(DateTime.UtcNow, Stop, revision);
     }
 
     public ValueTask DisposeAsync() => _store.DisposeAsync();

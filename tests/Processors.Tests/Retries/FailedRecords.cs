@@ -15,15 +15,15 @@ static class FailedRecords
     ) =>
         new()
         {
-            Log = new ConsumerPartition(consumer, "some.topic", "AAAAAAAAAAAAAAAAAAAAAQ", 3),
+            Source = new ConsumerPartition(consumer, "some.topic", "AAAAAAAAAAAAAAAAAAAAAQ", 3),
             Offset = offset,
             Tenant = "default",
             Key = "key"u8.ToArray(),
             Value = [0, 0xFF, 1, 2],
             Headers = [new("ingest", "1;2"u8.ToArray()), new("ingest", null), new("empty", [])],
-            LoggedAt = At,
+            AppendedAt = At,
             Cause = new FailureCause("processing", kind, FaultReason.ProcessorFailed, "it failed", "failing:it"),
-            FailedFirst = At.AddSeconds(1),
-            FailedLast = At.AddSeconds(2),
+            FirstFailedAt = At.AddSeconds(1),
+            LastFailedAt = At.AddSeconds(2),
         };
 }

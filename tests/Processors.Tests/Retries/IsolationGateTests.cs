@@ -17,7 +17,7 @@ public sealed class IsolationGateTests
     [Fact]
     public void The_gate_opens_a_quiet_period_after_its_first_use_or_after_it_was_closed()
     {
-        _clock.Advance(IsolationGate.WaitMax);
+        _clock.Advance(IsolationGate.MaxWait);
         Assert.False(Passes());
         _clock.Advance(IsolationGate.QuietPeriod);
         Assert.True(Passes());
@@ -56,7 +56,7 @@ public sealed class IsolationGateTests
         if (shutsDown)
             await stopping.CancelAsync();
         else
-            _clock.Advance(IsolationGate.WaitMax);
+            _clock.Advance(IsolationGate.MaxWait);
 
         await Until.TrueAsync("the wait ends", TimeSpan.FromSeconds(1), () => waiting.IsCompletedSuccessfully);
     }

@@ -24,13 +24,16 @@ public sealed class RetryQueuesTests
             attempts.Enqueue(record);
             return record.Attempt < 4 ? throw new IOException("not yet") : Task.CompletedTask;
         });
-        var step = await failures.Retries.FailAsync(Record(), Rabbit.Stop);
-        Assert.Equal(RetryStep.After(failures.Rabbit.Options.Delays[0]), step);
+        var step = await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Stop);
+        Assert.Equal(RetryStep.RetryAfter(failures.Rabbit.Options.Delays[0]), step);
         await Until.TrueAsync("it was tried four times", TimeSpan.FromSeconds(30), () => attempts.Count == 4);
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.WorkQueue(Consumer), 0);
         Assert.Equal([1, 2, 3, 4], attempts.Select(r => r.Attempt));
         var last = attempts.Last();
-        Assert.Equal((Record().Offset, Record().Log, Record().FailedFirst), (last.Offset, last.Log, last.FailedFirst));
+        Assert.Equal(
+            (Record().Offset, Record().Source, Record().FirstFailedAt),
+            (last.Offset, last.Source, last.FirstFailedAt)
+        );
         Assert.Equal(Record().Value, last.Value);
         Assert.Equal(
             ("not yet", "failing:IOException", FaultReason.ProcessorFailed),
@@ -48,7 +51,7 @@ public sealed class RetryQueuesTests
             throw new IOException($"attempt {Interlocked.Increment(ref tried) + 1}")
         );
         await failures.StartReceiverAsync();
-        await failures.Retries.FailAsync(Record(), Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Stop);
         await failures.DeadLettersAsync(1);
         Assert.Equal(
             ["retries_exhausted|transient|5|attempt 5|failing:IOException|00ff0102|7"],
@@ -71,10 +74,10 @@ public sealed class RetryQueuesTests
         );
         await failures.StartReceiverAsync();
         Assert.Equal(
-            RetryStep.Dead(FaultReason.ProcessorFailed),
-            await failures.Retries.FailAsync(Record(1, kind: FailureCause.Invalid), Rabbit.Stop)
+            RetryStep.GiveUp(FaultReason.ProcessorFailed),
+            await failures.Retries.RetryOrDeadLetterAsync(Record(1, kind: FailureCause.Invalid), Rabbit.Stop)
         );
-        await failures.Retries.FailAsync(Record(2), Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(Record(2), Rabbit.Stop);
         await failures.DeadLettersAsync(2);
         Assert.Equal(
             ["1|processor_failed|1", "2|invalid_value|2"],
@@ -93,9 +96,14 @@ public sealed class RetryQueuesTests
         await failures.Rabbit.DoAsync(async c =>
         {
             for (var i = 0; i < 50; i++)
-                await c.BasicPublishAsync(failures.Rabbit.Names.Work, Consumer, BitConverter.GetBytes(i), Rabbit.Stop);
+                await c.BasicPublishAsync(
+                    failures.Rabbit.Names.WorkExchange,
+                    Consumer,
+                    BitConverter.GetBytes(i),
+                    Rabbit.Stop
+                );
         });
-        await failures.Retries.FailAsync(Record(), Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Stop);
         await failures.StartRetriesAsync(Consumer, (_, _) => Task.FromResult(Interlocked.Increment(ref tried)));
         await failures.StartReceiverAsync();
         await failures.DeadLettersAsync(50);
@@ -106,7 +114,7 @@ public sealed class RetryQueuesTests
     public async Task A_message_whose_receivers_die_again_and_again_is_a_dead_letter_that_says_so()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
-        await failures.Retries.FailAsync(Record(), Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Stop);
         for (var death = 0; death <= failures.Rabbit.Options.DeliveryLimit; death++)
             await DieWithAsync(failures.Rabbit, failures.Rabbit.Names.WorkQueue(Consumer));
         await failures.StartReceiverAsync();
@@ -124,7 +132,7 @@ public sealed class RetryQueuesTests
     public async Task What_a_dead_process_held_is_tried_one_at_a_time()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
-        await failures.Retries.FailAsync([.. Enumerable.Range(0, 12).Select(i => Record(i))], Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync([.. Enumerable.Range(0, 12).Select(i => Record(i))], Rabbit.Stop);
         await DieWithAsync(failures.Rabbit, failures.Rabbit.Names.WorkQueue(Consumer), messages: 12);
         var (atATime, most) = (0, 0);
         var done = new ConcurrentBag<long>();
@@ -137,7 +145,7 @@ public sealed class RetryQueuesTests
         });
         await Until.TrueAsync("all were tried", TimeSpan.FromSeconds(20), () => done.Count == 12);
         Assert.Equal(1, most);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.AloneQueue(Consumer), 0);
+        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.IsolationQueue(Consumer), 0);
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 0);
     }
 
@@ -145,7 +153,7 @@ public sealed class RetryQueuesTests
     public async Task No_isolated_record_runs_until_all_redelivered_messages_have_moved()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
-        await failures.Retries.FailAsync([.. Enumerable.Range(0, 12).Select(i => Record(i))], Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync([.. Enumerable.Range(0, 12).Select(i => Record(i))], Rabbit.Stop);
         await DieWithAsync(failures.Rabbit, failures.Rabbit.Names.WorkQueue(Consumer), messages: 12);
         var clock = new FakeTimeProvider();
         var done = new ConcurrentBag<long>();
@@ -160,7 +168,7 @@ public sealed class RetryQueuesTests
         );
 
         // The receiver holds the twelfth message, which the count omits.
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.AloneQueue(Consumer), 11);
+        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.IsolationQueue(Consumer), 11);
         Assert.Empty(done);
 
         await Until.TrueAsync("all were tried", TimeSpan.FromSeconds(20), () =>
@@ -175,7 +183,7 @@ public sealed class RetryQueuesTests
     public async Task A_shutdown_leaves_waiting_isolated_records_in_their_queue()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
-        var queue = failures.Rabbit.Names.AloneQueue(Consumer);
+        var queue = failures.Rabbit.Names.IsolationQueue(Consumer);
         await failures.Retries.IsolateAsync(Record(), Rabbit.Stop);
         await failures.Rabbit.HoldsAsync(queue, 1);
         var runs = 0;
@@ -203,7 +211,7 @@ public sealed class RetryQueuesTests
         [
             Record(1) with
             {
-                Log = Record().Log with { Consumer = new string('c', 300) },
+                Source = Record().Source with { Consumer = new string('c', 300) },
             },
             Record(2) with
             {
@@ -218,13 +226,13 @@ public sealed class RetryQueuesTests
         {
             foreach (var record in odd)
             {
-                var forged = FailureMessage.Write(record with { Attempt = 1 }, "", dead: false);
+                var forged = FailureMessage.Write(record with { Attempt = 1 }, "", isDeadLetter: false);
                 forged.Properties.MessageId = null;
                 forged.Properties.Headers!["pipeline-attempt"] = record.Attempt;
                 if (record.Tenant.Length > 1000)
                     forged.Properties.Headers["pipeline-tenant"] = record.Tenant[..100_000];
                 await c.BasicPublishAsync(
-                    failures.Rabbit.Names.Work,
+                    failures.Rabbit.Names.WorkExchange,
                     Consumer,
                     mandatory: false,
                     forged.Properties,
@@ -235,7 +243,7 @@ public sealed class RetryQueuesTests
         });
         await failures.StartRetriesAsync(Consumer, (_, _) => throw new IOException("fails"));
         await failures.StartReceiverAsync();
-        await failures.Retries.FailAsync(Record(9), Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(Record(9), Rabbit.Stop);
         await failures.DeadLettersAsync(4);
         Assert.Equal(3, await failures.CountAsync("control.dead_letters WHERE reason = 'unreadable_message'"));
     }
@@ -263,12 +271,12 @@ public sealed class RetryQueuesTests
             },
             relay.Uri
         );
-        await failures.Retries.FailAsync(Record(), Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Stop);
         await begun.WaitAsync(TimeSpan.FromSeconds(20), Rabbit.Stop);
         relay.Cut();
         await begun.WaitAsync(TimeSpan.FromSeconds(60), Rabbit.Stop);
         await lost.Task.WaitAsync(TimeSpan.FromSeconds(60), Rabbit.Stop);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.AloneQueue(Consumer), 0);
+        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.IsolationQueue(Consumer), 0);
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 1);
     }
 
@@ -295,7 +303,7 @@ public sealed class RetryQueuesTests
             done.Add(record.Offset);
         }
         var first = await failures.StartRetriesAsync(Consumer, HandleAsync);
-        await failures.Retries.FailAsync([.. Enumerable.Range(0, 40).Select(i => Record(i))], Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync([.. Enumerable.Range(0, 40).Select(i => Record(i))], Rabbit.Stop);
         await begun.Task.WaitAsync(TimeSpan.FromSeconds(20), Rabbit.Stop);
         var stopping = failures.StopAsync(first);
         finish.SetResult();

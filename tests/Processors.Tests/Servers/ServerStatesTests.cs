@@ -18,14 +18,14 @@ public sealed class ServerStatesTests
         TestServers.NeedsRealKafka("log directories");
         var kafka = new KafkaOptions { BootstrapServers = TestServers.Kafka };
         using var admin = new AdminClientBuilder(kafka.Admin()).Build();
-        var states = await new KafkaStates(kafka, new(admin)).ReadAsync(Stop);
+        var states = await new KafkaStateReader(kafka, new(admin)).ReadAsync(Stop);
         Assert.NotEmpty(states);
         Assert.All(states, s =>
             Assert.True(s is { Problem: null, FreeBytes: > 0 } && s.TotalBytes > s.FreeBytes, s.ToString())
         );
 
         kafka.Client["security.protocol"] = "SASL_SSL";
-        states = await new KafkaStates(kafka, new(admin)).ReadAsync(Stop);
+        states = await new KafkaStateReader(kafka, new(admin)).ReadAsync(Stop);
         Assert.All(states, s => Assert.Equal((null, true), (s.FreeBytes, s.Problem?.Contains("SASL"))));
     }
 
@@ -36,7 +36,7 @@ public sealed class ServerStatesTests
         silent.Start();
         var address = (IPEndPoint)silent.LocalEndpoint;
         using var deadline = new CancellationTokenSource();
-        var asked = new KafkaStates(new KafkaOptions(), null!).ReadAsync(
+        var asked = new KafkaStateReader(new KafkaOptions(), null!).ReadAsync(
             new BrokerMetadata(1, $"{address.Address}", address.Port),
             deadline.Token
         );
@@ -74,7 +74,7 @@ public sealed class ServerStatesTests
 
     static async Task<IReadOnlyList<ServerState>> ReadAsync(RabbitMqOptions options)
     {
-        using var rabbit = new RabbitMqStates(options);
+        using var rabbit = new RabbitMqStateReader(options);
         return await ServerStates.ReadAsync([rabbit], TimeProvider.System, Stop);
     }
 }

@@ -105,7 +105,7 @@ sealed class Checker(World world)
     {
         if (batch.Absent > 0)
             world.Met(Transition.GapCounted);
-        foreach (var repeated in resolved.Repeated)
+        foreach (var repeated in resolved.Duplicates)
             world.Met(
                 row.Records[repeated.Offset].Content == Content.Respelled
                     ? Transition.SameContentOtherBytes
@@ -129,13 +129,13 @@ sealed class Checker(World world)
         world.Met(Transition.ReadAlone);
         Marked(row, row.Trying!.Value + 1, deaths: 2);
         row.ReadsAlone = true;
-        if (row.Tries == CrashMarks.TriesBeforeAlone)
+        if (row.Tries == CrashMarks.CrashesBeforeIsolation)
             row.WronglyCounted = 0;
     }
 
     public void Marked(LogRow row)
     {
-        var inParts = row.Tries == CrashMarks.TriesBeforeParts;
+        var inParts = row.Tries == CrashMarks.CrashesBeforeSplitting;
         world.Met(
             row.TryingBefore == row.Next ? Transition.MarkLifted
             : inParts ? Transition.ReadInParts

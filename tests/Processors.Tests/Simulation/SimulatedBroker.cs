@@ -68,7 +68,7 @@ sealed class SimulatedLog(string topicId, int partition)
 /// The topic's logs and what the cluster says of them. It keeps records and order; what clients lose is the poller's
 /// matter.
 /// </summary>
-sealed class SimulatedBroker(World world) : ITopicLogs
+sealed class SimulatedBroker(World world) : ITopicMetadata
 {
     public const int PartitionsMax = 5;
 
@@ -146,7 +146,7 @@ sealed class SimulatedBroker(World world) : ITopicLogs
                     : Enumerable
                         .Range((int)from, (int)(next - from))
                         .Where(offset => Log.Entries[offset].Message is not null)
-                        .Select(offset => ScannedRecord.Of(offset, Log.Entries[offset].Message!))
+                        .Select(offset => ScannedRecord.From(offset, Log.Entries[offset].Message!))
                         .ToList()
             );
 

@@ -32,7 +32,7 @@ sealed class SimulatedHistory(World world) : IHistoryStore
             return world.Store.OpenLog(partition) is { } row && row.Log.TopicId == topicId
                 ? history with
                 {
-                    StoredTo = history.Resume(row.TopicId, row.Next).Offset,
+                    StoredTo = history.GetResumePosition(row.TopicId, row.Next).Offset,
                 }
                 : history;
         });

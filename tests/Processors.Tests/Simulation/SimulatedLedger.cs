@@ -52,9 +52,9 @@ sealed partial class SimulatedSession
     }
 
     /// <summary>Tells of each id that another place holds; its bytes only where the digests differ.</summary>
-    public void CompareKnown(LogRow row, Duplicates ids)
+    public void CompareKnown(LogRow row, DuplicateDetector ids)
     {
-        foreach (var first in ids.Firsts)
+        foreach (var first in ids.FirstOccurrences)
             if (
                 store.Ledger.TryGetValue(first.EventId, out var entry)
                 && !(entry.Log == row && entry.First.Offset == first.Offset)
@@ -73,7 +73,7 @@ sealed partial class SimulatedSession
                 );
         if (ids.KnownCount > 0)
             world.Met(Transition.IdsKnownOnCarefulPath);
-        foreach (var known in ids.Undecided())
+        foreach (var known in ids.GetDigestMismatches())
             known.Value = store.Logs.Find(l => l.LogId == known.LogId)?.Rows.GetValueOrDefault(known.Offset)?.Value;
     }
 

@@ -15,27 +15,31 @@ sealed partial class SimulatedSession
     /// <summary>Where the open acquisition moves its log, past what retention took.</summary>
     long? _movedTo;
 
-    public async Task<Fence> AcquireAsync(ConsumerPartition log, PartitionExtent extent, CancellationToken stop)
+    public async Task<Fence> AcquireAsync(
+        ConsumerPartition partition,
+        PartitionExtent extent,
+        CancellationToken cancellationToken
+    )
     {
         while (true)
         {
             try
             {
-                if (await AskAsync(() => FindAsync(log, extent), stop) is not { } row)
+                if (await AskAsync(() => FindAsync(partition, extent), cancellationToken) is not { } row)
                 {
-                    await AskAsync(CommitAcquisitionAsync, stop, commit: true);
+                    await AskAsync(CommitAcquisitionAsync, cancellationToken, commit: true);
                     continue;
                 }
-                var fence = await AskAsync(() => RaiseEpochAsync(row, log, extent), stop);
-                await AskAsync(CommitAcquisitionAsync, stop, commit: true);
+                var fence = await AskAsync(() => RaiseEpochAsync(row, partition, extent), cancellationToken);
+                await AskAsync(CommitAcquisitionAsync, cancellationToken, commit: true);
                 world.Met(Transition.Acquired);
                 return fence;
             }
             catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.LockNotAvailable)
             {
-                await AskAsync(() => EndPreviousOwnerAsync(log.Partition), stop);
+                await AskAsync(() => EndPreviousOwnerAsync(partition.Partition), cancellationToken);
             }
-            catch (LogMismatchException e)
+            catch (PartitionMismatchException e)
             {
                 world.Met(
                     e.Code switch
@@ -43,7 +47,7 @@ sealed partial class SimulatedSession
                         "records_expired" => Transition.MismatchExpired,
                         "offset_beyond_end" => Transition.EndBehindOffset,
                         _ when e.StoredTopicId is null => Transition.StaleTopicRefused,
-                        _ when e.StoredTopicId != log.Replaces => Transition.OtherLogStored,
+                        _ when e.StoredTopicId != partition.ReplacesTopicId => Transition.OtherLogStored,
                         _ => Transition.MismatchNewTopic,
                     }
                 );
@@ -78,7 +82,7 @@ sealed partial class SimulatedSession
             }
             var isNew = stored is null || stored.Log.TopicId != log.TopicId;
             var first = isNew ? FindFirstOffset(log, extent) : extent.Start;
-            log = log.InGeneration(stored?.TopicId, first);
+            log = log.ResolveGeneration(stored?.TopicId, first);
             if (stored is not null && stored.TopicId != log.TopicId)
             {
                 Close(stored, log);
@@ -92,7 +96,7 @@ sealed partial class SimulatedSession
                 world.Met(Transition.AddedPartitionExpired);
                 return null;
             }
-            if (log.History!.Resume(stored.TopicId, stored.Next) is var (id, offset) && id != stored.TopicId)
+            if (log.History!.GetResumePosition(stored.TopicId, stored.Next) is var (id, offset) && id != stored.TopicId)
             {
                 Change(() =>
                 {
@@ -103,12 +107,12 @@ sealed partial class SimulatedSession
                 return null;
             }
             if (stored.Next > extent.End)
-                throw new LogMismatchException(log, "offset_beyond_end", "simulated");
+                throw new PartitionMismatchException(log, "offset_beyond_end", "simulated");
             if (stored.Next < extent.Start)
                 AcceptLoss(stored, log, extent.Start);
             return stored;
         }
-        catch (Exception e) when (e is LogMismatchException or FencedException)
+        catch (Exception e) when (e is PartitionMismatchException or FencedException)
         {
             Rollback();
             throw;
@@ -117,19 +121,19 @@ sealed partial class SimulatedSession
 
     long FindFirstOffset(ConsumerPartition log, PartitionExtent extent)
     {
-        if (log.TopicPartitions is { } count)
+        if (log.PartitionCount is { } count)
             Change(() => store.KnownTopics.TryAdd(log.TopicId, count));
         var isKnown = store.KnownTopics.TryGetValue(log.TopicId, out var known) && world.Bug != Bug.TopicNotRecorded;
-        return log.FirstOffset(extent, isKnown ? known : log.TopicPartitions);
+        return log.GetFirstOffset(extent, isKnown ? known : log.PartitionCount);
     }
 
     void Close(LogRow stored, ConsumerPartition log)
     {
         if (
-            log.Replaces != stored.TopicId
+            log.ReplacesTopicId != stored.TopicId
             || (!world.AcceptNewLogs && !store.Acceptances.Contains(("new_log", log.Partition)))
         )
-            throw new LogMismatchException(log, "topic_changed", "simulated") { StoredTopicId = stored.TopicId };
+            throw new PartitionMismatchException(log, "topic_changed", "simulated") { StoredTopicId = stored.TopicId };
         Change(() =>
         {
             world.Met(Transition.NewTopicAccepted);
@@ -143,7 +147,7 @@ sealed partial class SimulatedSession
     void AcceptLoss(LogRow stored, ConsumerPartition log, long start)
     {
         if (!store.Acceptances.Contains(("loss", log.Partition)))
-            throw new LogMismatchException(log, "records_expired", "simulated");
+            throw new PartitionMismatchException(log, "records_expired", "simulated");
         _movedTo = start;
         Change(() =>
         {
@@ -167,7 +171,7 @@ sealed partial class SimulatedSession
             {
                 _inserted = store.Insert(
                     log.TopicId,
-                    world.Broker.Log(PartitionHistory.KafkaIdOf(log.TopicId), log.Partition)!,
+                    world.Broker.Log(PartitionHistory.GetKafkaId(log.TopicId), log.Partition)!,
                     start
                 );
                 _inserted.Lock.TryTake(this);
@@ -189,7 +193,7 @@ sealed partial class SimulatedSession
         )
         {
             Rollback();
-            throw new LogMismatchException(log, "topic_changed", "closed before");
+            throw new PartitionMismatchException(log, "topic_changed", "closed before");
         }
         var next = _movedTo ?? row.Next;
         var vanished = row.Owner is not null && row.Owner != process;
@@ -206,14 +210,14 @@ sealed partial class SimulatedSession
         var fence = new Fence(log with { TopicId = row.TopicId }, row.LogId, row.Epoch + 1, "rev_1")
         {
             NextOffset = next,
-            Tries = tries,
-            Trying = row.Trying,
-            TryingBefore = row.TryingBefore,
+            CrashCount = tries,
+            MarkedOffset = row.Trying,
+            MarkedRangeEnd = row.TryingBefore,
         };
         if (process.IsOlder)
             fence = AsOlder(fence, extent);
         else if (world.Bug == Bug.WholeLogSuspected)
-            fence = fence with { TryingBefore = extent.End };
+            fence = fence with { MarkedRangeEnd = extent.End };
         if (vanished && !counts)
             world.Met(Transition.VanishedBeforeMarking);
         Change(() =>
@@ -237,16 +241,16 @@ sealed partial class SimulatedSession
     Fence AsOlder(Fence fence, PartitionExtent extent)
     {
         world.Met(Transition.AcquiredByOlder);
-        return fence.Tries < CrashMarks.TriesBeforeAlone && fence.Trying is null
+        return fence.CrashCount < CrashMarks.CrashesBeforeIsolation && fence.MarkedOffset is null
             ? fence with
             {
-                Tries = 0,
-                TryingBefore = 0,
+                CrashCount = 0,
+                MarkedRangeEnd = 0,
             }
             : fence with
             {
-                Tries = Math.Max(fence.Tries, CrashMarks.TriesBeforeAlone),
-                TryingBefore = extent.End,
+                CrashCount = Math.Max(fence.CrashCount, CrashMarks.CrashesBeforeIsolation),
+                MarkedRangeEnd = extent.End,
             };
     }
 
@@ -268,7 +272,7 @@ sealed partial class SimulatedSession
         return Task.FromResult(true);
     }
 
-    public Task MarkTryingAsync(Fence fence, long offset, CancellationToken stop) =>
+    public Task MarkTryingAsync(Fence fence, long offset, CancellationToken cancellationToken) =>
         AskAsync(
             async () =>
             {
@@ -283,7 +287,7 @@ sealed partial class SimulatedSession
                 if (world.Bug != Bug.NotMarked)
                     Change(() =>
                     {
-                        row.Tries = row.Trying == offset ? row.Tries : CrashMarks.TriesBeforeAlone;
+                        row.Tries = row.Trying == offset ? row.Tries : CrashMarks.CrashesBeforeIsolation;
                         row.Trying = offset;
                         row.TryingEpoch = row.Epoch;
                         world.Checker.MarkedAlone(row);
@@ -291,10 +295,10 @@ sealed partial class SimulatedSession
                 Commit();
                 return true;
             },
-            stop
+            cancellationToken
         );
 
-    public Task MarkTryingBeforeAsync(Fence fence, long before, int tries, CancellationToken stop) =>
+    public Task MarkTryingBeforeAsync(Fence fence, long endOffset, int tries, CancellationToken cancellationToken) =>
         AskAsync(
             async () =>
             {
@@ -309,16 +313,21 @@ sealed partial class SimulatedSession
                 if (world.Bug != Bug.PartNotMarked)
                     Change(() =>
                     {
-                        (row.TryingBefore, row.Tries, row.Trying, row.TryingEpoch) = (before, tries, null, row.Epoch);
+                        (row.TryingBefore, row.Tries, row.Trying, row.TryingEpoch) = (
+                            endOffset,
+                            tries,
+                            null,
+                            row.Epoch
+                        );
                         world.Checker.Marked(row);
                     });
                 Commit();
                 return true;
             },
-            stop
+            cancellationToken
         );
 
-    public Task ReleaseAsync(Fence fence, CancellationToken stop) =>
+    public Task ReleaseAsync(Fence fence, CancellationToken cancellationToken) =>
         AskAsync(
             async () =>
             {
@@ -346,7 +355,7 @@ sealed partial class SimulatedSession
                 Commit();
                 return true;
             },
-            stop
+            cancellationToken
         );
 
     /// <summary>The store goes back only with a failover, so the statement fails because its session has ended.</summary>
@@ -358,18 +367,19 @@ sealed partial class SimulatedSession
     public LogRow RowOf(Fence fence) => store.Logs.Find(l => l.LogId == fence.LogId)!;
 
     /// <summary>Weeks of table events are the SQL's matter.</summary>
-    public Task MakeRoomAsync(IEnumerable<long> loggedAtUs, CancellationToken stop) => Task.CompletedTask;
+    public Task EnsureWeeklyTablesAsync(IEnumerable<long> loggedAtUs, CancellationToken cancellationToken) =>
+        Task.CompletedTask;
 
     /// <summary>Nothing here grows old.</summary>
-    public Task TendAsync(CancellationToken stop) => Task.CompletedTask;
+    public Task VacuumAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task<IEventTransaction> BeginAsync(CancellationToken stop) =>
+    public Task<IEventTransaction> BeginAsync(CancellationToken cancellationToken) =>
         AskAsync(
             () =>
             {
                 InTransaction = true;
                 return Task.FromResult<IEventTransaction>(new SimulatedTransaction(this, store, world));
             },
-            stop
+            cancellationToken
         );
 }

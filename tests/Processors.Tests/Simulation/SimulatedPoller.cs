@@ -55,7 +55,8 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
     }
 
     /// <summary>Events-postgres asks PostgreSQL instead.</summary>
-    public Task<long?> CommittedAsync(TopicPartition partition, CancellationToken stop) => Task.FromResult<long?>(null);
+    public Task<long?> ReadCommittedOffsetAsync(TopicPartition partition, CancellationToken cancellationToken) =>
+        Task.FromResult<long?>(null);
 
     public void Suspend(PartitionWorker worker) =>
         Command(() =>
@@ -67,13 +68,13 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
     public void Resume(PartitionWorker worker) =>
         Command(() =>
         {
-            if (Current(worker) is not { Unpaused: false } reader || !worker.Started)
+            if (Current(worker) is not { Unpaused: false } reader || !worker.IsStarted)
                 return;
             reader.Unpaused = true;
             world.Met(Transition.Resumed);
         });
 
-    public void Store(PartitionWorker worker, long nextOffset)
+    public void StoreOffset(PartitionWorker worker, long nextOffset)
     {
         // What the group remembers is information for lag tools, nothing more.
     }
@@ -84,7 +85,7 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
             return;
         var (worker, processor) = process.NewWorker(partition);
         _readers[partition] = new Reader(worker, processor);
-        worker.Begin();
+        worker.Start();
     }
 
     public void Revoke(int partition)
@@ -100,7 +101,7 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
                 _ => Transition.RevokedIdle,
             }
         );
-        _ending.Add(reader.Worker.EndAsync());
+        _ending.Add(reader.Worker.StopAsync());
     }
 
     /// <summary>Completes when every worker has ended, as far as partitions were revoked.</summary>
@@ -116,7 +117,7 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
         while (_commands.TryDequeue(out var command))
             command();
         if (_isReconnected)
-            foreach (var started in _readers.Where(r => r?.Worker.Started == true))
+            foreach (var started in _readers.Where(r => r?.Worker.IsStarted == true))
                 Rewind(started!);
         _isReconnected = false;
         var first = world.Order.Random.Next(_readers.Length);
@@ -199,14 +200,14 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
         {
             world.Met(Transition.SeekLater);
             if (world.Order.Chance(0.2))
-                worker.Queue.Break();
+                worker.Queue.MarkUnreadable();
             else
                 world.Order.Clock.After(TimeSpan.FromMilliseconds(20), () =>
                     Command(() => TryStart(worker, offset, attempt))
                 );
             return;
         }
-        worker.Unreadable = false;
+        worker.IsUnreadable = false;
         if (world.Bug != Bug.ReadsOnWithoutSeek || !reader.StartedBefore)
         {
             reader.Fetched.Clear();
@@ -215,8 +216,8 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
         reader.EndTold = -1;
         reader.StartedBefore = true;
         worker.Queue.Restart(offset, worker.Anchor);
-        worker.Started = true;
-        worker.NoteRunning();
+        worker.IsStarted = true;
+        worker.MarkRunning();
         reader.Unpaused = true;
     }
 
@@ -244,14 +245,14 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
     void Halt(Reader reader)
     {
         world.Met(Transition.Unreadable);
-        reader.Worker.Unreadable = true;
-        reader.Worker.Queue.Break();
+        reader.Worker.IsUnreadable = true;
+        reader.Worker.Queue.MarkUnreadable();
         Pause(reader);
     }
 
     static void Pause(Reader reader)
     {
-        reader.Worker.Started = false;
+        reader.Worker.IsStarted = false;
         reader.Unpaused = false;
     }
 

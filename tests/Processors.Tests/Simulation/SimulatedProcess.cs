@@ -22,7 +22,7 @@ sealed class SimulatedProcess
     readonly CancellationTokenSource _abort = new();
     readonly WorkerSettings _workers;
     readonly ProcessorsOptions _options;
-    readonly ITopicLogs _logs;
+    readonly ITopicMetadata _logs;
     readonly IProcessor _processor;
 
     public SimulatedProcess(World world, string name)
@@ -46,7 +46,7 @@ sealed class SimulatedProcess
             Scheduler = Actor,
             Random = world.Order.Random,
             // Otherwise idle owners would use up the steps of every run.
-            CheckEvery = world.Faults.StoreGoesBack ? TimeSpan.FromSeconds(10) : null,
+            CheckInterval = world.Faults.StoreGoesBack ? TimeSpan.FromSeconds(10) : null,
         };
         IsOlder = world.Order.Chance(world.Faults.Older);
         _processor = NewProcessor();
@@ -71,7 +71,7 @@ sealed class SimulatedProcess
     IProcessor NewProcessor()
     {
         var clock = _world.Order.Clock;
-        var reading = new RecordReading(
+        var reading = new ParseGuard(
             new Turns(int.MaxValue),
             new ProcessingDeadline(_options.ProcessingDeadline, clock),
             new FailureLimit(_options.FaultyRecordsMax, clock)
@@ -97,7 +97,7 @@ sealed class SimulatedProcess
             clock,
             NullLogger<EventsPostgresProcessor>.Instance,
             new StoredBatchReporter(Metrics, _options, clock),
-            newVerifier: (partition, beyondHead) => new(partition, beyondHead, history, _logs, detector)
+            createVerifier: (partition, beyondHead) => new(partition, beyondHead, history, _logs, detector)
         );
     }
 
@@ -172,7 +172,7 @@ sealed class SimulatedProcess
     }
 
     /// <summary>The planted bug: what was asked once is taken for true for a while.</summary>
-    sealed class RememberedTopic(World world) : ITopicLogs
+    sealed class RememberedTopic(World world) : ITopicMetadata
     {
         (string Id, TimeSpan At)? _asked;
 

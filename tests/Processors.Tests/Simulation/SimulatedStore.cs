@@ -1,5 +1,4 @@
 using Npgsql;
-using Pipeline.Processors.Consuming;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors.Tests.Simulation;
@@ -94,11 +93,11 @@ sealed class SimulatedStore(World world)
 
     sealed class Client(SimulatedStore store, SimulatedProcess process, World world) : IEventStore
     {
-        public async Task<IEventSession> OpenAsync(CancellationToken stop)
+        public async Task<IEventSession> OpenAsync(CancellationToken cancellationToken)
         {
             if (process.Actor.Ended)
                 return await World.NeverAsync<IEventSession>();
-            stop.ThrowIfCancellationRequested();
+            cancellationToken.ThrowIfCancellationRequested();
             return await store.Server.StartAsync(() =>
             {
                 if (world.Order.Chance(world.Faults.Unreachable))

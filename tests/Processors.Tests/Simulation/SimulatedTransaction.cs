@@ -12,23 +12,23 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
 {
     bool _committed;
 
-    public Task AdvanceAsync(Fence fence, long next, CancellationToken stop) =>
+    public Task AdvanceOffsetAsync(Fence fence, long nextOffset, CancellationToken cancellationToken) =>
         session.AskAsync(
             async () =>
             {
                 var row = session.RowOf(fence);
                 await session.LockAsync(row);
                 var epochHolds = (row.Epoch == fence.Epoch && !row.Closed) || world.Bug == Bug.FenceWithoutEpoch;
-                if (!epochHolds || row.Next != fence.NextOffset || next <= fence.NextOffset)
+                if (!epochHolds || row.Next != fence.NextOffset || nextOffset <= fence.NextOffset)
                 {
                     // Where the epoch holds, so does the offset: the second half of the comparison is needed by nobody
                     // who kept to the first.
                     world.Met(Transition.FencedByEpoch);
                     if (session.Process.WasStopped)
                         world.Met(Transition.ZombieWriteRefused);
-                    throw SimulatedStore.Failure(PostgresFaults.FencedState);
+                    throw SimulatedStore.Failure(PostgresFaults.FencedSqlState);
                 }
-                Change(row, fence, () => (row.Next, row.Tries, row.Trying) = (next, 0, null));
+                Change(row, fence, () => (row.Next, row.Tries, row.Trying) = (nextOffset, 0, null));
                 if (world.Bug == Bug.OffsetBeforeRows)
                 {
                     session.Commit();
@@ -36,42 +36,45 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
                 }
                 return true;
             },
-            stop
+            cancellationToken
         );
 
-    public async Task EnterIdsAsync(Fence fence, Duplicates ids, CancellationToken stop)
+    public async Task InsertIdsAsync(Fence fence, DuplicateDetector duplicates, CancellationToken cancellationToken)
     {
-        if (ids.Firsts.Count == 0 || world.Bug == Bug.LedgerNotAsked)
+        if (duplicates.FirstOccurrences.Count == 0 || world.Bug == Bug.LedgerNotAsked)
             return;
         var row = session.RowOf(fence);
-        var inKeyOrder = ids.Firsts.OrderBy(f => f.EventId).ToList();
-        if (session.ExpectNew && await session.AskAsync(() => session.EnterNewAsync(row, inKeyOrder), stop))
+        var inKeyOrder = duplicates.FirstOccurrences.OrderBy(f => f.EventId).ToList();
+        if (
+            session.ExpectNew && await session.AskAsync(() => session.EnterNewAsync(row, inKeyOrder), cancellationToken)
+        )
             return;
-        var fresh = await session.AskAsync(() => session.EnterAnyAsync(row, inKeyOrder), stop);
-        session.ExpectNew = fresh == ids.Firsts.Count;
+        var fresh = await session.AskAsync(() => session.EnterAnyAsync(row, inKeyOrder), cancellationToken);
+        session.ExpectNew = fresh == duplicates.FirstOccurrences.Count;
         if (!session.ExpectNew)
             await session.AskAsync(
                 () =>
                 {
-                    session.CompareKnown(row, ids);
+                    session.CompareKnown(row, duplicates);
                     return Task.FromResult(true);
                 },
-                stop
+                cancellationToken
             );
-        if (fresh + ids.KnownCount != ids.Firsts.Count)
+        if (fresh + duplicates.KnownCount != duplicates.FirstOccurrences.Count)
             throw new FencedException("an id left the ledger between two statements");
     }
 
     /// <summary>Nobody asks for an erasure here.</summary>
-    public Task IsolateAsync(EventBatch batch, CancellationToken stop) => Task.CompletedTask;
+    public Task ApplyTombstonesAsync(EventBatch batch, CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>No event here tells a running total.</summary>
-    public Task GrowAsync(ResolvedEvents resolved, CancellationToken stop) => Task.CompletedTask;
+    public Task ApplyRunningTotalsAsync(ResolvedEvents resolved, CancellationToken cancellationToken) =>
+        Task.CompletedTask;
 
     /// <summary>
     /// In two halves: a process stopped between them is inside COPY, where no idle timeout ends its session.
     /// </summary>
-    public async Task AddRowsAsync(Fence fence, List<EventRow> rows, CancellationToken stop)
+    public async Task InsertEventsAsync(Fence fence, List<EventRow> rows, CancellationToken cancellationToken)
     {
         if (rows.Count == 0)
             return;
@@ -80,7 +83,7 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
             world.Met(Transition.KilledByWriting);
             session.Process.KillBy([.. lethal.Value]);
         }
-        await session.AskAsync(() => Task.FromResult(true), stop, copying: true);
+        await session.AskAsync(() => Task.FromResult(true), cancellationToken, copying: true);
         await session.AskAsync(
             () =>
             {
@@ -93,11 +96,11 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
                 Change(row, fence, () => world.Checker.Stored(row, rows));
                 return Task.FromResult(true);
             },
-            stop
+            cancellationToken
         );
     }
 
-    public Task AddActivityAsync(Fence fence, List<EventRow> rows, CancellationToken stop)
+    public Task UpdateAggregatesAsync(Fence fence, List<EventRow> rows, CancellationToken cancellationToken)
     {
         var row = session.RowOf(fence);
         return rows.Count == 0
@@ -110,11 +113,16 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
                             row.Activity.DurationMs + rows.Sum(r => r.DurationMs)
                         )
                     ),
-                stop
+                cancellationToken
             );
     }
 
-    public Task AddOutcomesAsync(Fence fence, EventBatch batch, ResolvedEvents resolved, CancellationToken stop)
+    public Task RecordOutcomesAsync(
+        Fence fence,
+        EventBatch batch,
+        ResolvedEvents resolved,
+        CancellationToken cancellationToken
+    )
     {
         var row = session.RowOf(fence);
         return Do(() => Change(row, fence, () =>
@@ -129,14 +137,14 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
                             new EventFault(FaultReason.ConflictingDuplicate, "event_id")
                         );
                     row.Stored += resolved.New.Count;
-                    row.Duplicates += resolved.Repeated.Count;
+                    row.Duplicates += resolved.Duplicates.Count;
                     row.DeadLettered += batch.DeadLetters.Count + resolved.Conflicting.Count;
                     row.Absent += batch.Absent;
                     world.Checker.Counted(row, batch, resolved);
-                }), stop);
+                }), cancellationToken);
     }
 
-    public async Task CommitAsync(CancellationToken stop)
+    public async Task CommitAsync(CancellationToken cancellationToken)
     {
         var again = world.Bug == Bug.LostCommitSentAgain ? session.CopyChanges() : [];
         try
@@ -147,7 +155,7 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
                     session.Commit();
                     return Task.FromResult(true);
                 },
-                stop,
+                cancellationToken,
                 commit: true
             );
             world.Met(Transition.Committed);

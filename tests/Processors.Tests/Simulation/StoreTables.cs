@@ -1,6 +1,4 @@
-using Pipeline.Numerics;
 using Pipeline.Sinks.Postgres.Events;
-using Pipeline.Support.Oracle;
 
 namespace Pipeline.Processors.Tests.Simulation;
 

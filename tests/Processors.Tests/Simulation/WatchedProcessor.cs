@@ -17,12 +17,12 @@ sealed class WatchedProcessor(IPartitionProcessor processor, World world) : IPar
 {
     public Doing Doing { get; private set; }
 
-    public async Task<long> AcquireAsync(CancellationToken stop)
+    public async Task<long> AcquireAsync(CancellationToken cancellationToken)
     {
         Doing = Doing.Acquiring;
         try
         {
-            return await processor.AcquireAsync(stop);
+            return await processor.AcquireAsync(cancellationToken);
         }
         catch (TopicUnavailableException e) when (e.Message.Contains("recreated", StringComparison.Ordinal))
         {
@@ -35,13 +35,15 @@ sealed class WatchedProcessor(IPartitionProcessor processor, World world) : IPar
         }
     }
 
-    public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken stop)
+    public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken)
     {
         Doing = Doing.Processing;
         try
         {
             var next = await (
-                world.Bug == Bug.GapBelievedAtOnce ? BelieveAsync(batch, stop) : processor.ProcessAsync(batch, stop)
+                world.Bug == Bug.GapBelievedAtOnce
+                    ? BelieveAsync(batch, cancellationToken)
+                    : processor.ProcessAsync(batch, cancellationToken)
             );
             if (next != batch.Next)
                 world.Met(Transition.GapReadTwice);
@@ -82,11 +84,11 @@ sealed class WatchedProcessor(IPartitionProcessor processor, World world) : IPar
         }
     }
 
-    public async Task ReleaseAsync(CancellationToken stop)
+    public async Task ReleaseAsync(CancellationToken cancellationToken)
     {
         try
         {
-            await processor.ReleaseAsync(stop);
+            await processor.ReleaseAsync(cancellationToken);
         }
         catch (Exception)
         {

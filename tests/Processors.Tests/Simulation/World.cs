@@ -10,7 +10,7 @@ sealed class World
 
     readonly List<(long Step, TimeSpan At, string Text)>? _trace;
 
-    static World() => ReadFailpoint.Passed = static value => _current?.Read(value);
+    static World() => ReadFailpoint.Handler = static value => _current?.Read(value);
 
     public World(int seed, Bug bug = Bug.None, bool traced = false)
     {

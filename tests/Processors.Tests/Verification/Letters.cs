@@ -6,7 +6,7 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Processors.Tests.Verification;
 
 /// <summary>A partition. A letter is a record, a dot is an offset without one, and a dash has expired.</summary>
-sealed class Letters(string letters) : IRecordScanner, ITopicLogs
+sealed class Letters(string letters) : IRecordScanner, ITopicMetadata
 {
     public string Text { get; set; } = letters;
 

@@ -18,7 +18,7 @@ public sealed class PartitionVerifierTests
         await using var database = await Store.MigratedAsync();
         var verifier = await OpenAsync(database, "a....f", new Letters("abcdef"));
 
-        verifier.DistrustAnchor();
+        verifier.InvalidateAnchor();
 
         Assert.Equal(new Anchor(2, 'c'), await verifier.StartAsync(3, Token));
         Assert.Empty((await verifier.OpenAsync("T", Token)).History.Losses);
@@ -53,7 +53,7 @@ public sealed class PartitionVerifierTests
 
     static async Task<long> FindLossAsync(PartitionVerifier verifier, long position)
     {
-        verifier.DistrustAnchor();
+        verifier.InvalidateAnchor();
         await verifier.OpenAsync("T", Token);
         await Assert.ThrowsAsync<FencedException>(() => verifier.StartAsync(position, Token));
         return Assert.Single((await verifier.OpenAsync("T", Token)).History.Losses).FromOffset;

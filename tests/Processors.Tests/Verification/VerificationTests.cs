@@ -9,7 +9,7 @@ public sealed class VerificationTests
     /// <summary>The expected value comes from a bitwise CRC-32C. Another one would make every partition differ.</summary>
     [Fact]
     public void The_checksum_of_a_record_never_changes() =>
-        Assert.Equal(0x8f607009u, (uint)RecordChecksum.Of(Record(0, "a value of 19 bytes").Message));
+        Assert.Equal(0x8f607009u, (uint)RecordChecksum.Compute(Record(0, "a value of 19 bytes").Message));
 
     [Theory]
     [InlineData(4, "last", false)]
@@ -18,14 +18,14 @@ public sealed class VerificationTests
     public void A_new_leader_must_return_the_last_record_first(long offset, string value, bool fails)
     {
         var check = new OverlapCheck(new Anchor(4, null));
-        Assert.True(check.Accepts(Record(4, "last"), 4));
-        check.Advance(4, RecordChecksum.Of(Record(4, "last").Message));
-        Assert.False(check.Accepts(Record(5, "next", epoch: 1), 5));
+        Assert.True(check.TryAccept(Record(4, "last"), 4));
+        check.Advance(4, RecordChecksum.Compute(Record(4, "last").Message));
+        Assert.False(check.TryAccept(Record(5, "next", epoch: 1), 5));
         Assert.True(check.NeedsRewind);
         Assert.Equal(4, check.Rewind());
 
-        Assert.False(check.Accepts(Record(offset, value), 5));
-        Assert.Equal((fails, !fails), (check.HasFailed, check.Accepts(Record(5, "next", epoch: 1), 5)));
+        Assert.False(check.TryAccept(Record(offset, value), 5));
+        Assert.Equal((fails, !fails), (check.HasFailed, check.TryAccept(Record(5, "next", epoch: 1), 5)));
     }
 
     [Fact]
@@ -36,13 +36,13 @@ public sealed class VerificationTests
         var connections = new BrokerConnections();
         var options = new KafkaOptions { BootstrapServers = TestServers.Kafka, Client = { ["log.queue"] = "true" } };
         using var consumer = new ConsumerBuilder<byte[], byte[]>(
-            BrokerConnections.WithLog(options.Consumer(topic.Name, TimeSpan.Zero))
+            BrokerConnections.WithConnectionLogging(options.Consumer(topic.Name, TimeSpan.Zero))
         )
             .SetLogHandler((_, message) => connections.OnLog(message))
             .Build();
         consumer.Assign(new TopicPartitionOffset(topic.Name, 0, 0));
         Assert.NotNull(consumer.Consume(TimeSpan.FromMinutes(1)));
-        Assert.True(connections.TakeNew());
+        Assert.True(connections.CheckForNewConnection());
     }
 
     static ConsumeResult<byte[], byte[]> Record(long offset, string value, int epoch = 0) =>

@@ -69,7 +69,7 @@ public sealed class AttentionStore : IAsyncDisposable
         await using var session = await _store.Sessions.OpenConnectionAsync(Stop);
         var follower = new TaskFollower(session);
         // The checks don't read task times, so those need not be up to date.
-        while (await follower.PassAsync(TimeSpan.FromHours(1), Stop) is { IsCaughtUp: false }) { }
+        while (await follower.RunPassAsync(TimeSpan.FromHours(1), Stop) is { IsCaughtUp: false }) { }
         return tenant;
     }
 
@@ -105,7 +105,7 @@ public sealed class AttentionStore : IAsyncDisposable
         var id = plain.Data.ContainsKey("statedMs")
             ? EventIdentity.OfSource("table", $"{offset}")
             : Rows.Id((int)offset);
-        var occasion = new EventOccasion(offset, id, at, at, at, tenant, null, default);
-        return EventReading.Row(parsed, value, occasion, Encoding.UTF8.GetString);
+        var occasion = new EventContext(offset, id, at, at, at, tenant, null, default);
+        return EventRowFactory.Create(parsed, value, occasion, Encoding.UTF8.GetString);
     }
 }

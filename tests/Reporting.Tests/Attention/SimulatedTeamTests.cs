@@ -67,7 +67,7 @@ public sealed class SimulatedTeamTests(AttentionStore store) : IClassFixture<Att
         // In UTC, a working day in the westernmost office ends three hours into the next day.
         var first = DayOf(item.Since.AddHours(-3));
         return item.Kind is "slow_tool" or "failing_tool"
-            && Enumerable.Range(first, DayOf(now) - first + 1).Any(day => Desk.HasSlowServers(options.Seed, day));
+            && Enumerable.Range(first, DayOf(now) - first + 1).Any(day => Workday.HasSlowServers(options.Seed, day));
     }
 
     static (string Kind, string ProjectId)[] Plant(List<PlainEvent> events, DateTime until, Random random)

@@ -90,7 +90,12 @@ public sealed class HolidayTests(AttentionStore store) : IClassFixture<Attention
         var query = $"FROM pipeline.panel_finish_forecasts WHERE tenant = '{team}'";
         Task<long> CountAsync() => store.Database.Command($"SELECT count(*) {query}").SingleAsync<long>(Stop);
 
-        using var worker = new ForecastWorker(forecasts, SchemaReady.Now, clock, NullLogger<ForecastWorker>.Instance);
+        using var worker = new ForecastWorker(
+            forecasts,
+            SchemaReady.Completed,
+            clock,
+            NullLogger<ForecastWorker>.Instance
+        );
         await worker.StartAsync(Stop);
         await Until.TrueAsync("both forecasts are stored", TimeSpan.FromSeconds(60), async () =>
             await CountAsync() == 2

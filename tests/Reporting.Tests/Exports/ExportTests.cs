@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Hosting.Http;
 using Pipeline.Metrics;
-using Pipeline.Reporting.Statistics;
 using Pipeline.Support;
 using Pipeline.Support.Http;
 

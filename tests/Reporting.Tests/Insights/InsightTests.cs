@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Pipeline.Metrics;
 using Pipeline.Reporting.Insights;
-using Pipeline.Reporting.Statistics;
 using Pipeline.Support.Http;
 
 namespace Pipeline.Reporting.Tests.Insights;

@@ -37,10 +37,10 @@ public sealed class ActiveTimeTests
                 var first = random.Next(SlotBits.Count);
                 bits.Set(first, Math.Min(SlotBits.Count - 1, first + random.Next(round % 2 == 0 ? 3 : 200)));
                 bits.Write(row);
-                union.Unite(start.AddMinutes(15 * random.Next(32)), row);
+                union.Add(start.AddMinutes(15 * random.Next(32)), row);
             }
             foreach (var gap in (int[])[TimeLimits.GapSecondsMin, 105, TimeLimits.SessionGapSeconds])
-                Assert.Equal(ActiveTime.Runs(union.Slots, gap), union.Runs(gap));
+                Assert.Equal(ActiveTime.Runs(union.Slots, gap), union.GetRuns(gap));
         }
     }
 

@@ -69,7 +69,10 @@ public sealed class ImportGapTests
         );
         async Task<string> DetailAsync(Scope scopes, string? tenant)
         {
-            var http = new DefaultHttpContext { User = CallerIdentity.Principal(new Caller("key", scopes, tenant)) };
+            var http = new DefaultHttpContext
+            {
+                User = CallerIdentity.CreatePrincipal(new Caller("key", scopes, tenant)),
+            };
             var reason = await new ImportGapReader(store.Pool).FindUndoAsync(
                 new(http),
                 TestContext.Current.CancellationToken

@@ -120,11 +120,11 @@ public sealed class PerformanceResponseTests
     [InlineData("""{"results":{}}""", "cannot be read")]
     public void A_delete_that_may_have_failed_throws(string response, string message)
     {
-        InfluxErasure.Refuse("""{"results":[{"statement_id":0}]}"""u8.ToArray());
+        InfluxErasure.ThrowIfError("""{"results":[{"statement_id":0}]}"""u8.ToArray());
         Assert.Contains(
             message,
             Assert
-                .Throws<InfluxUnavailableException>(() => InfluxErasure.Refuse(Encoding.UTF8.GetBytes(response)))
+                .Throws<InfluxUnavailableException>(() => InfluxErasure.ThrowIfError(Encoding.UTF8.GetBytes(response)))
                 .Message,
             StringComparison.Ordinal
         );

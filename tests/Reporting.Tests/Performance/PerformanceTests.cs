@@ -159,9 +159,9 @@ public sealed class PerformanceTests
                 ]
         )
         {
-            lines.Raw("efficiency_events,event_type=performance,project_id="u8);
-            lines.Tag(Encoding.UTF8.GetBytes(project));
-            lines.Raw(
+            lines.WriteRaw("efficiency_events,event_type=performance,project_id="u8);
+            lines.WriteTag(Encoding.UTF8.GetBytes(project));
+            lines.WriteRaw(
                 Encoding.UTF8.GetBytes(
                     $",user_id={user} {fields} {DateTimeOffset.Parse(time, CultureInfo.InvariantCulture).ToUnixTimeSeconds()}000000000\n"
                 )

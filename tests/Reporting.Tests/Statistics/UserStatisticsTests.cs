@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Pipeline.Metrics;
-using Pipeline.Reporting.Statistics;
 using Pipeline.Support;
 using Pipeline.Support.Http;
 

@@ -120,7 +120,7 @@ public sealed class MergeTests(TeamHost host)
                 PseudonymKey = Convert.ToBase64String([.. Enumerable.Range(0, 32).Select(i => (byte)i)]),
             }
         );
-        var (ada, old) = (pseudonyms.Of("hidden", "ada"), pseudonyms.Of("hidden", "old"));
+        var (ada, old) = (pseudonyms.Pseudonymize("hidden", "ada"), pseudonyms.Pseudonymize("hidden", "old"));
         var query = new MetricsQuery("hidden", "ada", null) { UserPseudonym = ada };
         Assert.Equivalent(
             new[] { "ada", ada, "old" },

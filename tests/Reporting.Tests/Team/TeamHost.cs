@@ -49,7 +49,7 @@ public sealed class TeamHost : IAsyncLifetime, ICollectionFixture<TeamHost>
         var tenant = await _teams.AddTeamAsync(events);
         await using var session = await Store.Sessions.OpenConnectionAsync();
         var follower = new TaskFollower(session);
-        while (await follower.PassAsync(TimeSpan.Zero, default) is { Days: > 0 }) { }
+        while (await follower.RunPassAsync(TimeSpan.Zero, default) is { Days: > 0 }) { }
         return new TeamClient(_ingest, tenant, _admin.Text);
     }
 

@@ -5,7 +5,6 @@ using Pipeline.Operations.DeadLetters;
 using Pipeline.Operations.DeadLetters.Redrive;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
-using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Operations.Trail;
 using Pipeline.Sinks.DeadLetters;
@@ -171,7 +170,7 @@ public sealed class DeadLetterCipherTests
             new PostgresEventStore(
                 store.Sessions,
                 new PartitionOwnership(new OwnershipRules("one", false, "default")),
-                seal: Winter
+                cipher: Winter
             )
         );
         await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 1000), Stop);
@@ -188,13 +187,13 @@ public sealed class DeadLetterCipherTests
         await using (var outbox = new UnpublishedDeadLetters(store.Work))
         {
             Assert.True(await outbox.TryLockAsync(Stop));
-            await Assert.ThrowsAsync<DecryptionException>(() => outbox.NextAsync(9, 1 << 20, Stop));
+            await Assert.ThrowsAsync<DecryptionException>(() => outbox.ReadNextAsync(9, 1 << 20, Stop));
         }
         await using var outboxWithKey = new UnpublishedDeadLetters(store.Work, Winter);
         await Until.TrueAsync("the lock is free", TimeSpan.FromSeconds(30), () => outboxWithKey.TryLockAsync(Stop));
         Assert.Equal(
             Value("ada"),
-            Text(Assert.Single(await outboxWithKey.NextAsync(9, 1 << 20, Stop)).DeadLetter.Value)
+            Text(Assert.Single(await outboxWithKey.ReadNextAsync(9, 1 << 20, Stop)).DeadLetter.Value)
         );
     }
 

@@ -9,7 +9,7 @@ public sealed class DeadLetterIdsTests
     const string Own = "a1111111-2222-3333-4444-555555555555";
 
     static IEnumerable<Guid> Of(string value) =>
-        DeadLetterIds.Of("conflicting_duplicate", Encoding.UTF8.GetBytes(value), null, "topic", 3, 17);
+        DeadLetterIds.GetCandidateIds("conflicting_duplicate", Encoding.UTF8.GetBytes(value), null, "topic", 3, 17);
 
     [Theory]
     [InlineData("a1111111-2222-3333-4444-555555555555")]

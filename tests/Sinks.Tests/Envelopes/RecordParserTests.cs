@@ -105,7 +105,7 @@ public sealed class RecordParserTests
             Accepted(Framed(partial), BinaryMode),
         ];
         Assert.All(copies, c => Assert.Equal(expected, (c.Parsed.EventId, c.Parsed.Type, c.Parsed.TimestampUs)));
-        Assert.All(copies, c => Assert.True(JsonContent.Same(copies[0].Event, c.Event)));
+        Assert.All(copies, c => Assert.True(JsonContent.AreEquivalent(copies[0].Event, c.Event)));
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class RecordParserTests
             payload[field] = null;
         foreach (var field in (string[])["objectId", "source", "error", "taskId"])
             payload["data"]![field] = null;
-        Assert.True(JsonContent.Same(Bytes(Event), Accepted(Bytes(Connect(payload.ToJsonString()))).Event));
+        Assert.True(JsonContent.AreEquivalent(Bytes(Event), Accepted(Bytes(Connect(payload.ToJsonString()))).Event));
     }
 
     [Fact]
@@ -206,8 +206,11 @@ public sealed class RecordParserTests
     {
         Guid[] expected = [EventIdentity.FromCloudEvent("/tool", "1")];
         var position = new DeadLetterPosition("events-postgres", "topic", 0, 0);
-        Assert.Equal(expected, DeadLetterIds.Of(position, "switched_off", Bytes(CloudEventBase64(Partial)), []));
-        Assert.Equal(expected, DeadLetterIds.Of(position, "switched_off", Bytes(Partial), BinaryMode));
+        Assert.Equal(
+            expected,
+            DeadLetterIds.GetCandidateIds(position, "switched_off", Bytes(CloudEventBase64(Partial)), [])
+        );
+        Assert.Equal(expected, DeadLetterIds.GetCandidateIds(position, "switched_off", Bytes(Partial), BinaryMode));
     }
 
     [Fact]
@@ -219,7 +222,7 @@ public sealed class RecordParserTests
                 ParsedEvent parsed = default,
                     again = default;
                 var read = RecordParser.Parse(value, BinaryMode, ref parsed);
-                var user = DeadLetterUser.Of("missing_field", null, value, BinaryMode);
+                var user = DeadLetterUser.From("missing_field", null, value, BinaryMode);
                 DeadLetterUser.FindUserIds("missing_field", value);
                 Assignees.RemoveFromRecord(value, _ => true);
                 if (read.Fault.Exists)
@@ -239,7 +242,7 @@ public sealed class RecordParserTests
             Rejections
                 .Where(r => r.Fingerprint.StartsWith("unsupported", StringComparison.Ordinal))
                 .Select(r => r.Value!),
-            value => UnsupportedFormat.Of(Envelope.Open(value, [])) is not null,
+            value => UnsupportedFormat.Detect(Envelope.Open(value, [])) is not null,
             inputs: 3000
         );
 

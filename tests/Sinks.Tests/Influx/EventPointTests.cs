@@ -228,10 +228,10 @@ public sealed class EventPointTests
     public void A_line_never_grows_with_what_was_written_before()
     {
         var lines = new LineProtocol();
-        lines.Text(Encoding.UTF8.GetBytes(new string('"', 100_000)));
+        lines.WriteString(Encoding.UTF8.GetBytes(new string('"', 100_000)));
         Assert.Equal(200_002, lines.Length);
         lines.Clear();
-        lines.Tag("a,b"u8);
+        lines.WriteTag("a,b"u8);
         Assert.Equal("a\\,b", Encoding.UTF8.GetString(lines.Bytes.Span));
     }
 }

@@ -39,7 +39,7 @@ public sealed class InfluxRetentionTests
         );
         // 1.x says the same of a write with lines that it could not read: it is sent again, fewer lines at a time.
         if (store.IsV1)
-            await Assert.ThrowsAsync<InfluxRefusedException>(() => writer.WriteAsync(mixed, Stop));
+            await Assert.ThrowsAsync<InfluxRejectedException>(() => writer.WriteAsync(mixed, Stop));
         else
             Assert.Equal(2, await writer.WriteAsync(mixed, Stop));
         Assert.Equal(
@@ -52,7 +52,7 @@ public sealed class InfluxRetentionTests
         );
         Assert.Equal(2, await store.PointsAsync());
         // What the data is at fault for stays so.
-        await Assert.ThrowsAsync<InfluxRefusedException>(() =>
+        await Assert.ThrowsAsync<InfluxRejectedException>(() =>
             writer.WriteAsync(
                 Encoding.UTF8.GetBytes(
                     $"efficiency_events,user_id=u count=1i {old}\nefficiency_events,user_id=u count=1.5 {now + 2}"
@@ -71,7 +71,7 @@ public sealed class InfluxRetentionTests
         await using var store = await InfluxStore.CreateAsync($"retention_{Guid.NewGuid():N}");
         using var writer = new InfluxWriter(Settings(store));
         // The answer quotes the line, whose time is no time.
-        await Assert.ThrowsAsync<InfluxRefusedException>(() =>
+        await Assert.ThrowsAsync<InfluxRejectedException>(() =>
             writer.WriteAsync(
                 Encoding.UTF8.GetBytes($"efficiency_events,user_id=u action=\"{text}\",count=1i 99999999999999999999"),
                 Stop
@@ -84,7 +84,7 @@ public sealed class InfluxRetentionTests
             0,
             await writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u {name}=1 {now}"), Stop)
         );
-        await Assert.ThrowsAsync<InfluxRefusedException>(() =>
+        await Assert.ThrowsAsync<InfluxRejectedException>(() =>
             writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u {name}=true {now + 1}"), Stop)
         );
     }
@@ -158,11 +158,11 @@ public sealed class InfluxRetentionTests
     [InlineData("168h0m0s", 168 * 3600)]
     [InlineData("1h30m5s", 5405)]
     public void Durations_are_read_as_v1_writes_them(string text, int seconds) =>
-        Assert.Equal(TimeSpan.FromSeconds(seconds), InfluxRetention.Duration(text));
+        Assert.Equal(TimeSpan.FromSeconds(seconds), InfluxRetention.ParseDuration(text));
 
     [Fact]
     public void A_text_that_is_no_duration_is_told() =>
-        Assert.Throws<InfluxUnavailableException>(() => InfluxRetention.Duration("soon"));
+        Assert.Throws<InfluxUnavailableException>(() => InfluxRetention.ParseDuration("soon"));
 
     static InfluxOptions Settings(InfluxStore store) =>
         new()

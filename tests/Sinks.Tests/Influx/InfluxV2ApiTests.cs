@@ -194,8 +194,8 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
                 Token = token,
             };
         using var admin = new InfluxWriter(Options(store.Token));
-        Assert.Null(await admin.MakeBucketAsync("acme", Stop));
-        var token = await admin.MakeReaderAsync("acme", Stop);
+        Assert.Null(await admin.EnsureBucketAsync("acme", Stop));
+        var token = await admin.CreateReadTokenAsync("acme", Stop);
 
         using var reader = new InfluxErasure(Options(token!));
         Assert.Equal(0, await reader.CountAsync("acme", "u", Noon, Noon.AddHours(1), Stop));

@@ -92,7 +92,7 @@ public sealed class InfluxWriterTests
     public async Task A_line_that_can_never_be_stored_is_refused(string line)
     {
         using var writer = new InfluxWriter(Settings());
-        var refused = await Assert.ThrowsAsync<InfluxRefusedException>(() =>
+        var refused = await Assert.ThrowsAsync<InfluxRejectedException>(() =>
             writer.WriteAsync(Encoding.UTF8.GetBytes(line), Stop)
         );
         Assert.StartsWith("400", refused.Message, StringComparison.Ordinal);

@@ -22,7 +22,7 @@ public sealed class LineProtocolTests
     [InlineData("é漢😀", "é漢😀")]
     [InlineData("", "")]
     public void Escapes_a_tag(string text, string written) =>
-        Assert.Equal(written, Write(l => l.Tag(Encoding.UTF8.GetBytes(text))));
+        Assert.Equal(written, Write(l => l.WriteTag(Encoding.UTF8.GetBytes(text))));
 
     [Theory]
     [InlineData("plain", "plain")]
@@ -31,7 +31,7 @@ public sealed class LineProtocolTests
     [InlineData(@"a\", @"a\\\ ")]
     [InlineData(@"a\,b", @"a\\\,b")]
     public void Escapes_a_field_key(string text, string written) =>
-        Assert.Equal(written, Write(l => l.FieldKey(Encoding.UTF8.GetBytes(text))));
+        Assert.Equal(written, Write(l => l.WriteFieldKey(Encoding.UTF8.GetBytes(text))));
 
     [Theory]
     [InlineData("plain", "\"plain\"")]
@@ -40,7 +40,7 @@ public sealed class LineProtocolTests
     [InlineData("a\nb,c=d", "\"a\nb,c=d\"")]
     [InlineData("", "\"\"")]
     public void Escapes_a_text(string text, string written) =>
-        Assert.Equal(written, Write(l => l.Text(Encoding.UTF8.GetBytes(text))));
+        Assert.Equal(written, Write(l => l.WriteString(Encoding.UTF8.GetBytes(text))));
 
     [Theory]
     [InlineData(0, "0")]
@@ -49,7 +49,7 @@ public sealed class LineProtocolTests
     [InlineData(-1e-300, "-1E-300")]
     [InlineData(1e21, "1E+21")]
     [InlineData(0.1, "0.1")]
-    public void Writes_a_float(double value, string written) => Assert.Equal(written, Write(l => l.Float(value)));
+    public void Writes_a_float(double value, string written) => Assert.Equal(written, Write(l => l.WriteFloat(value)));
 
     [Fact]
     public void Every_float_is_read_back_exactly()
@@ -59,16 +59,19 @@ public sealed class LineProtocolTests
         {
             var value = BitConverter.Int64BitsToDouble(random.NextInt64(long.MinValue, long.MaxValue));
             if (double.IsFinite(value))
-                Assert.Equal(value, double.Parse(Write(l => l.Float(value)), CultureInfo.InvariantCulture));
+                Assert.Equal(value, double.Parse(Write(l => l.WriteFloat(value)), CultureInfo.InvariantCulture));
         }
     }
 
     [Fact]
     public void Writes_integers_of_any_size()
     {
-        Assert.Equal("-9223372036854775808", Write(l => l.Integer(long.MinValue)));
-        Assert.Equal("253402300799999999999", Write(l => l.Integer((Int128)253_402_300_799_999 * 1_000_000 + 999_999)));
-        Assert.Equal(Points.Id.ToString(), Write(l => l.Id(Points.Id)));
+        Assert.Equal("-9223372036854775808", Write(l => l.WriteInteger(long.MinValue)));
+        Assert.Equal(
+            "253402300799999999999",
+            Write(l => l.WriteInteger((Int128)253_402_300_799_999 * 1_000_000 + 999_999))
+        );
+        Assert.Equal(Points.Id.ToString(), Write(l => l.WriteGuid(Points.Id)));
     }
 
     static string Write(Action<LineProtocol> write)

@@ -186,8 +186,8 @@ public sealed class OtherVersionsTests
             StringComparison.Ordinal
         );
         using var erasure = new InfluxErasure(settings);
-        Assert.False(await erasure.DeletesPointsAsync(Stop));
+        Assert.False(await erasure.CanDeletePointsAsync(Stop));
         using var here = new InfluxErasure(new InfluxOptions { Url = TestServers.InfluxUrl });
-        Assert.True(await here.DeletesPointsAsync(Stop));
+        Assert.True(await here.CanDeletePointsAsync(Stop));
     }
 }

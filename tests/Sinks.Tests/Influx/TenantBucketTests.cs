@@ -22,7 +22,7 @@ public sealed class TenantBucketTests
     [InlineData("aé", "events_a_c3_a9")]
     [InlineData("mapped", "theirs")]
     public void A_tenants_bucket_has_its_name(string tenant, string bucket) =>
-        Assert.Equal(bucket, Options(("mapped", "theirs")).BucketOf(tenant));
+        Assert.Equal(bucket, Options(("mapped", "theirs")).GetBucket(tenant));
 
     [Fact]
     public void Names_are_short_enough_for_every_version_and_never_those_of_another_tenant()
@@ -32,7 +32,7 @@ public sealed class TenantBucketTests
             .Append(new string('漢', 128))
             .Append(new string('漢', 127))
             .ToList();
-        var buckets = tenants.ConvertAll(new InfluxOptions().BucketOf);
+        var buckets = tenants.ConvertAll(new InfluxOptions().GetBucket);
         Assert.Distinct(buckets);
         Assert.All(buckets, b => Assert.Matches("^efficiency_events_[A-Za-z0-9_-]{1,40}$", b));
     }
@@ -98,7 +98,7 @@ public sealed class TenantBucketTests
         Assert.Equal(1, await writer.WriteAsync("acme", Point(DateTime.UtcNow.AddDays(-40)), Stop));
         Assert.Equal((0, 1), (await store.PointsAsync(), await store.Of("acme").PointsAsync()));
 
-        Task<string?> MakeAsync() => writer.MakeBucketAsync("acme", Stop);
+        Task<string?> MakeAsync() => writer.EnsureBucketAsync("acme", Stop);
     }
 
     static byte[] Point(DateTime time) =>

@@ -23,7 +23,7 @@ public sealed class LogMismatchTests
             "topic_changed",
             recreated with
             {
-                Replaces = Store.Log().TopicId,
+                ReplacesTopicId = Store.Log().TopicId,
             },
             new PartitionExtent(0, 10)
         );
@@ -35,12 +35,12 @@ public sealed class LogMismatchTests
             "topic_changed",
             recreated with
             {
-                Replaces = "an-earlier-id",
+                ReplacesTopicId = "an-earlier-id",
             },
             new PartitionExtent(0, 10)
         );
         Assert.Equal(1, await store.CountAsync("control.acceptances WHERE used_at IS NULL"));
-        recreated = recreated with { Replaces = Store.Log().TopicId };
+        recreated = recreated with { ReplacesTopicId = Store.Log().TopicId };
         Assert.Equal(
             3,
             (await store.Writer("two").AcquireAsync(recreated, new PartitionExtent(3, 10), Stop)).NextOffset
@@ -73,7 +73,7 @@ public sealed class LogMismatchTests
                     .AcquireAsync(
                         Store.Log(topicId: "another-id") with
                         {
-                            Replaces = Store.Log().TopicId,
+                            ReplacesTopicId = Store.Log().TopicId,
                         },
                         new PartitionExtent(0, 0),
                         Stop
@@ -137,17 +137,17 @@ public sealed class LogMismatchTests
         log = log with { History = new(log.Topic, log.TopicId, log.Partition, [new LostTail(5, 9, false)]) };
         await AcceptAsync(store, "loss");
         var fence = await store.Writer("two").AcquireAsync(log, new PartitionExtent(7, 10), Stop);
-        Assert.Equal(($"{log.TopicId}~1", 7), (fence.Log.TopicId, fence.NextOffset));
+        Assert.Equal(($"{log.TopicId}~1", 7), (fence.Source.TopicId, fence.NextOffset));
         await store.AssertConservedAsync();
     }
 
     static async Task StopsAsync(Store store, string code, ConsumerPartition log, PartitionExtent extent)
     {
         var before = await Rows(store, "SELECT o::text FROM rev_1.offsets o ORDER BY 1");
-        var mismatch = await Assert.ThrowsAsync<LogMismatchException>(() =>
+        var mismatch = await Assert.ThrowsAsync<PartitionMismatchException>(() =>
             store.Writer("other").AcquireAsync(log, extent, Stop)
         );
-        Assert.Equal((code, log), (mismatch.Code, mismatch.Log));
+        Assert.Equal((code, log), (mismatch.Code, mismatch.Partition));
         Assert.Contains(log.Topic, mismatch.Message, StringComparison.Ordinal);
         Assert.Equal(before, await Rows(store, "SELECT o::text FROM rev_1.offsets o ORDER BY 1"));
     }

@@ -14,9 +14,9 @@ public sealed class OffsetReaderTests
         await using var store = await Store.MigratedAsync();
         var offsets = new GroupOffsetStore(store.Pool);
         await offsets.SaveAsync(Store.Log(), 0, 7, Stop);
-        Assert.Null((await offsets.ReadAsync(Store.Log(), Stop))!.AfterExpiry);
+        Assert.Null((await offsets.ReadAsync(Store.Log(), Stop))!.FallbackOffset);
         await store.ExecuteAsync("UPDATE control.places SET noted_at = now() - interval '2 days'");
-        Assert.Equal(7, (await offsets.ReadAsync(Store.Log(), Stop))!.AfterExpiry);
+        Assert.Equal(7, (await offsets.ReadAsync(Store.Log(), Stop))!.FallbackOffset);
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class PartitionHistoryTests
     public void A_consumer_resumes_at_the_earliest_later_loss(string id, long next, string resumedId, long resumed)
     {
         var history = new PartitionHistory("t", "T", 0, [new(20, 80, false), new(10, 30, false), new(50, 60, false)]);
-        Assert.Equal((resumedId, resumed), history.Resume(id, next));
+        Assert.Equal((resumedId, resumed), history.GetResumePosition(id, next));
     }
 
     [Theory]
@@ -31,7 +31,7 @@ public sealed class PartitionHistoryTests
     public void A_commit_in_the_lost_range_is_not_trusted(long committed, int generation, long saved, long expected)
     {
         var history = new PartitionHistory("t", "T", 0, [new(20, 80, false)]);
-        Assert.Equal(expected, history.ResumeGroup(committed, new SavedOffset(saved, generation, false)));
+        Assert.Equal(expected, history.GetGroupResumeOffset(committed, new SavedOffset(saved, generation, false)));
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class PartitionHistoryTests
     public async Task A_tombstone_version_is_not_reused_after_the_database_has_gone_back()
     {
         await using var store = await Store.MigratedAsync();
-        const string Raise = $"{Tombstones.RaiseVersion} RETURNING version";
+        const string Raise = $"{Tombstones.IncrementVersion} RETURNING version";
         var lost = await store.Database.ValueAsync<long>(Raise);
         await store.ExecuteAsync("UPDATE control.tombstone_state SET version = 0");
         Assert.True(await store.Database.ValueAsync<long>(Raise) > lost);
@@ -110,6 +110,6 @@ public sealed class PartitionHistoryTests
     {
         var history = new PartitionHistory("t", "T", 0, [new(10, 20, false)]) { Head = head };
 
-        Assert.Equal(expected, history.ResumeGroup(5, new(5, 0, false), finishedId));
+        Assert.Equal(expected, history.GetGroupResumeOffset(5, new(5, 0, false), finishedId));
     }
 }

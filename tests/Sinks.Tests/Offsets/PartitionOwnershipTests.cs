@@ -21,7 +21,7 @@ public sealed class PartitionOwnershipTests
             var fence = await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
             if (trying is { } offset)
                 await writer.MarkTryingAsync(offset, Stop);
-            return (fence.Tries, fence.Trying);
+            return (fence.CrashCount, fence.MarkedOffset);
         }
         Assert.Equal((0, null), await CrashAsync("a", null));
         Assert.Equal((1, null), await CrashAsync("b", null));
@@ -47,7 +47,7 @@ public sealed class PartitionOwnershipTests
             var fence = await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
             if (tries > 0)
                 await writer.MarkTryingBeforeAsync(before, tries, Stop);
-            return (fence.Tries, fence.TryingBefore);
+            return (fence.CrashCount, fence.MarkedRangeEnd);
         }
         Assert.Equal((0, 0), await CrashAsync("a"));
         Assert.Equal((1, 0), await CrashAsync("b", 8, 1));
@@ -76,7 +76,7 @@ public sealed class PartitionOwnershipTests
         foreach (var (owner, tries) in ((string, int)[])[("a", 0), ("b", 1)])
             Assert.Equal(
                 tries,
-                (await store.Writer(owner).AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop)).Tries
+                (await store.Writer(owner).AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop)).CrashCount
             );
     }
 
@@ -113,7 +113,7 @@ public sealed class PartitionOwnershipTests
     {
         await using var store = await Store.MigratedAsync();
         var one = await store.OwnerAsync();
-        Assert.Equal(0, (await one.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop)).Tries);
+        Assert.Equal(0, (await one.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop)).CrashCount);
         var two = await store.OwnerAsync(owner: "two");
         await two.MarkTryingAsync(0, Stop);
         await two.WriteAsync(Batch(0, 1, Row(0)), Stop);
@@ -125,7 +125,7 @@ public sealed class PartitionOwnershipTests
         async Task<(int, long?)> TriesAsync(string owner)
         {
             var fence = await store.Writer(owner).AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
-            return (fence.Tries, fence.Trying);
+            return (fence.CrashCount, fence.MarkedOffset);
         }
     }
 
@@ -136,7 +136,7 @@ public sealed class PartitionOwnershipTests
         foreach (var owner in (string[])["a", "b", "c"])
             Assert.Equal(
                 0,
-                (await store.Writer(owner).AcquireAsync(Store.Log(), new PartitionExtent(0, 0), Stop)).Tries
+                (await store.Writer(owner).AcquireAsync(Store.Log(), new PartitionExtent(0, 0), Stop)).CrashCount
             );
     }
 
@@ -215,7 +215,7 @@ public sealed class PartitionOwnershipTests
         using var resume = new SemaphoreSlim(0);
         var zombie = await store.OwnerAsync(armed: p =>
         {
-            if (p == Sinks.Postgres.Events.ArmedPoint.BeforeCommit)
+            if (p == Sinks.Postgres.Events.WriteFailpoint.BeforeCommit)
             {
                 inside.Release();
                 resume.Wait(Stop);
@@ -243,7 +243,7 @@ public sealed class PartitionOwnershipTests
         using var resume = new SemaphoreSlim(0);
         var zombie = await store.OwnerAsync(armed: p =>
         {
-            if (p == Sinks.Postgres.Events.ArmedPoint.InsideCopy)
+            if (p == Sinks.Postgres.Events.WriteFailpoint.InsideCopy)
             {
                 inside.Release();
                 resume.Wait(Stop);
@@ -274,7 +274,7 @@ public sealed class PartitionOwnershipTests
         using var resume = new SemaphoreSlim(0);
         var zombie = await store.OwnerAsync(armed: p =>
         {
-            if (p == Sinks.Postgres.Events.ArmedPoint.BeforeCommit)
+            if (p == Sinks.Postgres.Events.WriteFailpoint.BeforeCommit)
             {
                 inside.Release();
                 resume.Wait(Stop);

@@ -20,7 +20,9 @@ public sealed class UnreadLossTests
         if (isKnownFromEarlierRelease)
             await store.ExecuteAsync("DELETE FROM control.known_topics");
 
-        var stopped = await Assert.ThrowsAsync<LogMismatchException>(() => AcquireAsync(store, 2, of: 4, start: 25));
+        var stopped = await Assert.ThrowsAsync<PartitionMismatchException>(() =>
+            AcquireAsync(store, 2, of: 4, start: 25)
+        );
         Assert.Equal("records_expired", stopped.Code);
         Assert.Equal(0, await AcquireAsync(store, 3, of: 4, start: 0));
         Assert.Equal(7, await AcquireAsync(store, 0, of: 4, start: 7));
@@ -70,7 +72,7 @@ public sealed class UnreadLossTests
         if (!isAutomatic)
             await AcceptAsync(store, "new_log", partition: 0);
 
-        var recreated = Store.Log(topicId: "new-id") with { Replaces = "topic-id", TopicPartitions = 1 };
+        var recreated = Store.Log(topicId: "new-id") with { ReplacesTopicId = "topic-id", PartitionCount = 1 };
         await store.Writer("two", acceptNewLogs: isAutomatic).AcquireAsync(recreated, new(0, 0), Stop);
 
         Assert.Equal(incident, (await IncidentsAsync(store)).SingleOrDefault());
@@ -84,7 +86,7 @@ public sealed class UnreadLossTests
 
         foreach (var (topicId, replaced) in new[] { ("second-id", null), ("third-id", "second-id") })
         {
-            var source = Store.Log(topicId: topicId) with { Replaces = replaced, TopicPartitions = 1 };
+            var source = Store.Log(topicId: topicId) with { ReplacesTopicId = replaced, PartitionCount = 1 };
             await store.Writer(acceptNewLogs: true).AcquireAsync(source, new(0, 0), Stop);
         }
 
@@ -99,7 +101,7 @@ public sealed class UnreadLossTests
             await AcquireAsync(store, partition, of: 3, start: 0);
         await RecordAsync(store, new AcceptedRange(2, 0, 9));
 
-        var recreated = Store.Log(topicId: "new-id") with { Replaces = "topic-id", TopicPartitions = 1 };
+        var recreated = Store.Log(topicId: "new-id") with { ReplacesTopicId = "topic-id", PartitionCount = 1 };
         await store.Writer(acceptNewLogs: true).AcquireAsync(recreated, new(0, 0), Stop);
 
         Assert.Equal(["recreation topic-id 2 0 9"], await IncidentsAsync(store));
@@ -107,7 +109,7 @@ public sealed class UnreadLossTests
 
     static async Task<long> AcquireAsync(Store store, int partition, int of, long start)
     {
-        var source = Store.Log(partition) with { TopicPartitions = of };
+        var source = Store.Log(partition) with { PartitionCount = of };
         return (await store.Writer().AcquireAsync(source, new PartitionExtent(start, 100), Stop)).NextOffset;
     }
 

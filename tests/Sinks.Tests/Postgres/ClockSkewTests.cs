@@ -24,10 +24,10 @@ public sealed class ClockSkewTests
 
         Assert.Equal(
             "PostgreSQL does not accept writes because it is a standby.",
-            (await Assert.ThrowsAsync<InvalidOperationException>(() => health.AskAsync(Stop))).Message
+            (await Assert.ThrowsAsync<InvalidOperationException>(() => health.ProbeAsync(Stop))).Message
         );
         relay.LeadTo(primary.Port);
-        await health.AskAsync(Stop);
+        await health.ProbeAsync(Stop);
         await using var write = database.CreateCommand("CREATE TABLE written ()");
         await write.ExecuteNonQueryAsync(Stop);
     }
@@ -40,9 +40,9 @@ public sealed class ClockSkewTests
         await using var other = Pool(store.Database.Uri);
         var health = new ClockSkew(store.Pool, TimeProvider.System, services.GetRequiredService<IMeterFactory>())
         {
-            Other = other,
+            SecondaryPool = other,
         };
-        await health.AskAsync(Stop);
+        await health.ProbeAsync(Stop);
         Assert.NotNull(health.Seconds);
 
         var name = await store.Database.ValueAsync<string>("SELECT current_database()::text");
@@ -53,9 +53,9 @@ public sealed class ClockSkewTests
         await store.ExecuteAsync($"ALTER DATABASE {name} RESET default_transaction_read_only");
         Assert.Equal(
             "PostgreSQL does not accept writes because it is in read-only mode.",
-            (await Assert.ThrowsAsync<InvalidOperationException>(() => health.AskAsync(Stop))).Message
+            (await Assert.ThrowsAsync<InvalidOperationException>(() => health.ProbeAsync(Stop))).Message
         );
-        await health.AskAsync(Stop);
+        await health.ProbeAsync(Stop);
         foreach (var (pool, table) in ((NpgsqlDataSource, string)[])[(store.Pool, "a"), (other, "b")])
         {
             await using var write = pool.CreateCommand($"CREATE TABLE {table} ()");

@@ -1,7 +1,6 @@
 using System.Text;
 using Npgsql;
 using Pipeline.Contracts.Ids;
-using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Support;
 
 namespace Pipeline.Sinks.Tests.Postgres;

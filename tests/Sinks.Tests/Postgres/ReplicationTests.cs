@@ -137,7 +137,10 @@ public sealed class ReplicationTests
                 Stop
             );
             await using var session = await store.Sessions.OpenConnectionAsync(Stop);
-            await new DailyRollup(session).PassAsync(new DateTime(2024, 1, 5 + batch, 0, 0, 0, DateTimeKind.Utc), Stop);
+            await new DailyRollup(session).RunPassAsync(
+                new DateTime(2024, 1, 5 + batch, 0, 0, 0, DateTimeKind.Utc),
+                Stop
+            );
         }
         await store.ExecuteAsync(
             "INSERT INTO control.acceptances VALUES ('events-postgres', 'efficiency.events', 0, 'new_log')"

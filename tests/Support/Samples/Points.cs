@@ -56,7 +56,7 @@ static class Points
         static string Tag(string text)
         {
             var lines = new LineProtocol();
-            lines.Tag(Encoding.UTF8.GetBytes(text));
+            lines.WriteTag(Encoding.UTF8.GetBytes(text));
             return Encoding.UTF8.GetString(lines.Bytes.Span);
         }
     }

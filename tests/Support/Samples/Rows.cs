@@ -62,7 +62,7 @@ static class Rows
 
     public static EventBatch Batch(long from, long next, params IEnumerable<EventRow> rows)
     {
-        var batch = new EventBatch(from, "topic-tenant") { Next = next };
+        var batch = new EventBatch(from, "topic-tenant") { NextOffset = next };
         batch.Events.AddRange(rows);
         return batch;
     }

@@ -8,7 +8,7 @@ namespace Pipeline.DevTool.Sending;
 /// Sends the events to the ingest endpoint, as clients do that come back after days without a network: they are
 /// received now, and a clock that is wrong is wrong in <c>X-Sent-At</c> too.
 /// </summary>
-sealed class EventsByHttp(IngestClient ingest, Pace pace, Tally tally, int seed)
+sealed class EventsByHttp(IngestClient ingest, SendPacer pace, SendCounts tally, int seed)
 {
     /// <summary>Large batches where nothing presses; ten a second where there is a speed, so that it is even.</summary>
     const int BatchEventsMax = 500,
@@ -57,7 +57,7 @@ sealed class EventsByHttp(IngestClient ingest, Pace pace, Tally tally, int seed)
 
     async Task Start(HttpBatch batch, CancellationToken stop)
     {
-        await pace.Due(_sent, stop);
+        await pace.WaitAsync(_sent, stop);
         _sent += batch.Count;
         while (_inFlight.Count >= (pace.EventsPerSecond is null ? InFlightMax : OpenLoopInFlightMax))
         {

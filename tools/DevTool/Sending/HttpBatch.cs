@@ -56,7 +56,7 @@ sealed class HttpBatch(string id, long skewMs)
     /// Takes an answer to what was pending: the events that it does not name were accepted, those to be sent again stay
     /// pending.
     /// </summary>
-    public void Settle(IReadOnlyDictionary<int, (string Verdict, string Reason)> named, Tally tally)
+    public void Settle(IReadOnlyDictionary<int, (string Verdict, string Reason)> named, SendCounts tally)
     {
         var again = new List<int>();
         for (var i = 0; i < _pending.Count; i++)
@@ -67,15 +67,15 @@ sealed class HttpBatch(string id, long skewMs)
             else if (answer.Verdict == "retry")
                 again.Add(_pending[i]);
             else
-                tally.Refuse(type, answer.Reason);
+                tally.Reject(type, answer.Reason);
         }
         _pending = again;
     }
 
-    public void RefuseAll(string reason, Tally tally)
+    public void RefuseAll(string reason, SendCounts tally)
     {
         foreach (var index in _pending)
-            tally.Refuse(_events[index].Type, reason);
+            tally.Reject(_events[index].Type, reason);
         _pending = [];
     }
 }

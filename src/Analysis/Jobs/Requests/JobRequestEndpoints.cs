@@ -13,7 +13,7 @@ namespace Pipeline.Analysis.Jobs.Requests;
 static class JobRequestEndpoints
 {
     /// <summary>The extra space allowed for the new id. The largest request still fits in a Kafka record.</summary>
-    const int IdBytesMax = 2048;
+    const int MaxIdBytes = 2048;
 
     public static void MapJobRequests(this IEndpointRouteBuilder api)
     {
@@ -37,7 +37,10 @@ static class JobRequestEndpoints
         JobRequestReader requests
     )
     {
-        var (json, problem) = await requests.ReadAsync(JobEndpoints.KeyOf(http, id, behind: 1), http.RequestAborted);
+        var (json, problem) = await requests.ReadAsync(
+            JobEndpoints.GetJobKey(http, id, trailingSegments: 1),
+            http.RequestAborted
+        );
         return json is null ? problem! : TypedResults.Bytes(json, "application/json; charset=utf-8");
     }
 
@@ -52,7 +55,7 @@ static class JobRequestEndpoints
             string? newId
     )
     {
-        var key = JobEndpoints.KeyOf(http, id, behind: 1);
+        var key = JobEndpoints.GetJobKey(http, id, trailingSegments: 1);
         if (newId == key.RequestId)
             return Problem.InvalidParameter("request_id", "must differ from the id of the job that you resubmit.");
         var (json, problem) = await requests.ReadAsync(key, http.RequestAborted);
@@ -60,7 +63,7 @@ static class JobRequestEndpoints
             return problem!;
         var copy = WithId(json, newId ?? Guid.CreateVersion7().ToString());
         // The stored request is already pseudonymized. Doing that twice would yield a different user id.
-        return copy.Length > JobLimits.RequestBytesMax + IdBytesMax
+        return copy.Length > JobLimits.MaxRequestBytes + MaxIdBytes
             ? JobEndpoints.TooLarge()
             : await JobEndpoints.SubmitAsync(http, submitter, copy, pseudonyms: null, options.Value);
     }

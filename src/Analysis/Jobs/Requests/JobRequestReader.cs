@@ -30,7 +30,7 @@ sealed class JobRequestReader(NpgsqlDataSource database, IJobRecordReader record
         if (row is null)
             return (null, JobEndpoints.NotFound());
         if (row is not { LogTopic: { } topic, LogPartition: { } partition, LogOffset: { } offset })
-            return NotKept("its position in Kafka wasn't recorded");
+            return Gone("its position in Kafka wasn't recorded");
         byte[]? json;
         try
         {
@@ -51,7 +51,7 @@ sealed class JobRequestReader(NpgsqlDataSource database, IJobRecordReader record
             json = Envelope.Open(json, []).Content;
         // In a recreated topic, the same offset holds another record, possibly another tenant's.
         if (json is null || !row.Matches(json))
-            return NotKept($"the topic {topic} no longer has it");
+            return Gone($"the topic {topic} no longer has it");
         if (AnalysisRequestReader.Read(json, out var request) is { } fault)
             return (
                 null,
@@ -61,12 +61,12 @@ sealed class JobRequestReader(NpgsqlDataSource database, IJobRecordReader record
                     $"The job's record isn't a valid request. Its dead letter has the original bytes. {fault.Message}"
                 )
             );
-        return await NamesErasedUserAsync(key, request!, cancellationToken)
-            ? NotKept("it names a user who has been erased")
+        return await ReferencesErasedUserAsync(key, request!, cancellationToken)
+            ? Gone("it names a user who has been erased")
             : (json, null);
     }
 
-    async Task<bool> NamesErasedUserAsync(JobKey key, AnalysisRequest request, CancellationToken cancellationToken)
+    async Task<bool> ReferencesErasedUserAsync(JobKey key, AnalysisRequest request, CancellationToken cancellationToken)
     {
         if (request.Input is not EventsInput { UserId: { } user })
             return false;
@@ -74,7 +74,7 @@ sealed class JobRequestReader(NpgsqlDataSource database, IJobRecordReader record
         return (await _erasures.FindErasedAsync(session, [(key, user)], cancellationToken)).Count > 0;
     }
 
-    static (byte[]?, Problem?) NotKept(string reason) =>
+    static (byte[]?, Problem?) Gone(string reason) =>
         (
             null,
             new Problem(

@@ -42,7 +42,7 @@ static class ClassUsage
         {
             var consensus = pairs.ConsensusOf(task).Answer;
             ofTask.Clear();
-            foreach (var answer in question.Votes.Answers.AsSpan(question.Votes.Of(task)))
+            foreach (var answer in question.Votes.Answers.AsSpan(question.Votes.RangeOf(task)))
             foreach (var (a, b) in answer == consensus ? [] : Swaps(question, consensus, answer))
                 ofTask.Add(string.CompareOrdinal(a, b) < 0 ? (a, b) : (b, a));
             foreach (var pair in ofTask)

@@ -54,7 +54,7 @@ sealed class LabelAnalysisWorker(
         var outdated = await database.Command(OutdatedSql).ToListAsync<(string, string)>(cancellationToken);
         if (outdated.Count == 0)
             return;
-        await using var session = await sessions.TakeTurnAsync(Sessions, SessionSettings, cancellationToken);
+        await using var session = await sessions.TryLockExclusiveAsync(Sessions, SessionSettings, cancellationToken);
         if (session is null)
             return;
         foreach (var (tenant, projectId) in outdated)

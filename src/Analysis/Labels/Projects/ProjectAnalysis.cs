@@ -40,7 +40,7 @@ static class ProjectAnalysis
     )
     {
         var alpha =
-            question.Kind == AnswerKind.Choices ? KrippendorffAlpha.Of(pairs) : new(null, Reason: "not_choices");
+            question.Kind == AnswerKind.Choices ? KrippendorffAlpha.Compute(pairs) : new(null, Reason: "not_choices");
         var (accuracy, model) = (consensus.Accuracy(), ScoreModel(question));
         var (compared, agreement) = (pairs.ComparedTasks.Count(), pairs.Agreement());
         return new QuestionAgreement
@@ -81,7 +81,9 @@ static class ProjectAnalysis
         var (agreement, accuracy) = (new ScoreSum(), new ScoreSum());
         foreach (var (task, model) in question.Model.Index().Where(m => m.Item != Question.NoAnswer))
         {
-            agreement += question.Votes.Answers[question.Votes.Of(task)].Average(vote => question.Score(model, vote));
+            agreement += question
+                .Votes.Answers[question.Votes.RangeOf(task)]
+                .Average(vote => question.Score(model, vote));
             if (question.Gold[task] != Question.NoAnswer)
                 accuracy += question.Score(model, question.Gold[task]);
         }

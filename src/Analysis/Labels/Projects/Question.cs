@@ -34,6 +34,6 @@ sealed record Question(string Name, AnswerKind Kind, Votes Votes, int[] Tasks)
 
     public PairScores Compare(CancellationToken cancellationToken) =>
         Kind == AnswerKind.Choices
-            ? PairScores.OfChoices(Votes)
-            : PairScores.OfRegions(Votes, RegionSets, cancellationToken);
+            ? PairScores.FromChoices(Votes)
+            : PairScores.FromRegions(Votes, RegionSets, cancellationToken);
 }

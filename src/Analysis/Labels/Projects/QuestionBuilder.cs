@@ -130,7 +130,7 @@ sealed class QuestionBuilder(ProjectLabels project, string name, AnswerKind kind
             return (Question.NoAnswer, Math.Max(1, answer.NotCompared + answer.Regions.Count));
         if (kind == AnswerKind.Choices)
             return (_classes.Add(answer.Choices), answer.NotCompared);
-        var regions = RegionSet.Of(answer.Regions, answer.NotCompared);
+        var regions = RegionSet.Create(answer.Regions, answer.NotCompared);
         _regionSets.Add(regions);
         return (regions.IsComparable ? _regionSets.Count - 1 : Question.NoAnswer, regions.NotCompared);
     }

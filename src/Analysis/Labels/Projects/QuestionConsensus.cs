@@ -75,7 +75,9 @@ sealed class QuestionConsensus
     {
         var (consensus, weighted) = (new ScoreSum(), new ScoreSum());
         foreach (
-            var t in _tasks.Where(t => !_question.HasIndependentGold.AsSpan(_question.Votes.Of(t.Task)).Contains(false))
+            var t in _tasks.Where(t =>
+                !_question.HasIndependentGold.AsSpan(_question.Votes.RangeOf(t.Task)).Contains(false)
+            )
         )
         {
             var gold = _question.Gold[t.Task];
@@ -112,7 +114,8 @@ sealed class QuestionConsensus
 
     List<ClassCount> ChoicesOf(int task)
     {
-        var answers = _question.Kind == AnswerKind.Choices ? _question.Votes.Answers[_question.Votes.Of(task)] : [];
+        var answers =
+            _question.Kind == AnswerKind.Choices ? _question.Votes.Answers[_question.Votes.RangeOf(task)] : [];
         return
         [
             .. answers

@@ -29,7 +29,7 @@ sealed class ConfusionModel : IWorkerModel
     /// <summary>One or two parts, regardless of the core count, so that every machine sums in the same order.</summary>
     readonly Part[] _parts;
 
-    readonly int _blocks;
+    readonly int _blocksPerRow;
 
     /// <summary>A row of probabilities for each worker and each class that the worker can vote for.</summary>
     readonly ArraySegment<double> _confusion;
@@ -38,8 +38,8 @@ sealed class ConfusionModel : IWorkerModel
 
     public ConfusionModel(Votes votes)
     {
-        (_votes, _blocks) = (votes, (votes.AnswerCount + Block.Count - 1) / Block.Count);
-        _priors = new double[_blocks * Block.Count];
+        (_votes, _blocksPerRow) = (votes, (votes.AnswerCount + Block.Count - 1) / Block.Count);
+        _priors = new double[_blocksPerRow * Block.Count];
         var rows = votes.WorkerCount * votes.AnswerCount;
         _confusion = NewRows(rows);
         // If the matrices exceed the cache, a pass must be long enough to use each row several times.
@@ -59,12 +59,12 @@ sealed class ConfusionModel : IWorkerModel
     }
 
     /// <summary>Whether the matrices are small enough. They grow with the square of the number of classes.</summary>
-    public static bool Fits(Votes votes) => votes.AnswerCount <= ClassesMax && Cells(votes) <= CellsMax;
+    public static bool Fits(Votes votes) => votes.AnswerCount <= ClassesMax && CountCells(votes) <= CellsMax;
 
     /// <summary>With fewer compared votes than cells, the matrices fit noise and can overrule unanimous votes.</summary>
     public static bool HasEnoughVotes(Votes votes)
     {
-        var missing = Cells(votes);
+        var missing = CountCells(votes);
         for (var task = 0; task < votes.TaskCount && missing > 0; task++)
             missing -= votes.CountOf(task) is > 1 and var count ? count : 0;
         return missing <= 0;
@@ -76,15 +76,15 @@ sealed class ConfusionModel : IWorkerModel
         {
             foreach (var batch in _parts[i].Batches)
             {
-                batch.Estimate(Blocks(_priors), Blocks(_confusion), Blocks(_parts[i].Posteriors));
+                batch.Estimate(AsBlocks(_priors), AsBlocks(_confusion), AsBlocks(_parts[i].Posteriors));
                 Count(_parts[i], batch);
             }
         });
         return Maximize();
     }
 
-    public void Estimate((int Class, double Probability)[] tasks, double[] ofVotes) =>
-        ForEachPart(i => Estimate(_parts[i], tasks, ofVotes));
+    public void Estimate((int Class, double Probability)[] tasks, double[] voteProbabilities) =>
+        ForEachPart(i => Estimate(_parts[i], tasks, voteProbabilities));
 
     void ForEachPart(Action<int> run)
     {
@@ -95,31 +95,31 @@ sealed class ConfusionModel : IWorkerModel
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    void Estimate(Part part, (int Class, double Probability)[] tasks, double[] ofVotes)
+    void Estimate(Part part, (int Class, double Probability)[] tasks, double[] voteProbabilities)
     {
         Span<double> posterior = new double[_priors.Length];
-        var posteriors = Blocks(part.Posteriors);
+        var posteriors = AsBlocks(part.Posteriors);
         foreach (var batch in part.Batches)
         {
-            batch.Estimate(Blocks(_priors), Blocks(_confusion), Blocks(part.Posteriors));
+            batch.Estimate(AsBlocks(_priors), AsBlocks(_confusion), AsBlocks(part.Posteriors));
             for (var i = 0; i < batch.Tasks.Count; i++)
             {
-                for (var block = 0; block < _blocks; block++)
-                    Blocks(posterior)[block] = posteriors[(block * batch.Tasks.Count) + i];
+                for (var block = 0; block < _blocksPerRow; block++)
+                    AsBlocks(posterior)[block] = posteriors[(block * batch.Tasks.Count) + i];
                 var (task, best) = (batch.Tasks[i], 0);
                 for (var c = 1; c < _votes.AnswerCount; c++)
                     if (posterior[c] > posterior[best] + DawidSkene.Tolerance)
                         best = c;
                 tasks[task] = (best, posterior[best]);
                 for (var vote = _votes.Starts[task]; vote < _votes.Starts[task + 1]; vote++)
-                    ofVotes[vote] = posterior[_votes.Answers[vote]];
+                    voteProbabilities[vote] = posterior[_votes.Answers[vote]];
             }
         }
     }
 
-    static long Cells(Votes votes) => (long)votes.WorkerCount * votes.AnswerCount * votes.AnswerCount;
+    static long CountCells(Votes votes) => (long)votes.WorkerCount * votes.AnswerCount * votes.AnswerCount;
 
-    static Span<Block> Blocks(Span<double> rows) => MemoryMarshal.Cast<double, Block>(rows);
+    static Span<Block> AsBlocks(Span<double> rows) => MemoryMarshal.Cast<double, Block>(rows);
 
     /// <summary>The rows start at a cache line, because a block that spans two lines is slower.</summary>
     ArraySegment<double> NewRows(int count)
@@ -153,7 +153,7 @@ sealed class ConfusionModel : IWorkerModel
         shares.Clear();
         var share = 1.0 / _votes.CountOf(batch.Tasks[0]);
         for (var i = 0; i < batch.Tasks.Count; i++)
-            foreach (var answer in _votes.Answers.AsSpan(_votes.Of(batch.Tasks[i])))
+            foreach (var answer in _votes.Answers.AsSpan(_votes.RangeOf(batch.Tasks[i])))
             {
                 var (block, lane) = Math.DivRem(answer, Block.Count);
                 shares[(((block * batch.Tasks.Count) + i) * Block.Count) + lane] += share;
@@ -163,13 +163,13 @@ sealed class ConfusionModel : IWorkerModel
 
     void Count(Part part, TaskBatch batch)
     {
-        Span<Block> posteriors = Blocks(part.Posteriors),
-            counts = Blocks(part.Counts),
-            classCounts = Blocks(part.ClassCounts);
-        for (var block = 0; block < _blocks; block++)
+        Span<Block> posteriors = AsBlocks(part.Posteriors),
+            counts = AsBlocks(part.Counts),
+            classCounts = AsBlocks(part.ClassCounts);
+        for (var block = 0; block < _blocksPerRow; block++)
             classCounts[block] += batch.CountBlock(
                 posteriors[(block * batch.Tasks.Count)..],
-                counts[(block * counts.Length / _blocks)..]
+                counts[(block * counts.Length / _blocksPerRow)..]
             );
     }
 
@@ -186,8 +186,8 @@ sealed class ConfusionModel : IWorkerModel
         }
         for (var c = 0; c < _votes.AnswerCount; c++)
             (_priors[c], classCounts[c]) = ((classCounts[c] + CountMin) / _votes.TaskCount, 0);
-        Span<Block> confusion = Blocks(_confusion),
-            counts = Blocks(part.Counts);
+        Span<Block> confusion = AsBlocks(_confusion),
+            counts = AsBlocks(part.Counts);
         var (classes, change) = (_votes.AnswerCount, Block.Zero);
         for (var first = 0; first < counts.Length; first += classes)
         {

@@ -8,8 +8,8 @@ interface IWorkerModel
     double RunRound();
 
     /// <param name="tasks">Receives each task's most probable class. The lowest number wins a tie.</param>
-    /// <param name="ofVotes">Receives the probability that each vote is right.</param>
-    void Estimate((int Class, double Probability)[] tasks, double[] ofVotes);
+    /// <param name="voteProbabilities">Receives the probability that each vote is right.</param>
+    void Estimate((int Class, double Probability)[] tasks, double[] voteProbabilities);
 }
 
 /// <summary>
@@ -27,13 +27,13 @@ sealed class DawidSkene
 
     readonly Votes _votes;
     readonly (int Class, double Probability)[] _tasks;
-    readonly double[] _ofVotes;
+    readonly double[] _voteProbabilities;
 
-    DawidSkene(Votes votes, int rounds, string preferredModel, CancellationToken cancellationToken)
+    DawidSkene(Votes votes, int maxRounds, string preferredModel, CancellationToken cancellationToken)
     {
         // Classes and workers without votes, such as those that occur only in gold labels, must not affect the result.
-        var (answers, classes) = WithoutGaps(votes.Answers, votes.AnswerCount);
-        var (workers, voters) = WithoutGaps(votes.Workers, votes.WorkerCount);
+        var (answers, classes) = RenumberWithoutGaps(votes.Answers, votes.AnswerCount);
+        var (workers, voters) = RenumberWithoutGaps(votes.Workers, votes.WorkerCount);
         var used = new Votes(votes.Starts, workers, answers, voters.Length, classes.Length);
         var prefersMatrices =
             preferredModel == Auto ? ConfusionModel.HasEnoughVotes(used) : preferredModel == ConfusionModel.Name;
@@ -42,13 +42,13 @@ sealed class DawidSkene
             prefersMatrices && ConfusionModel.Fits(used) ? ConfusionModel.Name : OneCoinModel.Name
         );
         IWorkerModel model = Model == ConfusionModel.Name ? new ConfusionModel(used) : new OneCoinModel(used);
-        for (Rounds = 1; Rounds < rounds && !HasConverged; Rounds++)
+        for (Rounds = 1; Rounds < maxRounds && !HasConverged; Rounds++)
         {
             cancellationToken.ThrowIfCancellationRequested();
             HasConverged = model.RunRound() < Tolerance;
         }
-        (_tasks, _ofVotes) = (new (int, double)[votes.TaskCount], new double[answers.Length]);
-        model.Estimate(_tasks, _ofVotes);
+        (_tasks, _voteProbabilities) = (new (int, double)[votes.TaskCount], new double[answers.Length]);
+        model.Estimate(_tasks, _voteProbabilities);
         foreach (ref var task in _tasks.AsSpan())
             task.Class = classes[task.Class];
     }
@@ -59,27 +59,31 @@ sealed class DawidSkene
 
     public bool HasConverged { get; }
 
-    public static DawidSkene Fit(Votes votes, int rounds, CancellationToken cancellationToken) =>
-        new(votes, rounds, Auto, cancellationToken);
+    public static DawidSkene Fit(Votes votes, int maxRounds, CancellationToken cancellationToken) =>
+        new(votes, maxRounds, Auto, cancellationToken);
 
-    public static DawidSkene Fit(Votes votes, int rounds, string preferredModel, CancellationToken cancellationToken) =>
-        new(votes, rounds, preferredModel, cancellationToken);
+    public static DawidSkene Fit(
+        Votes votes,
+        int maxRounds,
+        string preferredModel,
+        CancellationToken cancellationToken
+    ) => new(votes, maxRounds, preferredModel, cancellationToken);
 
     public (int Class, double Probability) Predict(int task) => _tasks[task];
 
     /// <param name="other">A class that has a vote on the task.</param>
     /// <returns>The most probable class, its probability, and the probability of <paramref name="other"/>.</returns>
-    public (int Class, double Probability, double OfOther) Predict(int task, int other)
+    public (int Class, double Probability, double OtherProbability) Predict(int task, int other)
     {
         var vote = Array.IndexOf(_votes.Answers, other, _votes.Starts[task], _votes.CountOf(task));
-        return (_tasks[task].Class, _tasks[task].Probability, _ofVotes[vote]);
+        return (_tasks[task].Class, _tasks[task].Probability, _voteProbabilities[vote]);
     }
 
     /// <summary>The probability that a vote is right.</summary>
-    public double ProbabilityOf(int vote) => _ofVotes[vote];
+    public double ProbabilityOf(int vote) => _voteProbabilities[vote];
 
     /// <returns>The new numbers, which have the same order, and the old number of each.</returns>
-    static (int[] Numbers, int[] Originals) WithoutGaps(int[] numbers, int count)
+    static (int[] Numbers, int[] Originals) RenumberWithoutGaps(int[] numbers, int count)
     {
         var isUsed = new bool[count];
         foreach (var number in numbers)

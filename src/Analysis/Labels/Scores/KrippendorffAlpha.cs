@@ -7,34 +7,38 @@ namespace Pipeline.Analysis.Labels.Scores;
 /// <param name="Reason">Why there is no value: <c>no_overlap</c> or <c>one_class</c>.</param>
 sealed record KrippendorffAlpha(double? Value, double? Low = null, double? High = null, string? Reason = null)
 {
-    public static KrippendorffAlpha Of(PairScores choices)
+    public static KrippendorffAlpha Compute(PairScores choices)
     {
         var (votes, tasks) = (choices.Votes, choices.ComparedTasks.ToArray());
         if (tasks.Length == 0)
             return new(null, Reason: "no_overlap");
         var classCounts = new double[votes.AnswerCount];
         foreach (var task in tasks)
-        foreach (var answer in votes.Answers.AsSpan(votes.Of(task)))
+        foreach (var answer in votes.Answers.AsSpan(votes.RangeOf(task)))
             classCounts[answer]++;
         double Disagreement(int task) => votes.CountOf(task) * (1 - choices.AgreementOf(task)!.Value);
         var (count, squares, disagreement) = (classCounts.Sum(), classCounts.Sum(n => n * n), tasks.Sum(Disagreement));
         if (Alpha(count, squares, disagreement) is not { } alpha)
             return new(null, Reason: "one_class");
 
-        var leftOut = new RunningStatistics();
+        var jackknife = new RunningStatistics();
         foreach (var task in tasks)
         {
             // Removing m of a class's n votes lowers n² by m (2n - m), which is 2n - m for each vote.
             var remaining = squares;
             for (var vote = votes.Starts[task]; vote < votes.Starts[task + 1]; vote++)
                 remaining -= (2 * classCounts[votes.Answers[vote]]) - (choices.SumOf(vote) + 1);
-            if (Alpha(count - votes.CountOf(task), remaining, disagreement - Disagreement(task)) is not { } without)
+            if (
+                Alpha(count - votes.CountOf(task), remaining, disagreement - Disagreement(task))
+                is not { } alphaWithoutTask
+            )
                 return new(alpha);
-            leftOut.Push(without);
+            jackknife.Push(alphaWithoutTask);
         }
-        var freedom = tasks.Length - 1;
+        var degreesOfFreedom = tasks.Length - 1;
         var margin =
-            StudentT.InvCDF(0, 1, Math.Min(freedom, 1000), 0.975) * Math.Sqrt(freedom * leftOut.PopulationVariance);
+            StudentT.InvCDF(0, 1, Math.Min(degreesOfFreedom, 1000), 0.975)
+            * Math.Sqrt(degreesOfFreedom * jackknife.PopulationVariance);
 
         // The jackknife can't estimate variance from outcomes that never occurred, such as a disagreement. As in a
         // score interval, each bound therefore also allows for a few hypothetical tasks: four disputed pairs, or two

@@ -13,7 +13,7 @@ sealed class OneCoinModel : IWorkerModel
     /// <summary>Indexed by worker. A vote adds its worker's log odds to the score of its class.</summary>
     readonly double[] _accuracies,
         _logOdds,
-        _right,
+        _correct,
         _compared;
 
     /// <summary>The current task's scores, indexed by class. They are reset to zero after each task.</summary>
@@ -21,20 +21,20 @@ sealed class OneCoinModel : IWorkerModel
 
     /// <summary>For each vote, the number of equal votes on its task (itself included) and its probability.</summary>
     readonly double[] _equalVotes,
-        _ofVotes;
+        _voteProbabilities;
 
     public OneCoinModel(Votes votes)
     {
         (_votes, _scores) = (votes, new double[votes.AnswerCount]);
         (_accuracies, _logOdds) = (new double[votes.WorkerCount], new double[votes.WorkerCount]);
-        (_right, _compared) = (new double[votes.WorkerCount], new double[votes.WorkerCount]);
-        (_equalVotes, _ofVotes) = (new double[votes.Answers.Length], new double[votes.Answers.Length]);
-        var pairs = PairScores.OfChoices(votes);
+        (_correct, _compared) = (new double[votes.WorkerCount], new double[votes.WorkerCount]);
+        (_equalVotes, _voteProbabilities) = (new double[votes.Answers.Length], new double[votes.Answers.Length]);
+        var pairs = PairScores.FromChoices(votes);
         for (var task = 0; task < votes.TaskCount; task++)
         for (var vote = votes.Starts[task]; vote < votes.Starts[task + 1]; vote++)
         {
             _equalVotes[vote] = pairs.SumOf(vote) + 1;
-            _ofVotes[vote] = _equalVotes[vote] / votes.CountOf(task);
+            _voteProbabilities[vote] = _equalVotes[vote] / votes.CountOf(task);
         }
         Maximize();
     }
@@ -42,19 +42,19 @@ sealed class OneCoinModel : IWorkerModel
     public double RunRound()
     {
         for (var task = 0; task < _votes.TaskCount; task++)
-            Estimate(task, _ofVotes.AsSpan(_votes.Of(task)));
+            Estimate(task, _voteProbabilities.AsSpan(_votes.RangeOf(task)));
         return Maximize();
     }
 
-    public void Estimate((int Class, double Probability)[] tasks, double[] ofVotes)
+    public void Estimate((int Class, double Probability)[] tasks, double[] voteProbabilities)
     {
         for (var task = 0; task < tasks.Length; task++)
-            tasks[task] = Estimate(task, ofVotes.AsSpan(_votes.Of(task)));
+            tasks[task] = Estimate(task, voteProbabilities.AsSpan(_votes.RangeOf(task)));
     }
 
-    (int Class, double Probability) Estimate(int task, Span<double> ofVotes)
+    (int Class, double Probability) Estimate(int task, Span<double> voteProbabilities)
     {
-        var answers = _votes.Answers.AsSpan(_votes.Of(task));
+        var answers = _votes.Answers.AsSpan(_votes.RangeOf(task));
         var (first, max) = (_votes.Starts[task], 0.0);
         for (var i = 0; i < answers.Length; i++)
             max = double.MaxNative(max, _scores[answers[i]] += _logOdds[_votes.Workers[first + i]]);
@@ -63,15 +63,15 @@ sealed class OneCoinModel : IWorkerModel
         var (sum, best) = (_votes.AnswerCount * withoutVotes, int.MaxValue);
         for (var i = 0; i < answers.Length; i++)
         {
-            ofVotes[i] = Math.Exp(_scores[answers[i]] - max);
-            sum += (ofVotes[i] - withoutVotes) / _equalVotes[first + i];
-            if (ofVotes[i] > 1 - DawidSkene.Tolerance)
+            voteProbabilities[i] = Math.Exp(_scores[answers[i]] - max);
+            sum += (voteProbabilities[i] - withoutVotes) / _equalVotes[first + i];
+            if (voteProbabilities[i] > 1 - DawidSkene.Tolerance)
                 best = Math.Min(best, answers[i]);
         }
         // Rounding errors must not lead to a probability above 1.
         sum = Math.Max(1, sum);
         for (var i = 0; i < answers.Length; i++)
-            (ofVotes[i], _scores[answers[i]]) = (ofVotes[i] / sum, 0);
+            (voteProbabilities[i], _scores[answers[i]]) = (voteProbabilities[i] / sum, 0);
         return (best, 1 / sum);
     }
 
@@ -79,19 +79,19 @@ sealed class OneCoinModel : IWorkerModel
     {
         // A prior of two correct votes in three keeps accuracies away from 0 and 1, and rates an unknown worker better
         // than chance.
-        Array.Fill(_right, 2);
+        Array.Fill(_correct, 2);
         Array.Fill(_compared, 3);
         for (var task = 0; task < _votes.TaskCount; task++)
             if (_votes.CountOf(task) > 1)
                 for (var vote = _votes.Starts[task]; vote < _votes.Starts[task + 1]; vote++)
                 {
-                    _right[_votes.Workers[vote]] += _ofVotes[vote];
+                    _correct[_votes.Workers[vote]] += _voteProbabilities[vote];
                     _compared[_votes.Workers[vote]]++;
                 }
         var change = 0.0;
         for (var worker = 0; worker < _votes.WorkerCount; worker++)
         {
-            var accuracy = _right[worker] / _compared[worker];
+            var accuracy = _correct[worker] / _compared[worker];
             change = Math.Max(change, Math.Abs(accuracy - _accuracies[worker]));
             _accuracies[worker] = accuracy;
             // A vote never counts against its class, so the best class always has a vote.

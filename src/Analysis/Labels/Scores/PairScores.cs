@@ -16,12 +16,12 @@ sealed class PairScores(Votes votes, double[] sums)
     /// <summary>The tasks with at least two votes.</summary>
     public IEnumerable<int> ComparedTasks => Enumerable.Range(0, votes.TaskCount).Where(t => votes.CountOf(t) > 1);
 
-    public static PairScores OfChoices(Votes votes)
+    public static PairScores FromChoices(Votes votes)
     {
         var (sums, counts) = (new double[votes.Answers.Length], new int[votes.AnswerCount]);
         for (var task = 0; task < votes.TaskCount; task++)
         {
-            var answers = votes.Answers.AsSpan(votes.Of(task));
+            var answers = votes.Answers.AsSpan(votes.RangeOf(task));
             foreach (var answer in answers)
                 counts[answer]++;
             for (var i = 0; i < answers.Length; i++)
@@ -32,7 +32,7 @@ sealed class PairScores(Votes votes, double[] sums)
         return new(votes, sums);
     }
 
-    public static PairScores OfRegions(
+    public static PairScores FromRegions(
         Votes votes,
         IReadOnlyList<RegionSet> answers,
         CancellationToken cancellationToken
@@ -57,7 +57,7 @@ sealed class PairScores(Votes votes, double[] sums)
     public double TotalOf(int task)
     {
         var total = 0.0;
-        foreach (var sum in sums.AsSpan(votes.Of(task)))
+        foreach (var sum in sums.AsSpan(votes.RangeOf(task)))
             total += sum;
         return total;
     }
@@ -78,7 +78,7 @@ sealed class PairScores(Votes votes, double[] sums)
     public List<int> BestAnswersOf(int task, out double highestSum)
     {
         highestSum = 0;
-        foreach (var sum in sums.AsSpan(votes.Of(task)))
+        foreach (var sum in sums.AsSpan(votes.RangeOf(task)))
             highestSum = Math.Max(highestSum, sum);
         var best = new List<int>(1);
         for (var vote = votes.Starts[task]; vote < votes.Starts[task + 1]; vote++)

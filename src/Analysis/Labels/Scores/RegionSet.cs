@@ -12,32 +12,34 @@ sealed record RegionSet(LabelRegion[] Regions, int NotCompared)
     /// <summary>False if the answer isn't empty, but none of its regions can be compared.</summary>
     public bool IsComparable => Regions.Length > 0 || NotCompared == 0;
 
-    public static RegionSet Of(IReadOnlyList<LabelRegion> regions, int notCompared = 0)
+    public static RegionSet Create(IReadOnlyList<LabelRegion> regions, int notCompared = 0)
     {
-        if (regions is LabelRegion[] given && Array.TrueForAll(given, r => r.Width > 0 && HasArea(r)))
-            return new(given, notCompared);
-        LabelRegion[] kept = [.. regions.Select(Flip).Where(HasArea)];
-        return new(kept, notCompared + regions.Count - kept.Length);
+        if (regions is LabelRegion[] array && Array.TrueForAll(array, r => r.Width > 0 && HasArea(r)))
+            return new(array, notCompared);
+        LabelRegion[] valid = [.. regions.Select(NormalizeSize).Where(HasArea)];
+        return new(valid, notCompared + regions.Count - valid.Length);
     }
 
     /// <summary>Returns the intersection over union of two regions, ignoring their classes.</summary>
     public static double Iou(in LabelRegion a, in LabelRegion b)
     {
         var (width, height) = (Overlap(a.X, a.Width, b.X, b.Width), Overlap(a.Y, a.Height, b.Y, b.Height));
-        var shared = width * height;
-        return width > 0 && height > 0 ? shared / ((a.Width * a.Height) + (b.Width * b.Height) - shared) : 0;
+        var intersection = width * height;
+        return width > 0 && height > 0
+            ? intersection / ((a.Width * a.Height) + (b.Width * b.Height) - intersection)
+            : 0;
     }
 
     public double Score(RegionSet other)
     {
-        var (few, many) = Regions.Length <= other.Regions.Length ? (this, other) : (other, this);
-        var (rows, columns) = (few.Regions.Length, many.Regions.Length);
+        var (smaller, larger) = Regions.Length <= other.Regions.Length ? (this, other) : (other, this);
+        var (rows, columns) = (smaller.Regions.Length, larger.Regions.Length);
         if (rows == 0)
             return columns == 0 ? 1 : 0;
         var weights = ArrayPool<double>.Shared.Rent(rows * columns);
         var i = 0;
-        foreach (ref readonly var a in few.Regions.AsSpan())
-        foreach (ref readonly var b in many.Regions.AsSpan())
+        foreach (ref readonly var a in smaller.Regions.AsSpan())
+        foreach (ref readonly var b in larger.Regions.AsSpan())
             weights[i++] = Iou(a, b) is > 0 and var iou && a.Class == b.Class ? iou : 0;
         var total = Assignment.MaxTotal(weights, rows, columns);
         ArrayPool<double>.Shared.Return(weights);
@@ -69,6 +71,6 @@ sealed record RegionSet(LabelRegion[] Regions, int NotCompared)
 
     static bool HasArea(LabelRegion r) => r.Width * r.Height > 0;
 
-    static LabelRegion Flip(LabelRegion r) =>
+    static LabelRegion NormalizeSize(LabelRegion r) =>
         new(r.X + Math.Min(r.Width, 0), r.Y + Math.Min(r.Height, 0), Math.Abs(r.Width), Math.Abs(r.Height), r.Class);
 }

@@ -10,7 +10,7 @@ sealed record Votes(int[] Starts, int[] Workers, int[] Answers, int WorkerCount,
 {
     public int TaskCount => Starts.Length - 1;
 
-    public Range Of(int task) => Starts[task]..Starts[task + 1];
+    public Range RangeOf(int task) => Starts[task]..Starts[task + 1];
 
     public int CountOf(int task) => Starts[task + 1] - Starts[task];
 }

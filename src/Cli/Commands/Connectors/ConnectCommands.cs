@@ -25,17 +25,17 @@ static class ConnectCommands
         Description = "Pull the whole history again. Nothing counts twice",
     };
 
-    public static Command Make()
+    public static Command Create()
     {
         var connect = new Command(
             "connect",
             "Pulls work from an annotation tool. Example: pipeline connect label-studio --url http://127.0.0.1:8090 --token-file token.txt"
         );
         foreach (var tool in ToolKind.All)
-            connect.Subcommands.Add(ConnectToolCommand.Make(tool));
-        connect.Subcommands.Add(Calling(new("list", "Lists the connectors with their status"), ListAsync));
+            connect.Subcommands.Add(ConnectToolCommand.Create(tool));
+        connect.Subcommands.Add(WithHandler(new("list", "Lists the connectors with their status"), ListAsync));
         connect.Subcommands.Add(
-            Calling(
+            WithHandler(
                 new("sync", "Syncs now instead of at the next poll")
                 {
                     Arguments = { NameOrAll },
@@ -45,7 +45,7 @@ static class ConnectCommands
             )
         );
         connect.Subcommands.Add(
-            Calling(
+            WithHandler(
                 new("remove", "Stops a connector and deletes its token. Its events stay") { Arguments = { Name } },
                 RemoveAsync
             )
@@ -55,14 +55,14 @@ static class ConnectCommands
 
     public static string PathOf(string name) => $"{Route}/{Uri.EscapeDataString(name)}";
 
-    static Command Calling(Command command, Func<ParseResult, IngestApi, CancellationToken, Task<int>> call)
+    static Command WithHandler(Command command, Func<ParseResult, IngestApi, CancellationToken, Task<int>> handler)
     {
         foreach (var option in (Option[])[IngestApi.Url, IngestApi.IngestUrl, IngestApi.Tenant, Listing.Json])
             command.Options.Add(option);
-        command.SetAction((parsed, cancellationToken) => IngestApi.AskAsync(parsed, async api =>
+        command.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
                     await api.SelectTenantAsync(parsed, cancellationToken);
-                    return await call(parsed, api, cancellationToken);
+                    return await handler(parsed, api, cancellationToken);
                 }));
         return command;
     }
@@ -83,15 +83,15 @@ static class ConnectCommands
         );
         if (!parsed.GetValue(Listing.Json))
             foreach (var connector in connectors)
-                SyncDisplay.WriteNotes(connector!);
-        return CommandLine.Done;
+                SyncDisplay.WriteStatus(connector!);
+        return CommandLine.Success;
     }
 
     static async Task<int> SyncAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
     {
-        var named = parsed.GetValue(NameOrAll);
-        List<string> names = named is not null
-            ? [named]
+        var selectedName = parsed.GetValue(NameOrAll);
+        List<string> names = selectedName is not null
+            ? [selectedName]
             :
             [
                 .. (await api.GetAsync(Route, [], cancellationToken))["connectors"]!
@@ -99,7 +99,7 @@ static class ConnectCommands
                     .Select(c => (string)c!["name"]!),
             ];
         if (names.Count == 0)
-            throw new RefusedException("there are no connectors. pipeline connect --help shows how to add one");
+            throw new CommandFailedException("there are no connectors. pipeline connect --help shows how to add one");
         List<JsonNode> connectors = [];
         foreach (var name in names)
         {
@@ -107,14 +107,14 @@ static class ConnectCommands
             var full = parsed.GetValue(Full) ? "true" : "false";
             connectors.Add(await api.PostAsync($"{PathOf(name)}/sync", [new("full", full)], body, cancellationToken));
         }
-        var exitCode = CommandLine.Done;
+        var exitCode = CommandLine.Success;
         for (var i = 0; i < connectors.Count; i++)
         {
             connectors[i] = await SyncDisplay.FollowAsync(parsed, api, connectors[i], cancellationToken);
             exitCode = Math.Max(exitCode, SyncDisplay.ExitCodeOf(connectors[i]));
         }
         if (parsed.GetValue(Listing.Json))
-            Listing.Write(named is null ? new JsonArray([.. connectors]) : connectors[0]);
+            Listing.Write(selectedName is null ? new JsonArray([.. connectors]) : connectors[0]);
         return exitCode;
     }
 
@@ -124,7 +124,9 @@ static class ConnectCommands
         if (parsed.GetValue(Listing.Json))
             Listing.Write(removed);
         else
-            Console.WriteLine($"Removed the connector {Shown.Line(Listing.Text(removed, "name"))}. Its events stay.");
-        return CommandLine.Done;
+            Console.WriteLine(
+                $"Removed the connector {TerminalText.Escape(Listing.Text(removed, "name"))}. Its events stay."
+            );
+        return CommandLine.Success;
     }
 }

@@ -14,8 +14,8 @@ static class ConnectToolCommand
 {
     const string StandardInput = "-";
 
-    const int ProjectsShownMax = 20,
-        TokenFileCharactersMax = 10_000;
+    const int MaxProjectsShown = 20,
+        MaxTokenFileCharacters = 10_000;
 
     static readonly Option<string> Url = new("--url")
     {
@@ -52,7 +52,7 @@ static class ConnectToolCommand
         Description = "Only check the token and show what it can see",
     };
 
-    public static Command Make(ToolKind tool)
+    public static Command Create(ToolKind tool)
     {
         var command = new Command(
             tool.Name,
@@ -83,7 +83,7 @@ static class ConnectToolCommand
     {
         var interval = parsed.GetValue(Interval) is { } text ? Durations.Parse(text) : tool.Interval;
         if (interval is null)
-            return Fail($"--interval must be {Durations.Expected}", CommandLine.WrongUsage);
+            return Fail($"--interval must be {Durations.Expected}", CommandLine.UsageError);
         string? token;
         try
         {
@@ -94,7 +94,7 @@ static class ConnectToolCommand
             // The message would repeat the path, which may be the token itself.
             return Fail(
                 "cannot read --token-file. It must name a readable file that contains the token",
-                CommandLine.Refused
+                CommandLine.Failure
             );
         }
         var request = new ConnectorRequest
@@ -108,8 +108,8 @@ static class ConnectToolCommand
         };
         var name = parsed.GetValue(Name) ?? tool.Name;
         if (ConnectorDefinition.TryCreate("", name, request, out _) is var (field, error))
-            return Fail($"{FlagOf(field)} {error}", CommandLine.WrongUsage);
-        return await IngestApi.AskAsync(parsed, async api =>
+            return Fail($"{GetOptionName(field)} {error}", CommandLine.UsageError);
+        return await IngestApi.RunAsync(parsed, async api =>
         {
             await api.SelectTenantAsync(parsed, cancellationToken);
             using var body = JsonContent.Create(request, options: ApiJson.Options);
@@ -123,11 +123,11 @@ static class ConnectToolCommand
                 ).DeepClone();
             if (parsed.GetValue(Listing.Json))
                 Listing.Write(check);
-            return check["connector"] is { } status ? SyncDisplay.ExitCodeOf(status) : CommandLine.Done;
+            return check["connector"] is { } status ? SyncDisplay.ExitCodeOf(status) : CommandLine.Success;
         });
     }
 
-    static string FlagOf(string field) =>
+    static string GetOptionName(string field) =>
         field switch
         {
             "projects" => Projects.Name,
@@ -141,7 +141,7 @@ static class ConnectToolCommand
         if (path is null)
             return null;
         using var file = new StreamReader(path == StandardInput ? Console.OpenStandardInput() : File.OpenRead(path));
-        var text = new char[TokenFileCharactersMax];
+        var text = new char[MaxTokenFileCharacters];
         return new string(text, 0, await file.ReadBlockAsync(text, cancellationToken));
     }
 
@@ -150,28 +150,28 @@ static class ConnectToolCommand
         var projects = check["projects"]!.AsArray();
         var title = $"{tool.Title} {Listing.Text(check, "account.version")}".TrimEnd();
         Console.WriteLine(
-            Shown.Line(
+            TerminalText.Escape(
                 $"Signed in to {title} as {Listing.Text(check, "account.name")}. "
-                    + $"Found {SyncDisplay.Count(projects.Count, "project")}{(projects.Count > 0 ? ":" : ".")}"
+                    + $"Found {SyncDisplay.FormatCount(projects.Count, "project")}{(projects.Count > 0 ? ":" : ".")}"
             )
         );
-        foreach (var project in projects.Take(ProjectsShownMax))
+        foreach (var project in projects.Take(MaxProjectsShown))
         {
-            var tasks = project!["tasks"] is { } count ? $", {SyncDisplay.Count((long)count, "task")}" : "";
+            var tasks = project!["tasks"] is { } count ? $", {SyncDisplay.FormatCount((long)count, "task")}" : "";
             var toDo = project["to_do"] is { } left ? $", {(long)left:N0} to do" : "";
             Console.WriteLine(
-                Shown.Line($"  {Listing.Text(project, "id")}: {Listing.Text(project, "name")}{tasks}{toDo}")
+                TerminalText.Escape($"  {Listing.Text(project, "id")}: {Listing.Text(project, "name")}{tasks}{toDo}")
             );
         }
-        if (projects.Count > ProjectsShownMax)
-            Console.WriteLine($"  and {projects.Count - ProjectsShownMax} more");
+        if (projects.Count > MaxProjectsShown)
+            Console.WriteLine($"  and {projects.Count - MaxProjectsShown} more");
         foreach (var warning in check["warnings"]!.AsArray())
-            Console.Error.WriteLine($"warning: {Shown.Line(Listing.Text(warning, "detail"))}");
+            Console.Error.WriteLine($"warning: {TerminalText.Escape(Listing.Text(warning, "detail"))}");
     }
 
     static int Fail(string message, int exitCode)
     {
-        Console.Error.WriteLine($"pipeline: {Shown.Line(message)}");
+        Console.Error.WriteLine($"pipeline: {TerminalText.Escape(message)}");
         return exitCode;
     }
 }

@@ -23,7 +23,9 @@ static class SyncDisplay
         if (parsed.GetValue(ConnectCommands.NoWait))
         {
             if (!isJson)
-                Console.WriteLine(Shown.Line($"Ingest is syncing {name}. pipeline connect list shows the progress."));
+                Console.WriteLine(
+                    TerminalText.Escape($"Ingest is syncing {name}. pipeline connect list shows the progress.")
+                );
             return connector;
         }
         if (isJson)
@@ -31,14 +33,14 @@ static class SyncDisplay
         connector = Console.IsOutputRedirected
             ? await WaitWithLinesAsync(api, name, cancellationToken)
             : await WaitWithBarAsync(api, name, cancellationToken);
-        WriteNotes(connector);
-        var every = Durations.Format(TimeSpan.FromSeconds((long)connector["interval_s"]!));
+        WriteStatus(connector);
+        var interval = Durations.Format(TimeSpan.FromSeconds((long)connector["interval_s"]!));
         var counts = connector["counts"]!;
         if (connector["error"] is null)
             Console.WriteLine(
-                Shown.Line(
-                    $"Synced {name}: {Count((long)counts["projects"]!, "project")}, {Count((long)counts["tasks"]!, "task")}, "
-                        + $"{(long)counts["to_do"]!:N0} to do. Ingest polls it every {every}."
+                TerminalText.Escape(
+                    $"Synced {name}: {FormatCount((long)counts["projects"]!, "project")}, {FormatCount((long)counts["tasks"]!, "task")}, "
+                        + $"{(long)counts["to_do"]!:N0} to do. Ingest polls it every {interval}."
                 )
             );
         else
@@ -48,23 +50,23 @@ static class SyncDisplay
 
     /// <summary>Ignores the connector's error while a sync is pending, because it is from an earlier sync.</summary>
     public static int ExitCodeOf(JsonNode connector) =>
-        connector["error"] is null || (bool)connector["is_sync_pending"]! ? CommandLine.Done : CommandLine.Refused;
+        connector["error"] is null || (bool)connector["is_sync_pending"]! ? CommandLine.Success : CommandLine.Failure;
 
     /// <summary>Writes the progress, the warnings and the error to standard error.</summary>
-    public static void WriteNotes(JsonNode connector)
+    public static void WriteStatus(JsonNode connector)
     {
         var name = Listing.Text(connector, "name");
         if (connector["progress"] is { } progress)
-            Console.Error.WriteLine(Shown.Line($"{name}: {Describe(progress)}"));
+            Console.Error.WriteLine(TerminalText.Escape($"{name}: {Describe(progress)}"));
         foreach (var warning in connector["warnings"]!.AsArray())
-            Console.Error.WriteLine(Shown.Line($"{name}: warning: {Listing.Text(warning, "detail")}"));
+            Console.Error.WriteLine(TerminalText.Escape($"{name}: warning: {Listing.Text(warning, "detail")}"));
         if (connector["error"] is { } error)
             Console.Error.WriteLine(
-                Shown.Line($"{name}: error: {Listing.Text(error, "detail")} ({Listing.Text(error, "code")})")
+                TerminalText.Escape($"{name}: error: {Listing.Text(error, "detail")} ({Listing.Text(error, "code")})")
             );
     }
 
-    public static string Count(long count, string noun) => $"{count:N0} {noun}{(count == 1 ? "" : "s")}";
+    public static string FormatCount(long count, string noun) => $"{count:N0} {noun}{(count == 1 ? "" : "s")}";
 
     static string Describe(JsonNode progress) =>
         $"{Listing.Text(progress, "phase")}, {(long)progress["done"]!:N0} of {(long)progress["total"]!:N0} {Listing.Text(progress, "unit")}";
@@ -83,7 +85,7 @@ static class SyncDisplay
                     (long)progress["done"]! * 10 / Math.Max(1, (long)progress["total"]!)
                 );
                 if (step != last)
-                    Console.WriteLine(Shown.Line($"{name}: {Describe(progress)}"));
+                    Console.WriteLine(TerminalText.Escape($"{name}: {Describe(progress)}"));
                 last = step;
             },
             cancellationToken
@@ -108,7 +110,7 @@ static class SyncDisplay
                             99,
                             100.0 * (long)progress["done"]! / Math.Max(1, (long)progress["total"]!)
                         );
-                        bar.Description = Markup.Escape(Shown.Line(Describe(progress)));
+                        bar.Description = Markup.Escape(TerminalText.Escape(Describe(progress)));
                     },
                     cancellationToken
                 );
@@ -117,17 +119,17 @@ static class SyncDisplay
     static async Task<JsonNode> WaitAsync(
         IngestApi api,
         string name,
-        Action<JsonNode> show,
+        Action<JsonNode> onProgress,
         CancellationToken cancellationToken
     )
     {
         while (true)
         {
-            var connector = await api.WaitForAsync(ConnectCommands.PathOf(name), cancellationToken);
+            var connector = await api.GetWithRetryAsync(ConnectCommands.PathOf(name), cancellationToken);
             if (!(bool)connector["is_sync_pending"]!)
                 return connector;
             if (connector["progress"] is { } progress)
-                show(progress);
+                onProgress(progress);
             await Task.Delay(PollInterval, cancellationToken);
         }
     }

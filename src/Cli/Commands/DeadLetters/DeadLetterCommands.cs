@@ -12,7 +12,7 @@ static class DeadLetterCommands
     public const string Path = "api/v1/ops/dead-letters";
 
     /// <summary>The API's limit on dead letters per response.</summary>
-    const int PageMax = 500;
+    const int MaxPageSize = 500;
 
     /// <summary>Options that are passed on as query parameters. The API validates their values.</summary>
     static readonly Option<string>[] Filters =
@@ -38,27 +38,27 @@ static class DeadLetterCommands
         DefaultValueFactory = _ => 50,
     };
 
-    static readonly Argument<string> Place = new("POSITION")
+    static readonly Argument<string> Position = new("POSITION")
     {
         Description = "consumer/topic-id/partition/offset, as shown by dlq list",
     };
 
     static readonly Option<bool> Value = new("--value") { Description = "Print only the record's original bytes" };
 
-    public static Command Make() =>
+    public static Command Create() =>
         new("dlq", "Lists, redrives and discards dead letters, which are records that could not be processed")
         {
             Subcommands =
             {
-                MakeList(),
-                MakeGroups(),
-                MakeShow(),
-                DeadLetterEffects.MakeRedrive(),
-                DeadLetterEffects.MakeDiscard(),
+                CreateList(),
+                CreateGroups(),
+                CreateShow(),
+                DeadLetterBulkCommands.CreateRedrive(),
+                DeadLetterBulkCommands.CreateDiscard(),
             },
         };
 
-    static Command MakeList()
+    static Command CreateList()
     {
         var list = new Command(
             "list",
@@ -68,11 +68,16 @@ static class DeadLetterCommands
             Options = { Limit },
         };
         AddFilters(list);
-        list.SetAction((parsed, stop) => IngestApi.AskAsync(parsed, async api =>
+        list.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
-                    var rows = await ReadAsync(api, Given(parsed), parsed.GetValue(Limit), stop);
+                    var rows = await ReadPagesAsync(
+                        api,
+                        ReadFilters(parsed),
+                        parsed.GetValue(Limit),
+                        cancellationToken
+                    );
                     foreach (var row in rows)
-                        row!["place"] = PlaceOf(row);
+                        row!["place"] = FormatPosition(row);
                     Listing.Write(
                         parsed,
                         rows,
@@ -82,20 +87,20 @@ static class DeadLetterCommands
                         ("topic", "topic"),
                         ("position", "place")
                     );
-                    return CommandLine.Done;
+                    return CommandLine.Success;
                 }));
         return list;
     }
 
     /// <summary>Returns a dead letter's position in the format that <c>dlq show</c> accepts.</summary>
-    public static string PlaceOf(JsonNode? row) =>
+    public static string FormatPosition(JsonNode? row) =>
         string.Join('/', ((string[])["consumer", "topic_id", "partition", "offset"]).Select(f => Listing.Text(row, f)));
 
-    static async Task<List<JsonNode?>> ReadAsync(
+    static async Task<List<JsonNode?>> ReadPagesAsync(
         IngestApi api,
         List<KeyValuePair<string, string?>> filter,
         int limit,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         var rows = new List<JsonNode?>();
@@ -104,8 +109,8 @@ static class DeadLetterCommands
         {
             var page = await api.GetAsync(
                 Path,
-                [.. filter, new("limit", $"{Math.Min(limit - rows.Count, PageMax)}"), new("cursor", cursor)],
-                stop
+                [.. filter, new("limit", $"{Math.Min(limit - rows.Count, MaxPageSize)}"), new("cursor", cursor)],
+                cancellationToken
             );
             rows.AddRange(page["dead_letters"]!.AsArray());
             cursor = (string?)page["next_cursor"];
@@ -113,51 +118,51 @@ static class DeadLetterCommands
         return rows;
     }
 
-    static Command MakeGroups()
+    static Command CreateGroups()
     {
         var groups = new Command(
             "groups",
             "Counts dead letters by cause, most frequent first. Example: pipeline dlq groups --days 7"
         );
         AddFilters(groups);
-        groups.SetAction((parsed, stop) => IngestApi.AskAsync(parsed, async api =>
+        groups.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
-                    var answer = await api.GetAsync($"{Path}/groups", Given(parsed), stop);
+                    var response = await api.GetAsync($"{Path}/groups", ReadFilters(parsed), cancellationToken);
                     Listing.Write(
                         parsed,
-                        answer["groups"]!.AsArray(),
+                        response["groups"]!.AsArray(),
                         ("count", "count"),
                         ("reason", "reason"),
                         ("consumer", "consumer"),
                         ("last", "last"),
                         ("fingerprint", "fingerprint")
                     );
-                    if ((bool?)answer["more"] == true)
+                    if ((bool?)response["more"] == true)
                         Console.Error.WriteLine("pipeline: not all groups are shown. Add a filter to narrow the list");
-                    return CommandLine.Done;
+                    return CommandLine.Success;
                 }));
         return groups;
     }
 
-    static Command MakeShow()
+    static Command CreateShow()
     {
         var show = new Command(
             "show",
             "Shows one dead letter. Example: pipeline dlq show events-postgres/AbCd…/3/42 --value > record.json"
         )
         {
-            Arguments = { Place },
+            Arguments = { Position },
             Options = { IngestApi.Url, Value, Listing.Json },
         };
         show.SetAction(
-            (parsed, stop) =>
+            (parsed, cancellationToken) =>
             {
-                if (parsed.GetValue(Place)!.Split('/') is not [var consumer, _, .., var partition, var offset] parts)
+                if (parsed.GetValue(Position)!.Split('/') is not [var consumer, _, .., var partition, var offset] parts)
                 {
                     Console.Error.WriteLine(
                         "pipeline: POSITION must have the form consumer/topic-id/partition/offset, as shown by dlq list"
                     );
-                    return Task.FromResult(CommandLine.WrongUsage);
+                    return Task.FromResult(CommandLine.UsageError);
                 }
                 // A topic's id may have slashes.
                 var topicId = string.Join('/', parts[1..^2]);
@@ -165,14 +170,14 @@ static class DeadLetterCommands
                     '/',
                     ((string[])[consumer, topicId, partition, offset]).Select(Uri.EscapeDataString)
                 );
-                return IngestApi.AskAsync(parsed, async api =>
+                return IngestApi.RunAsync(parsed, async api =>
                 {
-                    var deadLetter = await api.GetAsync($"{Path}/{path}", [], stop);
+                    var deadLetter = await api.GetAsync($"{Path}/{path}", [], cancellationToken);
                     if (!parsed.GetValue(Value))
                         Listing.Write(deadLetter);
                     else if ((string?)deadLetter["value"] is { } value)
-                        await WriteAsync(Convert.FromBase64String(value), stop);
-                    return CommandLine.Done;
+                        await WriteValueAsync(Convert.FromBase64String(value), cancellationToken);
+                    return CommandLine.Success;
                 });
             }
         );
@@ -180,12 +185,12 @@ static class DeadLetterCommands
     }
 
     /// <summary>Writes raw bytes to a file or pipe, but escapes control characters on a terminal.</summary>
-    static async Task WriteAsync(byte[] value, CancellationToken stop)
+    static async Task WriteValueAsync(byte[] value, CancellationToken cancellationToken)
     {
         if (Console.IsOutputRedirected)
-            await ProcessContext.Current.OpenStandardOutput().WriteAsync(value, stop);
+            await ProcessContext.Current.OpenStandardOutput().WriteAsync(value, cancellationToken);
         else
-            Console.WriteLine(Shown.Line(Encoding.UTF8.GetString(value)));
+            Console.WriteLine(TerminalText.Escape(Encoding.UTF8.GetString(value)));
     }
 
     static Option<string> Filter(string name, string description) => new($"--{name}") { Description = description };
@@ -198,7 +203,7 @@ static class DeadLetterCommands
         command.Options.Add(Listing.Json);
     }
 
-    public static List<KeyValuePair<string, string?>> Given(ParseResult parsed) =>
+    public static List<KeyValuePair<string, string?>> ReadFilters(ParseResult parsed) =>
         [
             .. Filters.Select(f => new KeyValuePair<string, string?>(
                 f.Name.TrimStart('-').Replace('-', '_'),

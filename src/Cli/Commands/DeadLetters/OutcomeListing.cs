@@ -8,37 +8,39 @@ namespace Pipeline.Cli.Commands.DeadLetters;
 /// </summary>
 sealed class OutcomeListing(bool isJson)
 {
-    readonly JsonArray _all = [];
-    readonly SortedDictionary<string, int> _sums = new(StringComparer.Ordinal);
+    readonly JsonArray _rows = [];
+    readonly SortedDictionary<string, int> _counts = new(StringComparer.Ordinal);
 
     public void Write(JsonArray outcomes)
     {
         foreach (var row in outcomes)
         {
             var outcome = Listing.Text(row, "outcome");
-            _sums[outcome] = _sums.GetValueOrDefault(outcome) + 1;
+            _counts[outcome] = _counts.GetValueOrDefault(outcome) + 1;
             if (isJson)
-                _all.Add(row!.DeepClone());
+                _rows.Add(row!.DeepClone());
             else
                 Console.WriteLine(
                     string.Join(
                         '\t',
-                        ((string[])[outcome, DeadLetterCommands.PlaceOf(row), Listing.Text(row, "detail")]).Select(
-                            Shown.Line
-                        )
+                        (
+                            (string[])[outcome, DeadLetterCommands.FormatPosition(row), Listing.Text(row, "detail")]
+                        ).Select(TerminalText.Escape)
                     )
                 );
         }
     }
 
     /// <returns>True if no dead letter was rejected.</returns>
-    public bool End()
+    public bool Finish()
     {
         if (isJson)
-            Listing.Write(_all);
+            Listing.Write(_rows);
         Console.Error.WriteLine(
-            _sums.Count == 0 ? "no dead letters matched" : string.Join(", ", _sums.Select(s => $"{s.Value} {s.Key}"))
+            _counts.Count == 0
+                ? "no dead letters matched"
+                : string.Join(", ", _counts.Select(s => $"{s.Value} {s.Key}"))
         );
-        return !_sums.ContainsKey("refused");
+        return !_counts.ContainsKey("refused");
     }
 }

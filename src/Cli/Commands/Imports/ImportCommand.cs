@@ -17,7 +17,7 @@ static class ImportCommand
         FileNameParameter = "file_name",
         ProjectParameter = "default_project_id";
 
-    const int MemoryBytesMax = 1024 * 1024;
+    const int MaxMemoryBytes = 1024 * 1024;
 
     static readonly Argument<string> File = new("FILE")
     {
@@ -29,7 +29,7 @@ static class ImportCommand
         Description = "The tool that created the file, or table for a spreadsheet. Default: recognize the file",
     };
 
-    static readonly Option<string[]> Set = Parameters.Option("user_id=Worker or time_zone=Europe/Berlin");
+    static readonly Option<string[]> Set = SetOption.Create("user_id=Worker or time_zone=Europe/Berlin");
 
     static readonly Option<string[]> Replace = new("--replace")
     {
@@ -48,7 +48,7 @@ static class ImportCommand
 
     static readonly Option<bool> Yes = new("--yes") { Description = "Do not ask for confirmation" };
 
-    public static Command Make()
+    public static Command Create()
     {
         From.AcceptOnlyFromAmong([.. ImporterCatalog.All.Select(i => i.Name)]);
         var import = new Command(
@@ -65,8 +65,8 @@ static class ImportCommand
 
     static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        if (Parameters.Read(parsed, Set) is not { } query)
-            return CommandLine.WrongUsage;
+        if (SetOption.Read(parsed, Set) is not { } query)
+            return CommandLine.UsageError;
         if (parsed.GetValue(DryRun))
             query.Add(new(DryRunParameter, "true"));
         var path = parsed.GetValue(File)!;
@@ -87,7 +87,7 @@ static class ImportCommand
         )
             query.Add(new(ProjectParameter, project));
         // Don't prompt if a script runs on a terminal but captures the output.
-        var asks =
+        var shouldConfirm =
             !(Console.IsInputRedirected || Console.IsOutputRedirected || path == StandardInput)
             && !(parsed.GetValue(Yes) || parsed.GetValue(Listing.Json))
             && !query.Any(p => p.Key.Equals(DryRunParameter, StringComparison.OrdinalIgnoreCase));
@@ -97,28 +97,28 @@ static class ImportCommand
                 path == StandardInput ? Console.OpenStandardInput() : System.IO.File.OpenRead(path);
             // With a preview, the file is read twice, so a pipe such as <(zcat a.gz) has to be buffered.
             await using var file =
-                asks && !opened.CanSeek ? new FileBufferingReadStream(opened, MemoryBytesMax) : opened;
+                shouldConfirm && !opened.CanSeek ? new FileBufferingReadStream(opened, MaxMemoryBytes) : opened;
             if (file != opened)
                 await file.DrainAsync(cancellationToken);
             var route = $"api/v1/sources/{parsed.GetValue(From)}".TrimEnd('/');
-            return await IngestApi.AskAsync(parsed, async api =>
+            return await IngestApi.RunAsync(parsed, async api =>
             {
-                var preview = asks
+                var preview = shouldConfirm
                     ? await SendAsync(api, route, [.. query, new(DryRunParameter, "true")], file, cancellationToken)
                     : null;
                 if (preview is not null && !Confirm(preview))
-                    return CommandLine.Refused;
+                    return CommandLine.Failure;
                 var report = await SendAsync(api, route, query, file, cancellationToken);
                 Write(report, preview, parsed.GetValue(Listing.Json));
                 return Listing.Text(report, "refused") == "0" && (int?)report["labels"]?["rejected"] is null or 0
-                    ? CommandLine.Done
-                    : CommandLine.Refused;
+                    ? CommandLine.Success
+                    : CommandLine.Failure;
             });
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            Console.Error.WriteLine($"pipeline: {Shown.Line(Passwords.Hide(e.Message))}");
-            return CommandLine.Refused;
+            Console.Error.WriteLine($"pipeline: {TerminalText.Escape(Passwords.Hide(e.Message))}");
+            return CommandLine.Failure;
         }
     }
 
@@ -141,7 +141,7 @@ static class ImportCommand
             return await api.PostAsync(route, query, body, cancellationToken);
         }
         // An Ingest of an earlier release doesn't know this parameter.
-        catch (RefusedException e)
+        catch (CommandFailedException e)
             when (file.CanSeek
                 && e.Message.Contains($"{FileNameParameter} is not", StringComparison.Ordinal)
                 && query.Exists(p => p.Key == FileNameParameter)
@@ -180,7 +180,7 @@ static class ImportCommand
         if (!asJson && preview is null)
             ImportListing.WriteDetails(report);
         if (!asJson && (string?)report["import_id"] is { } id)
-            Console.WriteLine($"\nTo undo it: pipeline imports undo {Shown.Line(id)}");
+            Console.WriteLine($"\nTo undo it: pipeline imports undo {TerminalText.Escape(id)}");
         if (preview is null || !JsonNode.DeepEquals(report["refused"], preview?["refused"]))
             ImportListing.WriteRejections(report, asJson);
     }

@@ -10,7 +10,7 @@ namespace Pipeline.Cli.Commands.Imports;
 static class ImportListing
 {
     const int Width = 80,
-        NameWidthMax = 24;
+        MaxNameWidth = 24;
 
     /// <summary>Scripts read this line, so it comes first and is never wrapped.</summary>
     public static void WriteSummary(JsonNode report) => Console.WriteLine(Field(report, "message"));
@@ -21,14 +21,14 @@ static class ImportListing
             Write(Console.Out, null, new Text($"Recognized as: {format}"));
         WriteColumns(Items(report, "columns"));
         if (report["ignored"] is JsonObject { Count: > 0 } ignored)
-            WriteList("Ignored", ignored.Select(kind => Shown.Line($"{kind.Key} ({kind.Value})")));
+            WriteList("Ignored", ignored.Select(kind => TerminalText.Escape($"{kind.Key} ({kind.Value})")));
         if (Items(report, "totals") is { Count: > 0 } totals)
-            Write(Console.Out, "Totals per person", Totals(totals));
+            Write(Console.Out, "Totals per person", BuildTotals(totals));
         if (
-            report["reconciliation"] is { } account
+            report["reconciliation"] is { } reconciliation
             && !Field(report, "format").StartsWith(LabelTableImport.Format, StringComparison.Ordinal)
         )
-            Write(Console.Out, "What counts", Bullets(Reconciliation(account)));
+            Write(Console.Out, "What counts", Bullets(DescribeReconciliation(reconciliation)));
         if (report["changes"] is { } changes)
             WriteChanges(changes);
         if (Items(report, "warnings") is { Count: > 0 } warnings)
@@ -41,7 +41,7 @@ static class ImportListing
         var rejections = report["refusals"]!.AsArray();
         if (asJson || Console.IsErrorRedirected)
             foreach (var rejection in rejections)
-                Console.Error.WriteLine(Shown.Line(rejection!.ToJsonString()));
+                Console.Error.WriteLine(TerminalText.Escape(rejection!.ToJsonString()));
         else if (rejections.Count > 0)
             Write(
                 Console.Error,
@@ -50,13 +50,13 @@ static class ImportListing
             );
     }
 
-    static IEnumerable<string> Reconciliation(JsonNode account)
+    static IEnumerable<string> DescribeReconciliation(JsonNode reconciliation)
     {
         static string Amount(JsonNode? work) =>
-            $"{Sum([work], "rows")} rows, {Sum([work], "hours")} hours, {Sum([work], "objects")} objects";
-        yield return $"In the file: {Amount(account["in_file"])}";
-        yield return $"Counted: {Amount(account["counted"])}";
-        foreach (var part in Items(account, "left_out"))
+            $"{FormatSum([work], "rows")} rows, {FormatSum([work], "hours")} hours, {FormatSum([work], "objects")} objects";
+        yield return $"In the file: {Amount(reconciliation["in_file"])}";
+        yield return $"Counted: {Amount(reconciliation["counted"])}";
+        foreach (var part in Items(reconciliation, "left_out"))
             yield return $"Left out: {Amount(part)}"
                 + (Field(part, "where") is { Length: > 0 } where ? $" ({where})" : "")
                 + $". {Field(part, "detail")}";
@@ -105,7 +105,11 @@ static class ImportListing
                 .AddColumn(new GridColumn { Width = WidthOf(used.Select(c => Field(c, "read_as"))) })
                 .AddColumn();
             foreach (var column in used)
-                grid.AddRow(new Text(NameOf(column)), new Text(Field(column, "read_as")), new Text(How(column)));
+                grid.AddRow(
+                    new Text(NameOf(column)),
+                    new Text(Field(column, "read_as")),
+                    new Text(DescribeColumn(column))
+                );
             Write(Console.Out, "Columns", grid);
         }
         if (columns.Except(used).Select(c => Field(c, "column")).ToList() is { Count: > 0 } unused)
@@ -113,22 +117,22 @@ static class ImportListing
     }
 
     /// <summary>Shows the example next to its interpretation.</summary>
-    static string How(JsonNode? column) =>
+    static string DescribeColumn(JsonNode? column) =>
         Field(column, "example") is { Length: > 0 } example
             ? $"{example} -> {Field(column, "how")}"
             : Field(column, "how");
 
-    static Grid Totals(JsonArray totals)
+    static Grid BuildTotals(JsonArray totals)
     {
         // Show the "new" columns only if they differ from the totals.
-        var hasKnown = totals.Any(t => t!["new"] is { } part && (int)part["events"]! != (int)t["events"]!);
+        var hasKnownEvents = totals.Any(t => t!["new"] is { } part && (int)part["events"]! != (int)t["events"]!);
         (string Head, string Field)[] numbers =
         [
             ("hours", "hours"),
             ("objects", "objects"),
             ("tasks", "tasks"),
             ("events", "events"),
-            .. hasKnown ? new[] { ("new hours", "new.hours"), ("new events", "new.events") } : [],
+            .. hasKnownEvents ? new[] { ("new hours", "new.hours"), ("new events", "new.events") } : [],
         ];
         string PersonOf(JsonNode? total) =>
             total!["user_id"] is null ? "(all others)"
@@ -141,13 +145,13 @@ static class ImportListing
             grid.AddRow([new Text(person), .. numbers.Select(n => new Text(cell(n)))]);
         AddRow("person", n => n.Head);
         foreach (var total in totals)
-            AddRow(PersonOf(total), n => Sum([total], n.Field));
+            AddRow(PersonOf(total), n => FormatSum([total], n.Field));
         if (totals.Count > 1)
-            AddRow("(total)", n => Sum(totals, n.Field));
+            AddRow("(total)", n => FormatSum(totals, n.Field));
         return grid;
     }
 
-    static string Sum(IEnumerable<JsonNode?> totals, string field) =>
+    static string FormatSum(IEnumerable<JsonNode?> totals, string field) =>
         totals
             .Sum(t => double.Parse(Listing.Text(t, field), CultureInfo.InvariantCulture))
             .ToString(field.EndsWith("hours", StringComparison.Ordinal) ? "0.00" : "0", CultureInfo.InvariantCulture);
@@ -186,10 +190,10 @@ static class ImportListing
             output.WriteLine(indent + line.TrimEnd());
     }
 
-    static int WidthOf(IEnumerable<string> texts) => Math.Clamp(texts.Max(t => t.GetCellWidth()), 2, NameWidthMax);
+    static int WidthOf(IEnumerable<string> texts) => Math.Clamp(texts.Max(t => t.GetCellWidth()), 2, MaxNameWidth);
 
     static JsonArray Items(JsonNode report, string field) => report[field] as JsonArray ?? [];
 
     /// <summary>All text in a report may come from the file, so it is escaped for the terminal.</summary>
-    static string Field(JsonNode? item, string field) => Shown.Line((string?)item![field] ?? "");
+    static string Field(JsonNode? item, string field) => TerminalText.Escape((string?)item![field] ?? "");
 }

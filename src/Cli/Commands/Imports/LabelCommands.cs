@@ -13,19 +13,22 @@ static class LabelCommands
         Description = "The source name, such as table or label-studio",
     };
 
-    public static Command Make() =>
+    public static Command Create() =>
         new("labels", "Turns the import of labels on and off")
         {
-            UploadCommands.Make(new("list", "Lists the sources, and whether their labels are on"), ListAsync),
-            UploadCommands.Make(new("on", "Imports the labels of a source from now on") { Source }, ChangeAsync),
-            UploadCommands.Make(new("off", "Stops importing labels. Stored labels stay") { Source }, ChangeAsync),
+            UploadCommands.WithHandler(new("list", "Lists the sources, and whether their labels are on"), ListAsync),
+            UploadCommands.WithHandler(new("on", "Imports the labels of a source from now on") { Source }, ChangeAsync),
+            UploadCommands.WithHandler(
+                new("off", "Stops importing labels. Stored labels stay") { Source },
+                ChangeAsync
+            ),
         };
 
     static async Task<int> ListAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
     {
         var list = await api.GetAsync(Path, [], cancellationToken);
         Listing.Write(parsed, list["sources"]!.AsArray(), ("source", "source"), ("labels on", "is_on"));
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 
     static async Task<int> ChangeAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
@@ -44,6 +47,6 @@ static class LabelCommands
                 : (bool)source["has_connector"]! ? "Labels are on. The connector adds the labels of earlier work."
                 : "Labels are on. To add the labels of earlier work, import its files again."
             );
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 }

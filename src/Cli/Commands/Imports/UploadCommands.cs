@@ -14,7 +14,7 @@ static class UploadCommands
 
     static readonly Argument<string> Source = new("SOURCE") { Description = "The source name, such as table" };
 
-    static readonly Option<string[]> Set = Parameters.Option("source=table or limit=200");
+    static readonly Option<string[]> Set = SetOption.Create("source=table or limit=200");
 
     static readonly Option<string> From =
             new("--from") { Description = "The first day, such as 2026-11-01", Required = true },
@@ -42,17 +42,20 @@ static class UploadCommands
         ("reason", "reason"),
     ];
 
-    public static Command Make() =>
+    public static Command Create() =>
         new("imports", "Lists and undoes imports")
         {
-            Make(new("list", "Lists uploaded files and manual entries, newest first") { Set }, ListAsync),
-            Make(new("show", "Shows an import with its rejected rows and uncounted hours") { Id }, ShowAsync),
-            Make(new("undo", "Undoes an import. Work that another import also has stays") { Id, Yes }, UndoAsync),
-            Make(
-                new("earlier", "Lists imported work that belongs to no listed import") { From, To, Zone, User },
-                EarlierAsync
+            WithHandler(new("list", "Lists uploaded files and manual entries, newest first") { Set }, ListAsync),
+            WithHandler(new("show", "Shows an import with its rejected rows and uncounted hours") { Id }, ShowAsync),
+            WithHandler(
+                new("undo", "Undoes an import. Work that another import also has stays") { Id, Yes },
+                UndoAsync
             ),
-            Make(
+            WithHandler(
+                new("earlier", "Lists imported work that belongs to no listed import") { From, To, Zone, User },
+                ListEarlierAsync
+            ),
+            WithHandler(
                 new("undo-earlier", "Takes back work that belongs to no listed import")
                 {
                     Source,
@@ -66,11 +69,11 @@ static class UploadCommands
             ),
         };
 
-    public static Command Make(Command command, Func<ParseResult, IngestApi, CancellationToken, Task<int>> run)
+    public static Command WithHandler(Command command, Func<ParseResult, IngestApi, CancellationToken, Task<int>> run)
     {
         foreach (var option in (Option[])[IngestApi.Tenant, IngestApi.Url, Listing.Json])
             command.Add(option);
-        command.SetAction((parsed, cancellationToken) => IngestApi.AskAsync(parsed, async api =>
+        command.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
                     await api.SelectTenantAsync(parsed, cancellationToken);
                     return await run(parsed, api, cancellationToken);
@@ -80,13 +83,13 @@ static class UploadCommands
 
     static async Task<int> ListAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
     {
-        if (Parameters.Read(parsed, Set) is not { } query)
-            return CommandLine.WrongUsage;
+        if (SetOption.Read(parsed, Set) is not { } query)
+            return CommandLine.UsageError;
         var page = await api.GetAsync(Path, query, cancellationToken);
         Listing.Write(parsed, page["imports"]!.AsArray(), Columns);
         if (page["next_cursor"] is { } cursor)
-            Console.Error.WriteLine(Shown.Line($"For older imports, add --set cursor={cursor}"));
-        return CommandLine.Done;
+            Console.Error.WriteLine(TerminalText.Escape($"For older imports, add --set cursor={cursor}"));
+        return CommandLine.Success;
     }
 
     static async Task<int> ShowAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
@@ -95,7 +98,7 @@ static class UploadCommands
         if (parsed.GetValue(Listing.Json))
         {
             Listing.Write(import);
-            return CommandLine.Done;
+            return CommandLine.Success;
         }
         Listing.Write(parsed, [import], [.. Columns, ("undo error", "undo_error")]);
         if (import["uncounted"] is JsonArray { Count: > 0 } uncounted)
@@ -109,7 +112,7 @@ static class UploadCommands
                 ("reason", "reason"),
                 ("detail", "detail")
             );
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 
     static async Task<int> UndoAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
@@ -123,9 +126,9 @@ static class UploadCommands
         ) ?? WriteUndo(parsed, await api.DeleteAsync(path, cancellationToken));
     }
 
-    static async Task<int> EarlierAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
+    static async Task<int> ListEarlierAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
     {
-        var list = await api.GetAsync($"{Path}/earlier", Selection(parsed), cancellationToken);
+        var list = await api.GetAsync($"{Path}/earlier", ReadSelection(parsed), cancellationToken);
         Listing.Write(
             parsed,
             list["days"]!.AsArray(),
@@ -137,19 +140,19 @@ static class UploadCommands
         );
         if ((bool)list["is_truncated"]!)
             Console.Error.WriteLine("There is more. Choose a person or fewer days.");
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 
     static async Task<int> UndoEarlierAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
     {
-        var selection = Selection(parsed);
+        var selection = ReadSelection(parsed);
         selection["source"] = parsed.GetValue(Source);
         using var body = JsonContent.Create(selection);
         return Confirm(parsed, $"Take back the unlisted work of {parsed.GetValue(User) ?? "everyone"} on these days?")
             ?? WriteUndo(parsed, await api.PostAsync($"{Path}/earlier/undo", [], body, cancellationToken));
     }
 
-    static Dictionary<string, string?> Selection(ParseResult parsed) =>
+    static Dictionary<string, string?> ReadSelection(ParseResult parsed) =>
         new()
         {
             ["from"] = parsed.GetValue(From),
@@ -168,10 +171,10 @@ static class UploadCommands
             Console.Error.WriteLine(
                 "pipeline: only a new import can bring the work back. Add --yes to confirm the undo"
             );
-            return CommandLine.WrongUsage;
+            return CommandLine.UsageError;
         }
-        Console.Error.Write($"{Shown.Line(question)} [y/N] ");
-        return Console.ReadLine()?.Trim().ToLowerInvariant() is "y" or "yes" ? null : CommandLine.Refused;
+        Console.Error.Write($"{TerminalText.Escape(question)} [y/N] ");
+        return Console.ReadLine()?.Trim().ToLowerInvariant() is "y" or "yes" ? null : CommandLine.Failure;
     }
 
     static int WriteUndo(ParseResult parsed, JsonNode undo)
@@ -189,6 +192,6 @@ static class UploadCommands
                             : ""
                     )
             );
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 }

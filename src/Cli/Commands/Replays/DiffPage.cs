@@ -18,7 +18,7 @@ static class DiffPage
         </style>
         """;
 
-    public static string Summary(JsonNode diff)
+    public static string Summarize(JsonNode diff)
     {
         long Count(string field) => (long)diff[field]!;
         var differing = Count("only_live") + Count("only_replay") + Count("differing");
@@ -45,7 +45,7 @@ static class DiffPage
     /// Returns the changed metrics by tenant and by person. Falls back to the stored sums if the metrics can't be
     /// computed (in a partial replay) or if no all-time value has changed.
     /// </summary>
-    public static IEnumerable<(List<JsonNode?> Rows, string[] Fields)> Tables(JsonNode diff)
+    public static IEnumerable<(List<JsonNode?> Rows, string[] Fields)> GetTables(JsonNode diff)
     {
         var changes = (diff["changes"]?.AsArray() ?? []).ToLookup(change => change!["user_id"] is null);
         (IEnumerable<JsonNode?> Rows, string[] Fields)[] tables =
@@ -63,12 +63,12 @@ static class DiffPage
                         ["metric", "tenant", "user_id", "project_id", "bucket", "event_type", "tool", "live", "replay"]
                     ),
                 ];
-        return tables.Where(t => t.Rows.Any()).Select(t => (t.Rows.Select(Rounded).ToList(), t.Fields));
+        return tables.Where(t => t.Rows.Any()).Select(t => (t.Rows.Select(RoundValues).ToList(), t.Fields));
     }
 
     public static string Heading(string field) => field.Replace("_id", "", StringComparison.Ordinal).Replace('_', ' ');
 
-    static JsonNode? Rounded(JsonNode? row)
+    static JsonNode? RoundValues(JsonNode? row)
     {
         var copy = row!.DeepClone();
         foreach (var side in (string[])["live", "replay"])
@@ -77,20 +77,20 @@ static class DiffPage
         return copy;
     }
 
-    public static string Write(JsonNode diff)
+    public static string ToHtml(JsonNode diff)
     {
         var page = new StringBuilder(Head);
         page.Append("<h1>")
-            .Append(Text(diff, "replay"))
+            .Append(EncodeField(diff, "replay"))
             .Append(" compared with live</h1><p>")
-            .Append(Encode(Summary(diff)))
+            .Append(Encode(Summarize(diff)))
             .Append("</p>");
-        foreach (var (rows, fields) in Tables(diff))
-            Table(page, rows, fields);
+        foreach (var (rows, fields) in GetTables(diff))
+            AppendTable(page, rows, fields);
         return page.Append("</html>\n").ToString();
     }
 
-    static void Table(StringBuilder page, List<JsonNode?> rows, string[] fields)
+    static void AppendTable(StringBuilder page, List<JsonNode?> rows, string[] fields)
     {
         page.Append("<table><tr>");
         foreach (var field in fields)
@@ -102,13 +102,13 @@ static class DiffPage
                 page.Append(
                         row?[field]?.GetValueKind() == System.Text.Json.JsonValueKind.Number ? "<td class=n>" : "<td>"
                     )
-                    .Append(Text(row, field))
+                    .Append(EncodeField(row, field))
                     .Append("</td>");
         }
         page.Append("</tr></table>");
     }
 
-    static string Text(JsonNode? row, string field) => Encode(Listing.Text(row, field));
+    static string EncodeField(JsonNode? row, string field) => Encode(Listing.Text(row, field));
 
     static string Encode(string text) => WebUtility.HtmlEncode(text);
 }

@@ -10,19 +10,19 @@ static class ReplayCommands
     public const string Path = "api/v1/ops/replays";
 
     /// <summary>A replay counts as caught up after this many consecutive polls that estimate 0 seconds left.</summary>
-    const int LooksNear = 5;
+    const int CaughtUpPolls = 5;
 
     /// <summary>How long <c>replay start</c> waits for a processor to accept or reject the replay.</summary>
-    static readonly TimeSpan TakenUpWithin = TimeSpan.FromSeconds(10),
-        Look = TimeSpan.FromSeconds(1),
-        Patience = TimeSpan.FromMinutes(1);
+    static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10),
+        PollInterval = TimeSpan.FromSeconds(1),
+        StallWarningAfter = TimeSpan.FromMinutes(1);
 
     public static readonly Argument<string> Name = new("NAME")
     {
         Description = "The replay's name, as shown by replay list",
     };
 
-    static readonly Option<string> Called =
+    static readonly Option<string> NameOption =
             new("--name") { Description = "A name for the replay. Default: its revision" },
         From =
             new("--from")
@@ -37,7 +37,7 @@ static class ReplayCommands
                 Description =
                     "The maximum number of records per second. Default: the replay slows down when live events need the capacity",
             },
-        Longest =
+        LongestDuration =
             new("--longest-duration-s")
             {
                 Description = "The longest duration, in seconds, that the replay counts as work",
@@ -60,7 +60,7 @@ static class ReplayCommands
     /// <summary>The fields that make a replay partial.</summary>
     static readonly string[] Filters = ["from", "to", "from_offsets", "to_offsets", "topics"];
 
-    public static Command Make() =>
+    public static Command Create() =>
         new(
             "replay",
             "Reprocesses events into a separate revision, which you can compare with the live data and promote"
@@ -68,30 +68,30 @@ static class ReplayCommands
         {
             Subcommands =
             {
-                MakeStart(),
-                MakeList(),
-                MakeDiff(),
-                ReplayEffects.MakePromote(),
-                ReplayEffects.MakeRollback(),
-                ReplayEffects.MakeDiscard(),
-                RequestReplayCommands.Make(),
+                CreateStart(),
+                CreateList(),
+                CreateDiff(),
+                ReplayLifecycleCommands.CreatePromote(),
+                ReplayLifecycleCommands.CreateRollback(),
+                ReplayLifecycleCommands.CreateDiscard(),
+                RequestReplayCommands.Create(),
             },
         };
 
-    static Command MakeStart()
+    static Command CreateStart()
     {
         var start = new Command(
             "start",
             "Starts a replay. Example: pipeline replay start --name longer --longest-duration-s 7200 --wait"
         )
         {
-            Options = { Called, Topic, From, To, Rate, Longest, Wait, IngestApi.Url, Listing.Json },
+            Options = { NameOption, Topic, From, To, Rate, LongestDuration, Wait, IngestApi.Url, Listing.Json },
         };
-        start.SetAction((parsed, stop) => IngestApi.AskAsync(parsed, async api =>
+        start.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
                     var replay = await api.PostAsync(
                         Path,
-                        ((Option<string>[])[Called, From, To, Rate, Longest])
+                        ((Option<string>[])[NameOption, From, To, Rate, LongestDuration])
                             .Select(o => new KeyValuePair<string, string?>(
                                 o.Name.TrimStart('-').Replace('-', '_'),
                                 parsed.GetValue(o)
@@ -101,15 +101,18 @@ static class ReplayCommands
                             )
                             .Where(p => p.Value is not null),
                         new ByteArrayContent([]),
-                        stop
+                        cancellationToken
                     );
                     if (parsed.GetValue(Topic) is { Length: > 0 } && replay["topics"] is null)
                     {
                         // An older Ingest ignores the unknown parameter and has started to replay all topics.
-                        await api.DeleteAsync($"{Path}/{Uri.EscapeDataString((string)replay["name"]!)}", stop);
-                        throw new RefusedException("this Ingest is too old to support --topic. Upgrade it first");
+                        await api.DeleteAsync(
+                            $"{Path}/{Uri.EscapeDataString((string)replay["name"]!)}",
+                            cancellationToken
+                        );
+                        throw new CommandFailedException("this Ingest is too old to support --topic. Upgrade it first");
                     }
-                    replay = await BegunAsync(api, (string)replay["name"]!, parsed.GetValue(Wait), stop);
+                    replay = await WaitAsync(api, (string)replay["name"]!, parsed.GetValue(Wait), cancellationToken);
                     if ((string?)replay["state"] == "running" && Array.Exists(Filters, f => replay[f] is not null))
                         Console.Error.WriteLine(
                             "pipeline: this replay is partial, so it can be compared but not promoted"
@@ -120,59 +123,70 @@ static class ReplayCommands
     }
 
     /// <summary>
-    /// Polls until the replay has started or, with <paramref name="isWhole"/>, until it has caught up. Prints progress
+    /// Polls until the replay has started or, with <paramref name="untilCaughtUp"/>, until it has caught up. Prints progress
     /// only on a terminal.
     /// </summary>
-    public static async Task<JsonNode> BegunAsync(IngestApi api, string name, bool isWhole, CancellationToken stop)
+    public static async Task<JsonNode> WaitAsync(
+        IngestApi api,
+        string name,
+        bool untilCaughtUp,
+        CancellationToken cancellationToken
+    )
     {
-        var (began, near) = (TimeProvider.System.GetTimestamp(), 0);
-        var (movedAt, place) = (began, "");
+        var (startedAt, caughtUpPolls) = (TimeProvider.System.GetTimestamp(), 0);
+        var (lastProgressAt, lastProgress) = (startedAt, "");
         while (true)
         {
-            var replay = await api.WaitForAsync($"{Path}/{name}", stop);
+            var replay = await api.GetWithRetryAsync($"{Path}/{name}", cancellationToken);
             if (!Console.IsErrorRedirected)
                 Console.Error.Write(
-                    Shown.Line(
+                    TerminalText.Escape(
                         $"{Listing.Text(replay, "state")}: {Listing.Text(replay, "passed")} stored, {Listing.Text(replay, "left")} left, {Listing.Text(replay, "per_s")}/s, about {Listing.Text(replay, "left_s")} s"
                     ) + "   \r"
                 );
             if ((string?)replay["state"] is "refused" or "discarding")
-                throw new RefusedException($"replay {name} could not be started: {Listing.Text(replay, "error")}");
+                throw new CommandFailedException(
+                    $"replay {name} could not be started: {Listing.Text(replay, "error")}"
+                );
             if ((string?)replay["error"] is { } error)
-                throw new RefusedException($"replay {name} is stalled: {error}");
+                throw new CommandFailedException($"replay {name} is stalled: {error}");
             if ((string?)replay["state"] == "live")
                 return replay;
             // While events keep arriving, the replay stays one in-flight batch behind the live revision.
-            near = (string?)replay["state"] == "running" && (double?)replay["left_s"] is 0 ? near + 1 : 0;
-            if ((string?)replay["state"] == "running" && (!isWhole || (long)replay["left"]! == 0 || near >= LooksNear))
+            caughtUpPolls =
+                (string?)replay["state"] == "running" && (double?)replay["left_s"] is 0 ? caughtUpPolls + 1 : 0;
+            if (
+                (string?)replay["state"] == "running"
+                && (!untilCaughtUp || (long)replay["left"]! == 0 || caughtUpPolls >= CaughtUpPolls)
+            )
                 return replay;
-            if (!isWhole && TimeProvider.System.GetElapsedTime(began) > TakenUpWithin)
+            if (!untilCaughtUp && TimeProvider.System.GetElapsedTime(startedAt) > StartTimeout)
                 return replay;
-            if ($"{replay["state"]} {replay["passed"]}" is var now && now != place)
-                (movedAt, place) = (TimeProvider.System.GetTimestamp(), now);
-            else if (TimeProvider.System.GetElapsedTime(movedAt) > Patience)
+            if ($"{replay["state"]} {replay["passed"]}" is var progress && progress != lastProgress)
+                (lastProgressAt, lastProgress) = (TimeProvider.System.GetTimestamp(), progress);
+            else if (TimeProvider.System.GetElapsedTime(lastProgressAt) > StallWarningAfter)
             {
                 Console.Error.WriteLine(
-                    Shown.Line(
+                    TerminalText.Escape(
                         $"pipeline: replay {name} has made no progress for a minute. It needs a processors host with the events-postgres role, and it does not start while an erasure is running"
                     )
                 );
-                movedAt = TimeProvider.System.GetTimestamp();
+                lastProgressAt = TimeProvider.System.GetTimestamp();
             }
-            await Task.Delay(Look, stop);
+            await Task.Delay(PollInterval, cancellationToken);
         }
     }
 
-    static Command MakeList()
+    static Command CreateList()
     {
         var list = new Command("list", "Lists replays and replaced revisions with their progress")
         {
             Options = { IngestApi.Url, Listing.Json },
         };
         list.SetAction(
-            (parsed, stop) =>
-                IngestApi.AskAsync(parsed, async api =>
-                    Show(parsed, [.. (await api.GetAsync(Path, [], stop))["replays"]!.AsArray()])
+            (parsed, cancellationToken) =>
+                IngestApi.RunAsync(parsed, async api =>
+                    Show(parsed, [.. (await api.GetAsync(Path, [], cancellationToken))["replays"]!.AsArray()])
                 )
         );
         return list;
@@ -196,10 +210,10 @@ static class ReplayCommands
             ("error", "error"),
             ("per second", "per_s")
         );
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 
-    static Command MakeDiff()
+    static Command CreateDiff()
     {
         var diff = new Command(
             "diff",
@@ -209,33 +223,33 @@ static class ReplayCommands
             Arguments = { Name },
             Options = { Tolerance, Html, IngestApi.Url, Listing.Json },
         };
-        diff.SetAction((parsed, stop) => IngestApi.AskAsync(parsed, async api =>
+        diff.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
-                    var answer = await api.GetAsync(
-                        $"{Of(parsed)}/diff",
+                    var response = await api.GetAsync(
+                        $"{GetPath(parsed)}/diff",
                         [new("tolerance", parsed.GetValue(Tolerance))],
-                        stop
+                        cancellationToken
                     );
                     if (parsed.GetValue(Html) is { } file)
-                        await File.WriteAllTextAsync(file, DiffPage.Write(answer), stop);
+                        await File.WriteAllTextAsync(file, DiffPage.ToHtml(response), cancellationToken);
                     else if (parsed.GetValue(Listing.Json))
-                        Listing.Write(answer);
+                        Listing.Write(response);
                     else
-                        Write(parsed, answer);
-                    return CommandLine.Done;
+                        Write(parsed, response);
+                    return CommandLine.Success;
                 }));
         return diff;
     }
 
     static void Write(ParseResult parsed, JsonNode diff)
     {
-        Console.WriteLine(DiffPage.Summary(diff));
-        foreach (var (rows, fields) in DiffPage.Tables(diff))
+        Console.WriteLine(DiffPage.Summarize(diff));
+        foreach (var (rows, fields) in DiffPage.GetTables(diff))
         {
             Console.WriteLine();
             Listing.Write(parsed, rows, [.. fields.Select(field => (DiffPage.Heading(field), field))]);
         }
     }
 
-    public static string Of(ParseResult parsed) => $"{Path}/{Uri.EscapeDataString(parsed.GetValue(Name)!)}";
+    public static string GetPath(ParseResult parsed) => $"{Path}/{Uri.EscapeDataString(parsed.GetValue(Name)!)}";
 }

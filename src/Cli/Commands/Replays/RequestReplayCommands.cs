@@ -10,10 +10,10 @@ static class RequestReplayCommands
 {
     const string Path = "api/v1/ops/request-replays";
 
-    static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>How long to wait for a processor to accept or reject the replay. That usually takes seconds.</summary>
-    static readonly TimeSpan TakenUpWithin = TimeSpan.FromSeconds(15);
+    static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(15);
 
     static readonly Argument<string> Name = new("NAME")
     {
@@ -28,7 +28,7 @@ static class RequestReplayCommands
         Tenant = new("--tenant") { Description = "Only jobs of this tenant" },
         Max = new("--max") { Description = "The maximum number of jobs. Default: 100000" },
         Rate = new("--rate") { Description = "The maximum number of jobs per second. Default: no limit" },
-        Called = new("--name") { Description = "A name for the replay. Default: requests- followed by a number" },
+        NameOption = new("--name") { Description = "A name for the replay. Default: requests- followed by a number" },
         Tolerance =
             new("--tolerance")
             {
@@ -41,80 +41,88 @@ static class RequestReplayCommands
 
     static readonly Option<bool> Wait = new("--wait") { Description = "Wait until all jobs have finished" };
 
-    public static Command Make() =>
+    public static Command Create() =>
         new("requests", "Runs past analysis jobs again and compares the results")
         {
-            Subcommands = { MakeStart(), MakeList(), MakeDiff(), MakeDiscard() },
+            Subcommands = { CreateStart(), CreateList(), CreateDiff(), CreateDiscard() },
         };
 
-    static Command MakeStart()
+    static Command CreateStart()
     {
         var start = new Command(
             "start",
             "Starts a replay of analysis jobs. Example: pipeline replay requests start --algorithm std --as std_new --from 2026-03-01T00:00:00Z --wait"
         )
         {
-            Options = { Algorithm, As, From, To, Tenant, Max, Rate, Called, Wait, IngestApi.Url, Listing.Json },
+            Options = { Algorithm, As, From, To, Tenant, Max, Rate, NameOption, Wait, IngestApi.Url, Listing.Json },
         };
-        start.SetAction((parsed, stop) => IngestApi.AskAsync(parsed, async api =>
+        start.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
                     var replay = await api.PostAsync(
                         Path,
-                        Given(parsed, Algorithm, As, From, To, Tenant, Max, Rate, Called),
+                        ToQuery(parsed, Algorithm, As, From, To, Tenant, Max, Rate, NameOption),
                         new ByteArrayContent([]),
-                        stop
+                        cancellationToken
                     );
-                    return Show(parsed, await BegunAsync(api, (string)replay["name"]!, parsed.GetValue(Wait), stop));
+                    return Show(
+                        parsed,
+                        await WaitAsync(api, (string)replay["name"]!, parsed.GetValue(Wait), cancellationToken)
+                    );
                 }));
         return start;
     }
 
     /// <summary>
-    /// Polls until the replay has started or, with <paramref name="isWhole"/>, until it has finished.
+    /// Polls until the replay has started or, with <paramref name="untilDone"/>, until it has finished.
     /// </summary>
-    static async Task<JsonNode> BegunAsync(IngestApi api, string name, bool isWhole, CancellationToken stop)
+    static async Task<JsonNode> WaitAsync(
+        IngestApi api,
+        string name,
+        bool untilDone,
+        CancellationToken cancellationToken
+    )
     {
-        var (began, told) = (TimeProvider.System.GetTimestamp(), "");
+        var (startedAt, lastReason) = (TimeProvider.System.GetTimestamp(), "");
         while (true)
         {
-            var replay = await api.WaitForAsync($"{Path}/{name}", stop);
+            var replay = await api.GetWithRetryAsync($"{Path}/{name}", cancellationToken);
             var state = (string?)replay["state"];
             if (state is "refused" or "discarding")
-                throw new RefusedException($"replay {name} could not be started: {Listing.Text(replay, "note")}");
+                throw new CommandFailedException($"replay {name} could not be started: {Listing.Text(replay, "note")}");
             if (
                 state == "done"
-                || !isWhole && (state == "running" || TimeProvider.System.GetElapsedTime(began) > TakenUpWithin)
+                || !untilDone && (state == "running" || TimeProvider.System.GetElapsedTime(startedAt) > StartTimeout)
             )
                 return replay;
             if (!Console.IsErrorRedirected)
                 Console.Error.Write(
-                    Shown.Line(
+                    TerminalText.Escape(
                         $"{state}: {Listing.Text(replay, "executed")} executed, {Listing.Text(replay, "left")} records left, about {Listing.Text(replay, "left_s")} s"
                     ) + "   \r"
                 );
-            var why = (string?)replay["note"]
+            var reason = (string?)replay["note"]
                 ?? (
-                    state == "requested" && TimeProvider.System.GetElapsedTime(began) > TakenUpWithin
+                    state == "requested" && TimeProvider.System.GetElapsedTime(startedAt) > StartTimeout
                         ? "no processors host with the analysis role has picked it up"
                         : ""
                 );
-            if (why.Length > 0 && why != told)
-                Console.Error.WriteLine($"pipeline: replay {name} is waiting: {Shown.Line(why)}");
-            told = why;
-            await Task.Delay(Look, stop);
+            if (reason.Length > 0 && reason != lastReason)
+                Console.Error.WriteLine($"pipeline: replay {name} is waiting: {TerminalText.Escape(reason)}");
+            lastReason = reason;
+            await Task.Delay(PollInterval, cancellationToken);
         }
     }
 
-    static Command MakeList()
+    static Command CreateList()
     {
         var list = new Command("list", "Lists replays of analysis jobs with their progress")
         {
             Options = { IngestApi.Url, Listing.Json },
         };
         list.SetAction(
-            (parsed, stop) =>
-                IngestApi.AskAsync(parsed, async api =>
-                    Show(parsed, [.. (await api.GetAsync(Path, [], stop))["replays"]!.AsArray()])
+            (parsed, cancellationToken) =>
+                IngestApi.RunAsync(parsed, async api =>
+                    Show(parsed, [.. (await api.GetAsync(Path, [], cancellationToken))["replays"]!.AsArray()])
                 )
         );
         return list;
@@ -135,10 +143,10 @@ static class RequestReplayCommands
             ("seconds left", "left_s"),
             ("note", "note")
         );
-        return CommandLine.Done;
+        return CommandLine.Success;
     }
 
-    static Command MakeDiff()
+    static Command CreateDiff()
     {
         var diff = new Command(
             "diff",
@@ -148,31 +156,31 @@ static class RequestReplayCommands
             Arguments = { Name },
             Options = { Tolerance, Request, Limit, Cursor, IngestApi.Url, Listing.Json },
         };
-        diff.SetAction((parsed, stop) => IngestApi.AskAsync(parsed, async api =>
+        diff.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
-                    var answer = await api.GetAsync(
-                        $"{Of(parsed)}/diff",
-                        Given(parsed, Tolerance, Limit, Cursor).Append(new("request_id", parsed.GetValue(Request))),
-                        stop
+                    var response = await api.GetAsync(
+                        $"{GetPath(parsed)}/diff",
+                        ToQuery(parsed, Tolerance, Limit, Cursor).Append(new("request_id", parsed.GetValue(Request))),
+                        cancellationToken
                     );
                     if (parsed.GetValue(Listing.Json))
-                        Listing.Write(answer);
+                        Listing.Write(response);
                     else
-                        Write(parsed, answer);
-                    return CommandLine.Done;
+                        Write(parsed, response);
+                    return CommandLine.Success;
                 }));
         return diff;
     }
 
     static void Write(ParseResult parsed, JsonNode diff)
     {
-        Console.WriteLine(Shown.Line(Summary(diff)));
+        Console.WriteLine(TerminalText.Escape(Summarize(diff)));
         // The list shows only the value that differs. With --request, it shows both results in full.
         var rows = diff["requests"]!.AsArray().Select(r => r!.DeepClone()).ToList();
         if (parsed.GetValue(Request) is not null)
-            foreach (var answer in rows.SelectMany(r => (JsonNode[])[r["before"]!, r["now"]!]))
-                if (answer["result"] is { } result)
-                    answer["value"] = result.ToJsonString();
+            foreach (var run in rows.SelectMany(r => (JsonNode[])[r["before"]!, r["now"]!]))
+                if (run["result"] is { } result)
+                    run["value"] = result.ToJsonString();
         Listing.Write(
             parsed,
             rows,
@@ -190,23 +198,23 @@ static class RequestReplayCommands
             Console.WriteLine($"next page: --cursor {next}");
     }
 
-    static string Summary(JsonNode diff)
+    static string Summarize(JsonNode diff)
     {
         var (replay, counts) = (diff["replay"]!, diff["counts"]!);
-        string Of(string field) => Listing.Text(counts, field);
+        string Get(string field) => Listing.Text(counts, field);
         var times =
-            Of("p50_ms_before").Length > 0
+            Get("p50_ms_before").Length > 0
                 ? string.Create(
                     CultureInfo.InvariantCulture,
-                    $" Median time: {Of("p50_ms_before")} ms before, {Of("p50_ms_now")} ms now."
+                    $" Median time: {Get("p50_ms_before")} ms before, {Get("p50_ms_now")} ms now."
                 )
                 : "";
-        return $"{Listing.Text(replay, "name")} is {Listing.Text(replay, "state")}: {Of("requests")} jobs. "
-            + $"{Of("same")} have the same result, {Of("differing")} differ, {Of("failed_now")} fail now, {Of("failed_before")} failed before, "
-            + $"{Of("failed_both")} failed both times, {Of("no_answer")} have no earlier result to compare with.{times}";
+        return $"{Listing.Text(replay, "name")} is {Listing.Text(replay, "state")}: {Get("requests")} jobs. "
+            + $"{Get("same")} have the same result, {Get("differing")} differ, {Get("failed_now")} fail now, {Get("failed_before")} failed before, "
+            + $"{Get("failed_both")} failed both times, {Get("no_answer")} have no earlier result to compare with.{times}";
     }
 
-    static Command MakeDiscard()
+    static Command CreateDiscard()
     {
         var discard = new Command("discard", "Stops a replay of analysis jobs and deletes its results")
         {
@@ -214,16 +222,18 @@ static class RequestReplayCommands
             Options = { IngestApi.Url, Listing.Json },
         };
         discard.SetAction(
-            (parsed, stop) =>
-                IngestApi.AskAsync(parsed, async api => Show(parsed, await api.DeleteAsync(Of(parsed), stop)))
+            (parsed, cancellationToken) =>
+                IngestApi.RunAsync(parsed, async api =>
+                    Show(parsed, await api.DeleteAsync(GetPath(parsed), cancellationToken))
+                )
         );
         return discard;
     }
 
-    static IEnumerable<KeyValuePair<string, string?>> Given(ParseResult parsed, params Option<string>[] options) =>
+    static IEnumerable<KeyValuePair<string, string?>> ToQuery(ParseResult parsed, params Option<string>[] options) =>
         options
             .Select(o => new KeyValuePair<string, string?>(o.Name.TrimStart('-'), parsed.GetValue(o)))
             .Where(p => p.Value is not null);
 
-    static string Of(ParseResult parsed) => $"{Path}/{Uri.EscapeDataString(parsed.GetValue(Name)!)}";
+    static string GetPath(ParseResult parsed) => $"{Path}/{Uri.EscapeDataString(parsed.GetValue(Name)!)}";
 }

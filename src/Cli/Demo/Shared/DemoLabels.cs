@@ -17,7 +17,7 @@ sealed class DemoLabels(int seed)
         GoldEvery = 2 * OverlapEvery;
 
     /// <summary>How long a user counts as a project's member after last submitting a task in it.</summary>
-    const long MemberForMs = 10 * TimeSpan.MillisecondsPerDay;
+    const long MembershipMs = 10 * TimeSpan.MillisecondsPerDay;
 
     /// <summary>A system user, so that the author of the gold labels doesn't appear as a team member.</summary>
     const string GoldAuthor = "sim:nobody";
@@ -28,56 +28,56 @@ sealed class DemoLabels(int seed)
 
     readonly Dictionary<(string Project, int User), long> _lastSubmittedMs = [];
     readonly HashSet<string> _tasks = [];
-    Chance _chance = Chance.Of(seed, Purpose.Labels);
+    SeededRandom _rng = SeededRandom.Create(seed, RandomStream.Labels);
 
     /// <summary>Returns the work unchanged, with the labels after each task's first submission.</summary>
     public IEnumerable<SimulatedEvent> AddTo(IEnumerable<SimulatedEvent> work) =>
-        work.SelectMany(e => e.Type == EventType.TaskStatus ? LabelsOf(e).Prepend(e) : [e]);
+        work.SelectMany(e => e.Type == EventType.TaskStatus ? CreateLabels(e).Prepend(e) : [e]);
 
-    IEnumerable<SimulatedEvent> LabelsOf(SimulatedEvent status)
+    IEnumerable<SimulatedEvent> CreateLabels(SimulatedEvent status)
     {
         var json = JsonNode.Parse(status.Bytes.Span)!;
         var (project, task) = ((string)json["project_id"]!, (string)json["data"]!["taskId"]!);
         if ((string?)json["data"]!["type"] != "submit" || !_tasks.Add(task))
             yield break;
         _lastSubmittedMs[(project, status.User)] = status.OccurredAtMs;
-        var weather = DrawClass(Weather);
-        var boxes = Enumerable.Range(0, 2 + _chance.Below(3)).Select(DrawBox).ToArray();
+        var weather = PickClass(Weather);
+        var boxes = Enumerable.Range(0, 2 + _rng.NextInt(3)).Select(GenerateBox).ToArray();
         if (_tasks.Count % GoldEvery == 0)
             yield return ToEvent(status, project, ToLabel(task, weather, boxes) with { Role = LabelRole.Gold });
         var members =
             from last in _lastSubmittedMs
-            where last.Key.Project == project && last.Value > status.OccurredAtMs - MemberForMs
+            where last.Key.Project == project && last.Value > status.OccurredAtMs - MembershipMs
             select last.Key.User;
         foreach (var user in _tasks.Count % OverlapEvery == 0 ? members : [status.User])
         {
             var errorRate = user == HastyUser ? 0.45 : 0.03;
-            var label = ToLabel(task, Answer(Weather, weather, errorRate), boxes.Select(b => Answer(b, errorRate)));
+            var label = ToLabel(task, AddNoise(Weather, weather, errorRate), boxes.Select(b => AddNoise(b, errorRate)));
             yield return ToEvent(status with { User = user }, project, label);
         }
     }
 
-    string DrawClass(string[] classes) =>
-        classes[Math.Min(_chance.Below(classes.Length), _chance.Below(classes.Length + 2))];
+    string PickClass(string[] classes) =>
+        classes[Math.Min(_rng.NextInt(classes.Length), _rng.NextInt(classes.Length + 2))];
 
-    LabelRegion DrawBox(int column) =>
+    LabelRegion GenerateBox(int column) =>
         new(
             20 + (300 * column),
-            20 + _chance.Below(400),
-            80 + _chance.Below(180),
-            80 + _chance.Below(180),
-            DrawClass(Objects)
+            20 + _rng.NextInt(400),
+            80 + _rng.NextInt(180),
+            80 + _rng.NextInt(180),
+            PickClass(Objects)
         );
 
-    string Answer(string[] classes, string correct, double errorRate) =>
-        _chance.Is(errorRate) ? classes[correct == classes[0] ? 1 : 0] : correct;
+    string AddNoise(string[] classes, string correct, double errorRate) =>
+        _rng.NextBool(errorRate) ? classes[correct == classes[0] ? 1 : 0] : correct;
 
-    LabelRegion Answer(LabelRegion correct, double errorRate) =>
+    LabelRegion AddNoise(LabelRegion correct, double errorRate) =>
         correct with
         {
-            X = correct.X + Math.Round(2 * _chance.Normal()),
-            Y = correct.Y + Math.Round(2 * _chance.Normal()),
-            Class = Answer(Objects, correct.Class, errorRate / 2),
+            X = correct.X + Math.Round(2 * _rng.Normal()),
+            Y = correct.Y + Math.Round(2 * _rng.Normal()),
+            Class = AddNoise(Objects, correct.Class, errorRate / 2),
         };
 
     static Label ToLabel(string task, string weather, IEnumerable<LabelRegion> boxes) =>
@@ -94,7 +94,7 @@ sealed class DemoLabels(int seed)
         {
             Type = EventType.Label,
             SkewMs = 0,
-            IsRepeat = false,
+            IsDuplicate = false,
             Bytes = JsonSerializer.SerializeToUtf8Bytes(
                 new
                 {

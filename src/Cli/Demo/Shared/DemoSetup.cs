@@ -18,7 +18,7 @@ static class DemoSetup
     /// The upper bound of the search for a plan's total, as a multiple of the finished tasks. No project reaches it by
     /// the deadline.
     /// </summary>
-    const int TotalPerDoneMax = 10;
+    const int MaxTotalFactor = 10;
 
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5),
         PollInterval = TimeSpan.FromMilliseconds(200);
@@ -34,7 +34,7 @@ static class DemoSetup
     ];
 
     /// <summary>On-time chances that make one project late, one at risk and one on track, on any weekday.</summary>
-    static readonly double[] Chances = [0.02, 0.62, 0.95];
+    static readonly double[] OnTimeChances = [0.02, 0.62, 0.95];
 
     /// <summary>Produces the team's work and labels of the last five weeks to the events topic.</summary>
     /// <returns>The number of events.</returns>
@@ -46,28 +46,39 @@ static class DemoSetup
             Users = People.Length,
             Days = 35,
             Rate = 80,
-            Projects = Chances.Length,
+            Projects = OnTimeChances.Length,
             LateShare = 0.03,
             DuplicateShare = 0.02,
             SkewShare = 0.25,
             Until = DateTimeOffset.FromUnixTimeSeconds(TimeProvider.System.GetUtcNow().ToUnixTimeSeconds()),
         };
-        var tally = new Tally();
-        var events = tally.Count(new DemoLabels(team.Seed).AddTo(new SimulatedWork(team).Events()));
-        await EventsByTopic.Send(events, kafka, Topics.EfficiencyEvents, new Pace(null), tally, cancellationToken);
-        if (tally.Accepted == tally.Made)
-            return tally.Made;
-        tally.PrintSent();
-        throw new FailureException($"the broker acknowledged only {tally.Accepted} of {tally.Made} events");
+        var counts = new SendCounts();
+        var events = counts.Track(new DemoLabels(team.Seed).AddTo(new SimulatedWork(team).Events()));
+        await KafkaEventSender.SendAsync(
+            events,
+            kafka,
+            Topics.EfficiencyEvents,
+            new SendPacer(null),
+            counts,
+            cancellationToken
+        );
+        if (counts.Accepted == counts.Generated)
+            return counts.Generated;
+        counts.PrintSent();
+        throw new FailureException($"the broker acknowledged only {counts.Accepted} of {counts.Generated} events");
     }
 
     /// <summary>Adds display names and project plans. Call it after the events are stored.</summary>
-    public static async Task AddNamesAndPlansAsync(Uri ingest, Books books, CancellationToken cancellationToken)
+    public static async Task AddNamesAndPlansAsync(
+        Uri ingest,
+        ConservationReader conservation,
+        CancellationToken cancellationToken
+    )
     {
         // The processors count tasks some time after they store the events.
         await WaitAsync(
             "the tasks weren't counted",
-            async () => await books.CountTaskBacklog(cancellationToken) == 0,
+            async () => await conservation.CountTaskBacklogAsync(cancellationToken) == 0,
             cancellationToken
         );
         using var http = new HttpClient { BaseAddress = ingest, Timeout = Timeout };
@@ -83,11 +94,11 @@ static class DemoSetup
             .Concat(projects.Select(p => new NameRow("project", p.Id, NameOf(p.Id))));
         await PutAsync("names", names);
         var due = DateOnly.FromDateTime(TimeProvider.System.GetUtcNow().UtcDateTime).AddDays(DaysLeft);
-        foreach (var ((id, done), chance) in projects.Zip(Chances))
+        foreach (var ((id, done), chance) in projects.Zip(OnTimeChances))
         {
             // Binary search for the largest total with this on-time chance. Varying the deadline would be too coarse,
             // because one day can skip a whole status.
-            var (total, tooMany) = (done + 1, done * TotalPerDoneMax);
+            var (total, tooMany) = (done + 1, done * MaxTotalFactor);
             while (tooMany - total > 1)
             {
                 var middle = (total + tooMany) / 2;

@@ -14,47 +14,57 @@ static class DemoSummary
     };
 
     /// <returns>The exit code: 1 if the conservation check fails.</returns>
-    public static async Task<int> PrintAsync(Uri ingest, Books? books, int users, CancellationToken stop)
+    public static async Task<int> PrintAsync(
+        Uri ingest,
+        ConservationReader? conservation,
+        int users,
+        CancellationToken cancellationToken
+    )
     {
         using var http = new HttpClient { BaseAddress = ingest, Timeout = TimeSpan.FromSeconds(30) };
-        var people = new List<PersonsWork>();
+        var people = new List<PersonTotals>();
         for (var user = 0; user < users; user++)
-            if (await Ask(http, Encoding.UTF8.GetString(SimulatedWork.UserId(user)), stop) is { Known: true } work)
-                people.Add(work);
+            if (
+                await GetTotalsAsync(http, Encoding.UTF8.GetString(SimulatedWork.UserId(user)), cancellationToken) is
+                { Known: true } totals
+            )
+                people.Add(totals);
         if (people.Count == 0)
             throw new FailureException($"{http.BaseAddress} has no simulated users. Run ./dev simulate first");
-        foreach (var line in WeekTable.Lines(people))
+        foreach (var line in TeamTable.Format(people))
             Console.WriteLine(line);
         Console.WriteLine();
-        var difference = books is null ? 0 : await PrintBooks(books, stop);
+        var difference = conservation is null ? 0 : await PrintConservationAsync(conservation, cancellationToken);
         return difference == 0 ? 0 : 1;
     }
 
-    static async Task<PersonsWork> Ask(HttpClient http, string user, CancellationToken stop)
+    static async Task<PersonTotals> GetTotalsAsync(HttpClient http, string user, CancellationToken cancellationToken)
     {
         var path = $"/api/v1/events/stats/{user}";
-        using var response = await http.GetAsync(path, stop);
+        using var response = await http.GetAsync(path, cancellationToken);
         if (!response.IsSuccessStatusCode)
             throw new FailureException(
-                $"{path} returned {(int)response.StatusCode}: {await response.Content.ReadAsStringAsync(stop)}"
+                $"{path} returned {(int)response.StatusCode}: {await response.Content.ReadAsStringAsync(cancellationToken)}"
             );
-        return (await response.Content.ReadFromJsonAsync<PersonsWork>(Json, stop))!;
+        return (await response.Content.ReadFromJsonAsync<PersonTotals>(Json, cancellationToken))!;
     }
 
-    static async Task<long> PrintBooks(Books books, CancellationToken stop)
+    static async Task<long> PrintConservationAsync(ConservationReader conservation, CancellationToken cancellationToken)
     {
-        var balance = await books.Read(stop);
-        var meaning = balance.Difference == 0 ? "no event is missing" : "events are missing or counted twice";
-        Console.WriteLine($"conservation difference: {balance.Difference}, so {meaning}");
+        var snapshot = await conservation.ReadAsync(cancellationToken);
+        var meaning = snapshot.Difference == 0 ? "no event is missing" : "events are missing or counted twice";
+        Console.WriteLine($"conservation difference: {snapshot.Difference}, so {meaning}");
         Console.WriteLine(
-            $"{balance.Outcomes} events received{(balance.Outcomes > 0 ? $": {balance.InWords()}" : "")}"
+            $"{snapshot.Outcomes} events received{(snapshot.Outcomes > 0 ? $": {snapshot.FormatOutcomes()}" : "")}"
         );
-        if (balance.Of("dead_lettered") > 0)
+        if (snapshot.CountOf("dead_lettered") > 0)
         {
-            var reasons = (await books.DeadLetters(stop)).Select(deadLetter => $"{deadLetter.Reason} {deadLetter.N}");
+            var reasons = (await conservation.CountDeadLettersAsync(cancellationToken)).Select(deadLetter =>
+                $"{deadLetter.Reason} {deadLetter.N}"
+            );
             Console.WriteLine($"dead letters by reason: {string.Join(", ", reasons)}");
         }
         Console.WriteLine();
-        return balance.Difference;
+        return snapshot.Difference;
     }
 }

@@ -9,9 +9,9 @@ sealed record AnnotationKind(string Text, double MedianMs)
 }
 
 /// <summary>An annotation application, which events name in their <c>tool</c> field.</summary>
-/// <param name="Instruments">The values for <c>data.tool</c> in <c>tool_efficiency</c> events.</param>
+/// <param name="EditingTools">The values for <c>data.tool</c> in <c>tool_efficiency</c> events.</param>
 /// <param name="LoadMs">The median time to load an item.</param>
-sealed record Workbench(string Text, byte[][] Instruments, AnnotationKind[] Kinds, bool HasFrames, double LoadMs)
+sealed record AnnotationTool(string Text, byte[][] EditingTools, AnnotationKind[] Kinds, bool HasFrames, double LoadMs)
 {
     static readonly AnnotationKind Box = new("box", 6000),
         Polygon = new("polygon", 17_000),
@@ -22,42 +22,42 @@ sealed record Workbench(string Text, byte[][] Instruments, AnnotationKind[] Kind
         Span = new("span", 5000),
         Classification = new("classification", 2500);
 
-    public static readonly Workbench[] All =
+    public static readonly AnnotationTool[] All =
     [
         new(
             "image-tool",
-            Instrument("box", "polygon", "brush", "magic_wand", "select"),
+            ToBytes("box", "polygon", "brush", "magic_wand", "select"),
             [Box, Polygon, Segmentation, Keypoint],
             HasFrames: false,
             LoadMs: 900
         ),
         new(
             "pc-tool",
-            Instrument("cuboid", "brush", "ruler", "select"),
+            ToBytes("cuboid", "brush", "ruler", "select"),
             [Cuboid, Segmentation],
             HasFrames: true,
             LoadMs: 3800
         ),
         new(
             "video-tool",
-            Instrument("box", "track", "interpolate", "select"),
+            ToBytes("box", "track", "interpolate", "select"),
             [Box, Track, Keypoint],
             HasFrames: true,
             LoadMs: 2600
         ),
-        new("text-tool", Instrument("span", "label", "search"), [Span, Classification], HasFrames: false, LoadMs: 350),
+        new("text-tool", ToBytes("span", "label", "search"), [Span, Classification], HasFrames: false, LoadMs: 350),
     ];
 
     public byte[] Name { get; } = Encoding.ASCII.GetBytes(Text);
 
-    static byte[][] Instrument(params string[] names) => [.. names.Select(Encoding.ASCII.GetBytes)];
+    static byte[][] ToBytes(params string[] names) => [.. names.Select(Encoding.ASCII.GetBytes)];
 }
 
 /// <summary>A simulated project, with its tools, annotation kinds and review queue.</summary>
 sealed class Project
 {
     /// <summary>If the review queue is full, its oldest task is removed without a review.</summary>
-    const int SubmittedMax = 500;
+    const int MaxSubmitted = 500;
 
     static readonly string[] Subjects =
     [
@@ -77,73 +77,73 @@ sealed class Project
     static readonly string[] Stages = ["pilot", "training", "validation", "relabel", "night", "rain", "edge-cases"];
 
     /// <summary>The submitted tasks that are waiting for review.</summary>
-    readonly List<WorkItem> _submitted = [];
+    readonly List<SimulatedTask> _submitted = [];
 
     public Project(int seed, int number)
     {
-        var chance = Chance.Of(seed, Purpose.Project, number);
-        Name = Encoding.ASCII.GetBytes(
-            $"sim-{Subjects[number % Subjects.Length]}-{chance.Pick(Stages)}-{number + 1:000}"
-        );
-        var first = number % Workbench.All.Length;
-        Workbenches = chance.Is(0.6)
-            ? [Workbench.All[first]]
+        var rng = SeededRandom.Create(seed, RandomStream.Project, number);
+        Name = Encoding.ASCII.GetBytes($"sim-{Subjects[number % Subjects.Length]}-{rng.Pick(Stages)}-{number + 1:000}");
+        var first = number % AnnotationTool.All.Length;
+        Tools = rng.NextBool(0.6)
+            ? [AnnotationTool.All[first]]
             :
             [
-                Workbench.All[first],
-                Workbench.All[(first + 1 + chance.Below(Workbench.All.Length - 1)) % Workbench.All.Length],
+                AnnotationTool.All[first],
+                AnnotationTool.All[
+                    (first + 1 + rng.NextInt(AnnotationTool.All.Length - 1)) % AnnotationTool.All.Length
+                ],
             ];
         Kinds =
         [
-            .. Workbenches.Select(w =>
-                w.Kinds.Where((_, i) => i == number % w.Kinds.Length || chance.Is(0.4)).ToArray()
+            .. Tools.Select(tool =>
+                tool.Kinds.Where((_, i) => i == number % tool.Kinds.Length || rng.NextBool(0.4)).ToArray()
             ),
         ];
-        ObjectsPerTask = chance.Between(4, 14);
+        ObjectsPerTask = rng.Between(4, 14);
     }
 
     /// <summary>The project's id. The prefix <c>sim-</c> distinguishes simulated events from real ones.</summary>
     public byte[] Name { get; }
 
-    public Workbench[] Workbenches { get; }
+    public AnnotationTool[] Tools { get; }
 
-    /// <summary>The kinds annotated here, for each of <see cref="Workbenches"/>.</summary>
+    /// <summary>The kinds annotated here, for each of <see cref="Tools"/>.</summary>
     public AnnotationKind[][] Kinds { get; }
 
     public double ObjectsPerTask { get; }
 
-    public void Submit(WorkItem task)
+    public void Submit(SimulatedTask task)
     {
-        if (_submitted.Count == SubmittedMax)
+        if (_submitted.Count == MaxSubmitted)
             _submitted.RemoveAt(0);
         _submitted.Add(task);
     }
 
     /// <summary>Removes and returns the first matching task in the review queue, or returns null.</summary>
-    public WorkItem? Take(Predicate<WorkItem> isOne)
+    public SimulatedTask? TakeForReview(Predicate<SimulatedTask> match)
     {
-        if (_submitted.FindIndex(isOne) is not (>= 0 and var place))
+        if (_submitted.FindIndex(match) is not (>= 0 and var index))
             return null;
-        var task = _submitted[place];
-        _submitted.RemoveAt(place);
+        var task = _submitted[index];
+        _submitted.RemoveAt(index);
         return task;
     }
 }
 
 /// <summary>An annotation task. Its objects are numbered consecutively.</summary>
-sealed class WorkItem(Annotator owner, Project project, int workbench, int number, int wanted)
+sealed class SimulatedTask(Annotator owner, Project project, int toolIndex, int number, int targetObjects)
 {
     public Annotator Owner => owner;
     public Project Project => project;
-    public Workbench Workbench => project.Workbenches[workbench];
-    public AnnotationKind[] Kinds => project.Kinds[workbench];
+    public AnnotationTool Tool => project.Tools[toolIndex];
+    public AnnotationKind[] Kinds => project.Kinds[toolIndex];
     public int Number => number;
-    public int FirstObject { get; } = owner.Objects;
+    public int FirstObject { get; } = owner.ObjectCount;
 
     /// <summary>The number of objects that complete the task.</summary>
-    public int Wanted => wanted;
+    public int TargetObjects => targetObjects;
 
-    public int Objects { get; set; }
+    public int ObjectCount { get; set; }
     public bool IsCompleted { get; set; }
 
     /// <summary>Whether the task was returned for corrections.</summary>

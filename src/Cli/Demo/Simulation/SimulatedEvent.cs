@@ -12,13 +12,13 @@ readonly record struct SimulatedEvent(
     long OccurredAtMs,
     long ArrivedAtMs,
     long SkewMs,
-    bool IsRepeat,
+    bool IsDuplicate,
     ReadOnlyMemory<byte> Bytes
 )
 {
     /// <summary>The network delay between sending and arrival.</summary>
-    public const long WayMs = 120;
+    public const long TransitMs = 120;
 
     /// <summary>The send time according to the sender's clock.</summary>
-    public long SentAtMs => ArrivedAtMs - WayMs + SkewMs;
+    public long SentAtMs => ArrivedAtMs - TransitMs + SkewMs;
 }

@@ -18,7 +18,7 @@ sealed class SimulatedWork
     readonly SimulationOptions _options;
 
     public SimulatedWork(SimulationOptions options) =>
-        _options = options.Fault is { } fault ? throw new UsageException(fault) : options;
+        _options = options.ValidationError is { } error ? throw new UsageException(error) : options;
 
     public static byte[] UserId(int user) => Annotator.IdOf(user);
 
@@ -34,18 +34,18 @@ sealed class SimulatedWork
             .ToArray();
         var users = Enumerable
             .Range(0, _options.Users)
-            .Select(number => Annotator.Draw(_options, number, projects))
+            .Select(number => Annotator.Generate(_options, number, projects))
             .ToArray();
-        var log = new DayLog(_options);
-        var desk = new Desk(_options, log);
-        var work = new TaskWork(desk);
-        for (var (day, end) = Schedule.Days(_options); day < end; day++)
+        var buffer = new DayBuffer(_options);
+        var workday = new Workday(_options, buffer);
+        var simulator = new TaskSimulator(workday);
+        for (var (day, end) = Schedule.GetDayRange(_options); day < end; day++)
         {
-            log.Clear();
+            buffer.Clear();
             foreach (var user in users)
-                if (desk.Open(user, day))
-                    work.Day();
-            foreach (var e in log.InOrder())
+                if (workday.TryStart(user, day))
+                    simulator.RunDay();
+            foreach (var e in buffer.InArrivalOrder())
                 yield return e;
         }
     }

@@ -5,9 +5,9 @@ namespace Pipeline.Cli.Demo.Simulation;
 /// <summary>The settings of a simulation. Equal options produce identical events, including their ids.</summary>
 sealed record SimulationOptions
 {
-    public const int UsersMax = 100_000,
-        DaysMax = 3660,
-        RateMax = 100_000;
+    public const int MaxUsers = 100_000,
+        MaxDays = 3660,
+        MaxRate = 100_000;
 
     public int Users { get; init; } = 20;
 
@@ -46,7 +46,7 @@ sealed record SimulationOptions
     /// <summary>Returns a copy whose rate produces about this many events from the same schedules.</summary>
     public SimulationOptions WithEvents(long events)
     {
-        var hours = Schedule.WorkedHours(this);
+        var hours = Schedule.SumWorkedHours(this);
         return hours > 0
             ? this with
             {
@@ -58,21 +58,21 @@ sealed record SimulationOptions
     }
 
     /// <summary>The first validation error, or null if the options are valid.</summary>
-    public string? Fault =>
-        Users is < 1 or > UsersMax ? $"--users must be from 1 to {UsersMax}"
-        : Days is < 1 or > DaysMax ? $"--days must be from 1 to {DaysMax}"
-        : Projects is < 0 or > UsersMax ? $"--projects must be from 1 to {UsersMax}"
-        : !(Rate is > 0 and <= RateMax) ? $"--rate must be greater than 0 and at most {RateMax} events per hour"
+    public string? ValidationError =>
+        Users is < 1 or > MaxUsers ? $"--users must be from 1 to {MaxUsers}"
+        : Days is < 1 or > MaxDays ? $"--days must be from 1 to {MaxDays}"
+        : Projects is < 0 or > MaxUsers ? $"--projects must be from 1 to {MaxUsers}"
+        : !(Rate is > 0 and <= MaxRate) ? $"--rate must be greater than 0 and at most {MaxRate} events per hour"
         : !(Presence is > 0 and <= 1) ? "--presence must be greater than 0 and at most 1"
         : new[] { LateShare, DuplicateShare, SkewShare }.Any(share => !(share is >= 0 and <= 1))
             ? "--late, --duplicates and --skew must be from 0 to 1"
-        : Until.Year > YearMax ? $"--until must be before the year {YearMax + 1}"
-        : FromMs < YearAfter2000Ms ? "--days and --until must not reach back before 2001-01-01"
+        : Until.Year > MaxYear ? $"--until must be before the year {MaxYear + 1}"
+        : FromMs < MinStartMs ? "--days and --until must not reach back before 2001-01-01"
         : null;
 
     /// <summary>2001-01-01. Events from before 2000 are rejected, and the extra year allows for clock skew.</summary>
-    const long YearAfter2000Ms = 978_307_200_000;
+    const long MinStartMs = 978_307_200_000;
 
     /// <summary>InfluxDB can't store timestamps after 2262.</summary>
-    const int YearMax = 2200;
+    const int MaxYear = 2200;
 }

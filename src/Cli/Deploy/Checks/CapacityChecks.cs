@@ -27,18 +27,18 @@ static class CapacityChecks
         CheckConnections(deployment, problems);
         foreach (var service in deployment.Services)
             CheckMemoryLimit(service, problems);
-        var (capacity, place) = (deployment.Capacity, deployment.IsCluster ? "cluster" : "machine");
-        var parts = Parts(deployment).ToList();
-        if (Memory(deployment) is var memory && memory > capacity.Memory)
+        var (capacity, target) = (deployment.Capacity, deployment.IsCluster ? "cluster" : "machine");
+        var parts = ListResources(deployment).ToList();
+        if (SumMemory(deployment) is var memory && memory > capacity.Memory)
         {
-            var sum = string.Join(
+            var breakdown = string.Join(
                 ", ",
                 parts.Where(p => p.Memory > 0).Select(p => $"{p.Name} {p.Count} x {Format(p.Memory)}")
             );
             problems.Add(
                 capacity.Lines["memory"],
                 "memory",
-                $"The deployment needs {Format(memory)} of memory ({sum}), but the {place} has {Format(capacity.Memory.Value)}. Lower memory or replicas, or use a {place} with memory: {Format(memory)}."
+                $"The deployment needs {Format(memory)} of memory ({breakdown}), but the {target} has {Format(capacity.Memory.Value)}. Lower memory or replicas, or use a {target} with memory: {Format(memory)}."
             );
         }
         // Kubernetes reserves the cores. On a machine they are only limits, and the processes share them.
@@ -47,13 +47,13 @@ static class CapacityChecks
             problems.Add(
                 capacity.Lines["cpu"],
                 "cpu",
-                $"{(deployment.IsCluster ? "The deployment" : parts.MaxBy(p => p.Cpu).Name)} needs {cores:0.##} cores, but the {place} has {capacity.Cpu:0.##}. Lower cpu under resources, or use a {place} with cpu: {cores:0.##}."
+                $"{(deployment.IsCluster ? "The deployment" : parts.MaxBy(p => p.Cpu).Name)} needs {cores:0.##} cores, but the {target} has {capacity.Cpu:0.##}. Lower cpu under resources, or use a {target} with cpu: {cores:0.##}."
             );
     }
 
-    public static long Memory(Deployment deployment) => Parts(deployment).Sum(p => p.Count * p.Memory);
+    public static long SumMemory(Deployment deployment) => ListResources(deployment).Sum(p => p.Count * p.Memory);
 
-    public static int Connections(Deployment deployment) => ConnectionParts(deployment).Sum(p => p.Count * p.Each);
+    public static int SumConnections(Deployment deployment) => ListConnections(deployment).Sum(p => p.Count * p.Each);
 
     /// <summary>
     /// Returns the number of Python workers that fit the service's limits. By default, a host would start one per core
@@ -63,7 +63,7 @@ static class CapacityChecks
     public static int? PythonWorkers(Deployment deployment, Service service)
     {
         if (
-            WorkerMemory(service) is not { } each
+            WorkerMemory(service) is not { } perWorker
             || service.Resources.Memory is not { } limit
             || service.Find(WorkersSetting) is not null
         )
@@ -71,7 +71,7 @@ static class CapacityChecks
         var cores = service.Resources.Cpu
             ?? (deployment.IsCluster ? null : deployment.Capacity.Cpu)
             ?? decimal.MaxValue;
-        return (int)Math.Clamp(Math.Min((limit - BaseMemory(service)) / each, Math.Ceiling(cores)), 1, 256);
+        return (int)Math.Clamp(Math.Min((limit - BaseMemory(service)) / perWorker, Math.Ceiling(cores)), 1, 256);
     }
 
     /// <summary>
@@ -82,7 +82,7 @@ static class CapacityChecks
         service.Resources.Memory
         ?? (WorkerMemory(service) is null || service.Find(WorkersSetting) is null ? null : MemoryNeeded(service));
 
-    static IEnumerable<(string Name, int Count, long Memory, decimal Cpu)> Parts(Deployment deployment) =>
+    static IEnumerable<(string Name, int Count, long Memory, decimal Cpu)> ListResources(Deployment deployment) =>
         [
             .. deployment.Services.Select(s =>
                 (s.Name, s.Replicas, s.Resources.Memory ?? MemoryNeeded(s), s.Resources.Cpu ?? 0)
@@ -92,18 +92,20 @@ static class CapacityChecks
 
     static void CheckConnections(Deployment deployment, Problems problems)
     {
-        var needed = Connections(deployment);
+        var needed = SumConnections(deployment);
         if (
             deployment.Find(Server.Postgres) is not { } postgres
             || needed <= (postgres.Connections ?? Server.DefaultConnections)
         )
             return;
-        var sum = string.Join(", ", ConnectionParts(deployment).Select(p => $"{p.Name} {p.Count} x {p.Each}"));
-        var allowed = postgres.Connections is { } given ? $"{given}" : $"{Server.DefaultConnections} by default";
+        var breakdown = string.Join(", ", ListConnections(deployment).Select(p => $"{p.Name} {p.Count} x {p.Each}"));
+        var allowed = postgres.Connections is { } configured
+            ? $"{configured}"
+            : $"{Server.DefaultConnections} by default";
         problems.Add(
             postgres.Lines["connections"],
             "connections",
-            $"The deployment needs up to {needed} connections ({sum}), but PostgreSQL allows {allowed}. Lower replicas, or raise its max_connections and set connections: {needed}."
+            $"The deployment needs up to {needed} connections ({breakdown}), but PostgreSQL allows {allowed}. Lower replicas, or raise its max_connections and set connections: {needed}."
         );
     }
 
@@ -111,7 +113,7 @@ static class CapacityChecks
     /// Lists the connections by component. Ingest has a second pool for statistics, and each events partition has a
     /// dedicated session.
     /// </summary>
-    static IEnumerable<(string Name, int Count, int Each)> ConnectionParts(Deployment deployment)
+    static IEnumerable<(string Name, int Count, int Each)> ListConnections(Deployment deployment)
     {
         var pool = deployment.Find(Server.Postgres)?.Pool ?? Server.DefaultPool;
         foreach (var s in deployment.Services)
@@ -120,7 +122,11 @@ static class CapacityChecks
                 s.Replicas,
                 (s.RunsIngest ? 2 * pool : 0) + (s.RunsProcessors ? pool + WorkerSessions : 0)
             );
-        yield return ("partitions", deployment.Partitions * RoleChecks.Topics(deployment, Roles.EventsPostgres), 1);
+        yield return (
+            "partitions",
+            deployment.Partitions * RoleChecks.CountTopics(deployment, Roles.EventsPostgres),
+            1
+        );
         yield return ("superusers", ReservedConnections, 1);
     }
 
@@ -130,27 +136,28 @@ static class CapacityChecks
         if (service.Resources.Memory is not { } limit || limit >= needed)
             return;
         var message = $"{service.Name} needs {Format(needed)} of memory, but its limit is {Format(limit)}";
-        if (WorkerMemory(service) is { } each)
+        if (WorkerMemory(service) is { } perWorker)
         {
-            var fitting = (limit - BaseMemory(service)) / each;
-            var other = fitting > 0 ? $"{WorkersSetting}: {fitting}" : "Pipeline:Analysis:Python: off";
+            var maxWorkers = (limit - BaseMemory(service)) / perWorker;
+            var alternative = maxWorkers > 0 ? $"{WorkersSetting}: {maxWorkers}" : "Pipeline:Analysis:Python: off";
             message +=
-                $": {Format(BaseMemory(service))}, and {Workers(service)} x {Format(each)} for Python workers. Set memory: {Format(needed)}";
-            message += limit >= HostsMemory(service) ? $", or the setting {other}." : ".";
+                $": {Format(BaseMemory(service))}, and {CountWorkers(service)} x {Format(perWorker)} for Python workers. Set memory: {Format(needed)}";
+            message += limit >= HostsMemory(service) ? $", or the setting {alternative}." : ".";
         }
         else
             message += $". Set memory: {Format(needed)}.";
         problems.Add(service.Resources.Lines["memory"], "memory", message);
     }
 
-    static long MemoryNeeded(Service service) => BaseMemory(service) + Workers(service) * (WorkerMemory(service) ?? 0);
+    static long MemoryNeeded(Service service) =>
+        BaseMemory(service) + CountWorkers(service) * (WorkerMemory(service) ?? 0);
 
     static long HostsMemory(Service service) => HostMemory * (service.Host == HostKind.All ? 2 : 1);
 
     static long BaseMemory(Service service) =>
         HostsMemory(service) + (WorkerMemory(service) is null ? 0 : PythonBaseMemory);
 
-    static long Workers(Service service) => Number(service, WorkersSetting, 256) ?? 1;
+    static long CountWorkers(Service service) => ReadNumber(service, WorkersSetting, 256) ?? 1;
 
     /// <summary>
     /// Returns a Python worker's memory limit plus the shared memory for its input and result arrays.
@@ -167,14 +174,16 @@ static class CapacityChecks
         )
             return null;
         var defaults = new PythonOptions();
-        var own = Number(service, "Pipeline:Analysis:PythonMemoryBytesMax", 1L << 40) ?? defaults.PythonMemoryBytesMax;
-        var arrays = Number(service, "Pipeline:Analysis:PythonArrayBytesMax", 1L << 30) ?? defaults.PythonArrayBytesMax;
-        return (own + 2 * arrays + (1 << 20) - 1) >> 20;
+        var workerBytes = ReadNumber(service, "Pipeline:Analysis:PythonMemoryBytesMax", 1L << 40)
+            ?? defaults.PythonMemoryBytesMax;
+        var arrayBytes = ReadNumber(service, "Pipeline:Analysis:PythonArrayBytesMax", 1L << 30)
+            ?? defaults.PythonArrayBytesMax;
+        return (workerBytes + 2 * arrayBytes + (1 << 20) - 1) >> 20;
     }
 
     /// <summary>
     /// Returns null for a missing or invalid value. <see cref="SettingChecks"/> reports invalid ones.
     /// </summary>
-    static long? Number(Service service, string setting, long max) =>
+    static long? ReadNumber(Service service, string setting, long max) =>
         long.TryParse(service.Find(setting)?.Value, out var number) && number > 0 && number <= max ? number : null;
 }

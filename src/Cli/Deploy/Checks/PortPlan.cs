@@ -30,15 +30,15 @@ sealed class PortPlan
             _owners[GrpcPort] = Grpc;
         List<(Service, string)> conflicts = [];
         foreach (var service in deployment.Services.Where(s => s.Port is not null))
-            if (Conflict(service, service.Port!.Value) is { } conflict)
+            if (FindConflict(service, service.Port!.Value) is { } conflict)
                 conflicts.Add((service, conflict));
             else
-                Take(service, service.Port.Value);
+                Reserve(service, service.Port.Value);
         foreach (var service in deployment.Services.Where(s => s.Port is null).OrderByDescending(s => s.RunsIngest))
-            Take(service, FreePort(service));
+            Reserve(service, FindFreePort(service));
         foreach (var (service, conflict) in conflicts)
         {
-            var (count, free) = (Count(service), FreePort(service));
+            var (count, free) = (CountPorts(service), FindFreePort(service));
             var ports =
                 count == 1 ? $"port {service.Port}" : $"{count} ports, {service.Port} to {service.Port + count - 1}";
             problems.Add(
@@ -46,14 +46,14 @@ sealed class PortPlan
                 "port",
                 $"{service.Name} needs {ports}, but {conflict}. Set port: {free}."
             );
-            Take(service, free);
+            Reserve(service, free);
         }
     }
 
     public IReadOnlyList<Replica> Replicas => _replicas;
 
     /// <summary>Reserves this gRPC port, or the next one that is free.</summary>
-    public int TakeNext(int port)
+    public int ReserveNext(int port)
     {
         while (port < ushort.MaxValue && _owners.GetValueOrDefault(port, Grpc) != Grpc)
             port++;
@@ -74,25 +74,25 @@ sealed class PortPlan
         where url is { IsLoopback: true }
         select url.Port;
 
-    static int Count(Service service) => service.Replicas * (service.Host == HostKind.All ? 2 : 1);
+    static int CountPorts(Service service) => service.Replicas * (service.Host == HostKind.All ? 2 : 1);
 
-    string? Conflict(Service service, int first) =>
-        first + Count(service) - 1 > ushort.MaxValue
+    string? FindConflict(Service service, int first) =>
+        first + CountPorts(service) - 1 > ushort.MaxValue
             ? $"the last port is {ushort.MaxValue}"
             : Enumerable
-                .Range(first, Count(service))
+                .Range(first, CountPorts(service))
                 .Where(_owners.ContainsKey)
                 .Select(p => $"{p} is used by {_owners[p]}")
                 .FirstOrDefault();
 
-    int FreePort(Service service) =>
-        Enumerable.Range(FirstPort, ushort.MaxValue).First(port => Conflict(service, port) is null);
+    int FindFreePort(Service service) =>
+        Enumerable.Range(FirstPort, ushort.MaxValue).First(port => FindConflict(service, port) is null);
 
-    void Take(Service service, int first)
+    void Reserve(Service service, int first)
     {
-        foreach (var port in Enumerable.Range(first, Count(service)))
+        foreach (var port in Enumerable.Range(first, CountPorts(service)))
             _owners[port] = $"{service.Name} (line {service.Lines["port"]})";
-        var step = Count(service) / service.Replicas;
+        var step = CountPorts(service) / service.Replicas;
         _replicas.AddRange(
             Enumerable.Range(0, service.Replicas).Select(i => new Replica(service, i + 1, first + i * step))
         );

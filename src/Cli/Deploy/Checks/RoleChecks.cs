@@ -16,13 +16,13 @@ static class RoleChecks
     {
         var services = deployment.Services;
         int? LineOf(string role) => services.FirstOrDefault(s => s.Roles.Contains(role))?.Lines["roles"];
-        void Require(string role, int? line, string effect)
+        void Require(string role, int? line, string consequence)
         {
             if (line is not null && LineOf(role) is null)
                 problems.Add(
                     line.Value,
                     "missing_role",
-                    $"No service runs the role {role}, so {effect}. Add it to the roles of a processors service."
+                    $"No service runs the role {role}, so {consequence}. Add it to the roles of a processors service."
                 );
         }
 
@@ -54,11 +54,11 @@ static class RoleChecks
 
     static void CheckServers(Deployment deployment, Problems problems)
     {
-        void Missing(int line, string message) => problems.Add(line, "missing_dependency", message);
+        void ReportMissing(int line, string message) => problems.Add(line, "missing_dependency", message);
 
         string[] required = [Server.Postgres, Server.Kafka];
         foreach (var server in required.Where(s => deployment.Find(s) is null))
-            Missing(
+            ReportMissing(
                 deployment.Lines["servers"],
                 $"Every service needs the server {server}. Add \"{server}:\" under servers."
             );
@@ -69,17 +69,17 @@ static class RoleChecks
             {
                 var add = $"Add \"{server}:\" under servers";
                 if (service.DependsOn?.Contains(server) == true)
-                    Missing(
+                    ReportMissing(
                         service.Lines["depends_on"],
                         $"{service.Name} depends on {server}, which is missing. {add}, or remove it here."
                     );
                 else if (service.Roles is [not Roles.Analysis and var role] && Server.OptionalFor(role) == server)
-                    Missing(
+                    ReportMissing(
                         service.Lines["roles"],
                         $"{service.Name} has nothing to do without {server}. {add}, or remove the service."
                     );
                 foreach (var setting in service.Settings.Where(s => s.IsIn($"Pipeline:{server}")))
-                    Missing(
+                    ReportMissing(
                         setting.Line,
                         $"{setting.Name} is for {server}, which is missing. {add}, or remove the setting."
                     );
@@ -87,7 +87,7 @@ static class RoleChecks
             foreach (
                 var server in deployment.Servers.Except(deployment.ServersOf(service)).Where(s => service.Uses(s.Name))
             )
-                Missing(
+                ReportMissing(
                     service.Lines["depends_on"],
                     $"{service.Name} uses {server.Name}, but doesn't depend on it. Add it to depends_on."
                 );
@@ -100,14 +100,14 @@ static class RoleChecks
         List<string> roles = [Roles.EventsPostgres, Roles.Analysis, Roles.ResultsPostgres];
         if (deployment.Find(Server.Influx) is not null)
             roles.Add(Roles.EventsInflux);
-        var crowded =
+        var oversubscribed =
             from role in roles
             let services = deployment.Services.Where(s => s.Roles.Contains(role)).ToList()
             let processes = services.Sum(s => s.Replicas)
-            let topics = Topics(deployment, role)
+            let topics = CountTopics(deployment, role)
             where processes > deployment.Partitions * topics
             group role by (Line: services.MaxBy(s => s.Replicas)!.Lines["replicas"], processes, topics);
-        foreach (var group in crowded)
+        foreach (var group in oversubscribed)
         {
             var (line, processes, topics) = group.Key;
             problems.Add(
@@ -119,7 +119,7 @@ static class RoleChecks
     }
 
     /// <summary>Returns the number of topics that a role consumes.</summary>
-    public static int Topics(Deployment deployment, string role)
+    public static int CountTopics(Deployment deployment, string role)
     {
         var list = role == Roles.Analysis ? "Pipeline:Kafka:RequestTopics" : "Pipeline:Kafka:EventTopics";
         var names =

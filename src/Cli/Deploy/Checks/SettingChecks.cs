@@ -32,8 +32,8 @@ static partial class SettingChecks
                     );
             if (service.Settings.Count == 0)
                 continue;
-            foreach (var error in hosts.SelectMany(host => Validate(host, Configuration(deployment, service))))
-                problems.Add(LineOf(error, service), "invalid_setting", error);
+            foreach (var error in hosts.SelectMany(host => Validate(host, BuildConfiguration(deployment, service))))
+                problems.Add(FindLine(error, service), "invalid_setting", error);
         }
     }
 
@@ -51,12 +51,12 @@ static partial class SettingChecks
         ];
     }
 
-    static Dictionary<string, string?> Configuration(Deployment deployment, Service service)
+    static Dictionary<string, string?> BuildConfiguration(Deployment deployment, Service service)
     {
         var settings = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
         foreach (var setting in service.Settings)
         {
-            if (!NeedsTheMachine().IsMatch(setting.Name))
+            if (!MachineSpecificSetting().IsMatch(setting.Name))
                 settings[setting.Name] = setting.Value;
             if (ItemWithSecret().Match(setting.Name) is { Success: true } item)
                 settings[item.Value + (item.Groups["keys"].Success ? "Key" : "Token")] = PlaceholderKey;
@@ -77,7 +77,7 @@ static partial class SettingChecks
     /// <summary>
     /// Finds the line for an error message, which starts with the name of a setting, list or section.
     /// </summary>
-    static int LineOf(string error, Service service)
+    static int FindLine(string error, Service service)
     {
         var subject = error.Split(' ', ',')[0].TrimEnd(':');
         var candidates = service
@@ -98,5 +98,5 @@ static partial class SettingChecks
         "File$|:Python(Folder|Algorithms)$|^Pipeline:Kafka:Client:(ssl|sasl|plugin)",
         RegexOptions.IgnoreCase
     )]
-    private static partial Regex NeedsTheMachine();
+    private static partial Regex MachineSpecificSetting();
 }

@@ -6,8 +6,8 @@ namespace Pipeline.Cli.Deploy.Reading;
 /// <summary>Turns the YAML tree into a <see cref="Deployment"/>, and fills in the defaults.</summary>
 sealed partial class DeploymentReader(Problems problems)
 {
-    const int ServicesMax = 50,
-        ReplicasMax = 250;
+    const int MaxServices = 50,
+        MaxReplicas = 250;
 
     static readonly string[] ServiceFields =
     [
@@ -39,19 +39,19 @@ sealed partial class DeploymentReader(Problems problems)
         var shared = SettingsReader.Read(file["settings"], isShared: true, problems);
         if (file.Has("machine") && file.Has("cluster"))
             problems.Add(file.Lines["cluster"], "duplicate", "machine and cluster are both given. Remove one of them.");
-        if (file["services"].Fields is not { Count: > 0 and <= ServicesMax } services)
+        if (file["services"].Fields is not { Count: > 0 and <= MaxServices } services)
         {
             problems.Add(
                 file.Lines["services"],
                 "invalid_value",
-                $"The file needs 1 to {ServicesMax} services by name. Write, for example, services: {{ ingest: {{}}, processors: {{}} }}."
+                $"The file needs 1 to {MaxServices} services by name. Write, for example, services: {{ ingest: {{}}, processors: {{}} }}."
             );
             return null;
         }
         return new Deployment(
             [.. services.Select(s => ReadService(s.Key, s.Value, shared))],
             [.. Server.Ports.Keys.Where(servers.Has).Select(name => ReadServer(name, servers[name]))],
-            file.Resources(file.Has("cluster") ? "cluster" : "machine"),
+            file.ReadResources(file.Has("cluster") ? "cluster" : "machine"),
             file.Has("cluster"),
             file.Lines
         );
@@ -66,10 +66,10 @@ sealed partial class DeploymentReader(Problems problems)
                 $"{Problems.Quote(name)} is not a valid service name. Use up to 20 lowercase letters, digits and hyphens, starting with a letter."
             );
         var fields = new Fields(name, node, ServiceFields, problems);
-        var given = fields.Text("host", "ingest, processors or all", _ => true) is { } text
+        var hostName = fields.ReadText("host", "ingest, processors or all", _ => true) is { } text
             ? problems.Match(fields.Lines["host"], "host", text, ["ingest", "processors", "all"])
             : null;
-        var host = (given ?? name) switch
+        var host = (hostName ?? name) switch
         {
             "ingest" => HostKind.Ingest,
             "all" => HostKind.All,
@@ -93,11 +93,11 @@ sealed partial class DeploymentReader(Problems problems)
             host,
             host == HostKind.Ingest
                 ? []
-                : fields.Names("roles", "role", Roles.All) ?? [.. Roles.All.Except([Roles.Engine])],
-            fields.Number("replicas", ReplicasMax) ?? 1,
-            fields.Number("port", ushort.MaxValue),
-            fields.Resources("resources"),
-            fields.Names("depends_on", "server", Server.Ports.Keys),
+                : fields.ReadNames("roles", "role", Roles.All) ?? [.. Roles.All.Except([Roles.Engine])],
+            fields.ReadNumber("replicas", MaxReplicas) ?? 1,
+            fields.ReadNumber("port", ushort.MaxValue),
+            fields.ReadResources("resources"),
+            fields.ReadNames("depends_on", "server", Server.Ports.Keys),
             [.. shared.ExceptBy(own.Select(s => s.Name), s => s.Name, StringComparer.OrdinalIgnoreCase), .. own],
             fields.Lines
         );
@@ -114,7 +114,7 @@ sealed partial class DeploymentReader(Problems problems)
                 "secret",
                 "secret is not a valid name. Write the name of a Kubernetes Secret, such as pipeline, and not its content."
             );
-        var external = fields.Text("external", "true or false", t => bool.TryParse(t, out _));
+        var external = fields.ReadText("external", "true or false", t => bool.TryParse(t, out _));
         var isExternal = external is null ? (address ?? secret) is not null : bool.Parse(external);
         if (!isExternal && (address ?? secret) is not null)
             problems.Add(
@@ -122,24 +122,24 @@ sealed partial class DeploymentReader(Problems problems)
                 "invalid_value",
                 "A server with an address or a secret is external. Remove external."
             );
-        return new Server(name, address, secret, isExternal, fields.Resources("resources"), fields.Lines)
+        return new Server(name, address, secret, isExternal, fields.ReadResources("resources"), fields.Lines)
         {
-            Partitions = fields.Number("partitions", 1000),
-            Connections = fields.Number("connections", 262_143),
-            Pool = fields.Number("pool", 1000),
+            Partitions = fields.ReadNumber("partitions", 1000),
+            Connections = fields.ReadNumber("connections", 262_143),
+            Pool = fields.ReadNumber("pool", 1000),
         };
     }
 
     string? ReadAddress(string server, Fields fields)
     {
-        if (fields["address"].Text is { } given && (given.Contains('@') || given.Contains('?')))
+        if (fields["address"].Text is { } address && (address.Contains('@') || address.Contains('?')))
         {
             problems.AddSecret(fields.Lines["address"], "address");
             return null;
         }
         return server == Server.Kafka
-            ? fields.Text("address", "host:port pairs with commas, such as kafka.example:9092", Brokers().IsMatch)
-            : fields.Text("address", "a URL such as https://influx.example:8086", t =>
+            ? fields.ReadText("address", "host:port pairs with commas, such as kafka.example:9092", Brokers().IsMatch)
+            : fields.ReadText("address", "a URL such as https://influx.example:8086", t =>
                 Uri.TryCreate(t, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
             );
     }

@@ -22,10 +22,10 @@ sealed partial class Fields
             if (field is "password" or "token")
                 problems.AddSecret(value.Line, field);
             else if (
-                problems.Match(value.Line, kind, field, known) is { } meant
-                && (meant == field || !node.Fields!.ContainsKey(meant))
+                problems.Match(value.Line, kind, field, known) is { } knownField
+                && (knownField == field || !node.Fields!.ContainsKey(knownField))
             )
-                _values[meant] = value;
+                _values[knownField] = value;
         Lines = new Lines(node.Line, _values.ToDictionary(v => v.Key, v => v.Value.Line));
     }
 
@@ -36,7 +36,7 @@ sealed partial class Fields
 
     public bool Has(string field) => _values.ContainsKey(field);
 
-    public string? Text(string field, string expected, Func<string, bool> isValid)
+    public string? ReadText(string field, string expected, Func<string, bool> isValid)
     {
         if (!Has(field))
             return null;
@@ -46,15 +46,15 @@ sealed partial class Fields
         return null;
     }
 
-    public int? Number(string field, int max) =>
+    public int? ReadNumber(string field, int max) =>
         (int?)Parse(
-            Text(field, $"a whole number from 1 to {max}", t =>
+            ReadText(field, $"a whole number from 1 to {max}", t =>
                 t.All(char.IsAsciiDigit) && Parse(t) is >= 1 and var n && n <= max
             )
         );
 
     /// <summary>Reads known names from a list or a comma-separated string.</summary>
-    public List<string>? Names(string field, string kind, IReadOnlyCollection<string> known)
+    public List<string>? ReadNames(string field, string kind, IReadOnlyCollection<string> known)
     {
         if (!Has(field))
             return null;
@@ -75,24 +75,24 @@ sealed partial class Fields
         return null;
     }
 
-    public Resources Resources(string field)
+    public Resources ReadResources(string field)
     {
         var fields = new Fields(field, this[field], ["cpu", "memory"], _problems);
         return new Resources(
-            Cores(
-                fields.Text("cpu", "a number of cores such as 2, 0.5 or 500m, in steps of 0.01", t =>
-                    Cores(t) is >= 0.01m and <= 100_000 and var c && c % 0.01m == 0
+            ParseCores(
+                fields.ReadText("cpu", "a number of cores such as 2, 0.5 or 500m, in steps of 0.01", t =>
+                    ParseCores(t) is >= 0.01m and <= 100_000 and var c && c % 0.01m == 0
                 )
             ),
-            MiB(fields.Text("memory", "a size with a unit, such as 512Mi or 2Gi", t => MiB(t) > 0)),
+            ParseMiB(fields.ReadText("memory", "a size with a unit, such as 512Mi or 2Gi", t => ParseMiB(t) > 0)),
             fields.Lines
         );
     }
 
-    static decimal? Cores(string? text) => text is [.. var number, 'm'] ? Parse(number) / 1000 : Parse(text);
+    static decimal? ParseCores(string? text) => text is [.. var number, 'm'] ? Parse(number) / 1000 : Parse(text);
 
     /// <summary>Every unit is binary, as in Compose and systemd.</summary>
-    static long? MiB(string? text) =>
+    static long? ParseMiB(string? text) =>
         Size().Match(text ?? "") is { Success: true, Groups: var parts }
             ? (long?)(Parse(parts[1].Value) * (1 << (10 * "MGT".IndexOf(char.ToUpperInvariant(parts[2].Value[0])))))
             : null;

@@ -9,7 +9,7 @@ static partial class SettingsReader
 {
     public const string KafkaClient = "Pipeline:Kafka:Client";
 
-    const int NameLengthMax = 200;
+    const int MaxNameLength = 200;
 
     /// <summary>Settings that are derived from fields. The checks would be wrong if a setting overrode one.</summary>
     static readonly (string Setting, string Field)[] Derived =
@@ -41,9 +41,9 @@ static partial class SettingsReader
                 "settings is not a mapping. Write lines such as Pipeline:Retention:Rows: 400d."
             );
         List<Setting> settings = [];
-        foreach (var (given, value) in (node.Fields ?? []).SelectMany(f => Flatten(f.Key, f.Value)))
+        foreach (var (rawName, value) in (node.Fields ?? []).SelectMany(f => Flatten(f.Key, f.Value)))
         {
-            var setting = new Setting(Normalize(given), value.Text ?? "", value.Line, isShared);
+            var setting = new Setting(Normalize(rawName), value.Text ?? "", value.Line, isShared);
             if (settings.Find(s => s.Is(setting.Name)) is { } first)
                 problems.Add(
                     value.Line,
@@ -57,16 +57,16 @@ static partial class SettingsReader
     }
 
     static IEnumerable<(string Name, Node Value)> Flatten(string name, Node node) =>
-        name.Length > NameLengthMax
+        name.Length > MaxNameLength
             ? [(name, node)]
             : node.Fields?.SelectMany(f => Flatten($"{name}:{f.Key}", f.Value))
                 ?? node.Items?.SelectMany((item, index) => Flatten($"{name}:{index}", item))
                 ?? [(name, node)];
 
     /// <summary>Uses the documented spelling, because a variable overrides a default only if the case matches.</summary>
-    static string Normalize(string given)
+    static string Normalize(string rawName)
     {
-        var parts = given.Replace("__", ":", StringComparison.Ordinal).Split(':');
+        var parts = rawName.Replace("__", ":", StringComparison.Ordinal).Split(':');
         var known = Array.Find(KnownSettings.All, k =>
             k.Length == parts.Length
             && k.Zip(parts).All(p => p.First == "*" || p.First.Equals(p.Second, StringComparison.OrdinalIgnoreCase))
@@ -79,13 +79,13 @@ static partial class SettingsReader
     static bool IsValid(Setting setting, Node value, Problems problems)
     {
         var (name, line) = (setting.Name, setting.Line);
-        if (name.Length > NameLengthMax || !Name().IsMatch(name))
+        if (name.Length > MaxNameLength || !ValidName().IsMatch(name))
             problems.Add(
                 line,
                 "unknown_setting",
                 $"{Problems.Quote(name.Split('=')[0])} is not a valid name. Write Name: value, with a name from docs/configuration.md."
             );
-        else if (NameError(name) is { } error)
+        else if (FindNameError(name) is { } error)
             problems.Add(
                 line,
                 "unknown_setting",
@@ -108,19 +108,20 @@ static partial class SettingsReader
         return false;
     }
 
-    static string? NameError(string name)
+    static string? FindNameError(string name)
     {
         if (name.StartsWith($"{PipelineConfiguration.Root}:", StringComparison.OrdinalIgnoreCase))
             return KnownSettings
-                .Errors(new ConfigurationBuilder().AddInMemoryCollection([new(name, "any")]).Build())
+                .GetErrors(new ConfigurationBuilder().AddInMemoryCollection([new(name, "any")]).Build())
                 .FirstOrDefault();
-        return NearMisses.Meant(name) is { } meant ? $"{name} is not a setting. Did you mean {meant}?"
+        return NearMisses.SuggestSetting(name) is { } suggestion
+                ? $"{name} is not a setting. Did you mean {suggestion}?"
             : OtherName().IsMatch(name) ? null
             : $"{name} is not a setting.";
     }
 
     [GeneratedRegex(@"^[A-Za-z][A-Za-z0-9_.-]*(:[A-Za-z0-9_.-]+)*\z")]
-    private static partial Regex Name();
+    private static partial Regex ValidName();
 
     /// <summary>Settings of ASP.NET Core, and variables such as <c>OTEL_SERVICE_NAME</c> or <c>TZ</c>.</summary>
     [GeneratedRegex("^(Logging:|Kestrel:|AllowedHosts$|urls$|DOTNET_|(?!PIPELINE)[A-Z][A-Z0-9_]+$)")]

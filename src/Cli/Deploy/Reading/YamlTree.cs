@@ -23,9 +23,9 @@ sealed record Node(
 /// </summary>
 sealed class YamlTree(Parser parser, Problems problems)
 {
-    const int BytesMax = 64 * 1024,
-        SizeMax = 4 * BytesMax,
-        DepthMax = 16;
+    const int MaxBytes = 64 * 1024,
+        MaxSize = 4 * MaxBytes,
+        MaxDepth = 16;
 
     readonly Dictionary<AnchorName, Node> _anchors = [];
 
@@ -70,15 +70,15 @@ sealed class YamlTree(Parser parser, Problems problems)
 
     static string? ReadText(string path, Problems problems)
     {
-        var bytes = new byte[BytesMax + 1];
+        var bytes = new byte[MaxBytes + 1];
         using var file = File.OpenRead(path);
         var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-        if (length > BytesMax)
+        if (length > MaxBytes)
         {
             problems.Add(
                 1,
                 "too_large",
-                $"The file is larger than {BytesMax / 1024} KiB. Check that it is the right file."
+                $"The file is larger than {MaxBytes / 1024} KiB. Check that it is the right file."
             );
             return null;
         }
@@ -118,8 +118,8 @@ sealed class YamlTree(Parser parser, Problems problems)
     {
         var start = parser.Consume<ParsingEvent>();
         var line = (int)start.Start.Line;
-        if (depth > DepthMax)
-            throw new LimitException(line, $"The file is nested deeper than {DepthMax} levels. Check the indentation.");
+        if (depth > MaxDepth)
+            throw new LimitException(line, $"The file is nested deeper than {MaxDepth} levels. Check the indentation.");
         var node = start switch
         {
             AnchorAlias alias => _anchors.GetValueOrDefault(alias.Value)
@@ -129,8 +129,8 @@ sealed class YamlTree(Parser parser, Problems problems)
             SequenceStart => ReadList(line, depth),
             _ => ReadMapping(line, depth),
         };
-        if (node.Size > SizeMax)
-            throw new LimitException(line, $"The aliases expand to more than {SizeMax / 1024} KiB. Use fewer of them.");
+        if (node.Size > MaxSize)
+            throw new LimitException(line, $"The aliases expand to more than {MaxSize / 1024} KiB. Use fewer of them.");
         if (start is NodeEvent { Anchor.IsEmpty: false } anchored)
             _anchors[anchored.Anchor] = node;
         return node;

@@ -16,7 +16,7 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
     const string DirectServers = "localhost,127.0.0.1,influx,rabbitmq,alertmanager";
 
     /// <summary>Disables a service by assigning it to an inactive profile.</summary>
-    const string Off = "    profiles: [unused]";
+    const string Disabled = "    profiles: [unused]";
 
     static readonly Dictionary<int, string> MonitoringPorts = new()
     {
@@ -76,26 +76,26 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
     void Check()
     {
         Rendering.RejectHostAll(deployment, "Compose", problems);
-        AgreementChecks.CheckReplication(deployment, problems);
+        ConsistencyChecks.CheckReplication(deployment, problems);
         HashSet<string> names = [.. Server.Ports.Keys, .. Helpers.Values, .. OtherServices];
         foreach (var replica in _replicas.OrderByDescending(r => IsMain(r.Service)).Where(r => !names.Add(Name(r))))
-            problems.Unsupported(
+            problems.AddUnsupported(
                 replica.Service.Lines.Start,
                 $"Compose already has a service {Name(replica)}. Rename {replica.Service.Name}."
             );
         foreach (var server in deployment.Servers)
             if (server is { IsExternal: true, Address: null, Name: Server.Kafka or Server.Influx })
-                problems.Unsupported(
+                problems.AddUnsupported(
                     server.Lines.Start,
                     $"The external server {server.Name} has no address. Add address."
                 );
             else if (server is { IsExternal: false, Pool: not (null or Server.DefaultPool) })
-                problems.Unsupported(
+                problems.AddUnsupported(
                     server.Lines["pool"],
                     $"With Compose's own PostgreSQL, the pool size is {Server.DefaultPool}. Remove pool."
                 );
             else if (PortPlan.LoopbackPorts(server).Any())
-                problems.Unsupported(
+                problems.AddUnsupported(
                     server.Lines["address"],
                     "In a container, a loopback address is the container itself. Use the machine's name, or remove address to use Compose's own server."
                 );
@@ -142,7 +142,7 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
             if (deployment.Find(server) is not null && service.Settings.All(s => s.Variable != $"{setting}_FILE"))
                 variables[setting] = $"\"${{{variable}?Set it in compose/.env}}\"";
         }
-        foreach (var (variable, value) in Rendering.Environment(deployment, service, engines))
+        foreach (var (variable, value) in Rendering.BuildEnvironment(deployment, service, engines))
             variables[variable] = Quote(value);
         Write(["    environment:", .. variables.Select(v => $"      {v.Key}: {v.Value}")]);
     }
@@ -166,9 +166,9 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
     {
         if (deployment.Find(name) is not { IsExternal: false } server)
         {
-            Write($"  {name}:", Off);
+            Write($"  {name}:", Disabled);
             if (Helpers.TryGetValue(name, out var helper))
-                Write($"  {helper}:", Off);
+                Write($"  {helper}:", Disabled);
             return;
         }
         if (server is { Connections: null, Resources: { Cpu: null, Memory: null } })

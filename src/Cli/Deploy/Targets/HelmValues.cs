@@ -35,17 +35,20 @@ static class HelmValues
                 .Distinct()
                 .Select(s => $"  {s.Variable}: {Quote(s.Value)}"),
             "ingest:",
-            .. Workload(deployment, ingest),
+            .. RenderWorkload(deployment, ingest),
             "processors:",
-            .. Workload(deployment, processors),
+            .. RenderWorkload(deployment, processors),
             "analysis:",
             $"  enabled: {(analysis is null ? "false" : "true")}",
-            .. analysis is null ? [] : Workload(deployment, analysis),
+            .. analysis is null ? [] : RenderWorkload(deployment, analysis),
         ];
         if (extras.Count > 0)
             lines.Add("extraProcessors:");
         foreach (var extra in extras)
-            lines.AddRange([$"  {Quote(extra.Name)}:", .. Workload(deployment, extra).Select(line => $"  {line}")]);
+            lines.AddRange([
+                $"  {Quote(extra.Name)}:",
+                .. RenderWorkload(deployment, extra).Select(line => $"  {line}"),
+            ]);
         return string.Join('\n', lines) + "\n";
     }
 
@@ -54,17 +57,17 @@ static class HelmValues
         RejectHostAll(deployment, "The chart", problems);
         foreach (var service in deployment.Services)
             if (service.Host == HostKind.Ingest && service != deployment.MainIngest)
-                problems.Unsupported(
+                problems.AddUnsupported(
                     service.Lines.Start,
                     $"The chart has one Ingest service. Remove {service.Name}, and raise the other one's replicas."
                 );
             else if (service is { Host: HostKind.Processors, Name: "ingest" })
-                problems.Unsupported(
+                problems.AddUnsupported(
                     service.Lines.Start,
                     "The chart uses the name ingest for Ingest. Rename this service."
                 );
             else if (service is { Host: HostKind.Processors, Port: not (null or PodPort) })
-                problems.Unsupported(
+                problems.AddUnsupported(
                     service.Lines["port"],
                     $"In the chart, processors always use port {PodPort}. Remove port."
                 );
@@ -77,7 +80,7 @@ static class HelmValues
                 ) is
                 { } topic
             )
-                problems.Unsupported(
+                problems.AddUnsupported(
                     topic.Line,
                     "The chart turns on API keys by default, which changes the rules for topics. Add the setting Pipeline:Auth:Mode, with Keys or None."
                 );
@@ -86,19 +89,19 @@ static class HelmValues
                 .Services.SelectMany(s => s.Settings)
                 .Where(s => ServerSecrets.Any(x => s.Variable == $"{x.Setting}_FILE"))
         )
-            problems.Unsupported(
+            problems.AddUnsupported(
                 setting.Line,
                 $"The chart sets {setting.Name} itself. Remove it, and use secret of the server."
             );
         foreach (var server in deployment.Servers.Where(s => s.Name is Server.Kafka or Server.Influx))
             if (server.Address is null || PortPlan.LoopbackPorts(server).Any())
-                problems.Unsupported(
+                problems.AddUnsupported(
                     server.Lines["address"],
                     $"The chart doesn't install {server.Name}. Set address to where the pods can reach it."
                 );
     }
 
-    static IEnumerable<string> Workload(Deployment deployment, Service service)
+    static IEnumerable<string> RenderWorkload(Deployment deployment, Service service)
     {
         yield return $"  replicas: {service.Replicas}";
         if (service.RunsProcessors)

@@ -36,13 +36,13 @@ static class Rendering
 
     /// <summary>Returns a double-quoted string. YAML and systemd have the same escapes.</summary>
     public static string Quote(string text) =>
-        $"\"{Shown.Line(text.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal))}\"";
+        $"\"{TerminalText.Escape(text.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal))}\"";
 
     /// <summary>
     /// Returns a service's environment variables for Compose and systemd. The Helm chart sets most of them through its
     /// values instead.
     /// </summary>
-    public static OrderedDictionary<string, string> Environment(
+    public static OrderedDictionary<string, string> BuildEnvironment(
         Deployment deployment,
         Service service,
         IEnumerable<string> engines
@@ -67,13 +67,13 @@ static class Rendering
         return variables;
     }
 
-    public static void Unsupported(this Problems problems, int line, string message) =>
+    public static void AddUnsupported(this Problems problems, int line, string message) =>
         problems.Add(line, "unsupported", message);
 
     public static void RejectHostAll(Deployment deployment, string target, Problems problems)
     {
         foreach (var service in deployment.Services.Where(s => s.Host == HostKind.All))
-            problems.Unsupported(
+            problems.AddUnsupported(
                 service.Lines["host"],
                 $"{target} runs the two hosts separately. Replace {service.Name} with the services ingest and processors."
             );

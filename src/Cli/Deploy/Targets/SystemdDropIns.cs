@@ -24,7 +24,9 @@ sealed class SystemdDropIns(Deployment deployment, Problems problems)
     public Dictionary<string, string> Render()
     {
         Check();
-        return _ports.Replicas.DistinctBy(Unit).ToDictionary(replica => $"{Unit(replica)}.d/{FileName}", DropIn);
+        return _ports
+            .Replicas.DistinctBy(UnitName)
+            .ToDictionary(replica => $"{UnitName(replica)}.d/{FileName}", RenderDropIn);
     }
 
     /// <summary>Writes the drop-ins and removes earlier ones, because each leftover would start a unit.</summary>
@@ -58,17 +60,17 @@ sealed class SystemdDropIns(Deployment deployment, Problems problems)
                 service.Host == HostKind.All
                 && (service.Replicas > 1 || service != deployment.Services.First(s => s.Host == HostKind.All))
             )
-                problems.Unsupported(
+                problems.AddUnsupported(
                     service.Lines["replicas"],
                     "systemd runs only one process with host: all. Use the services ingest and processors instead."
                 );
             if (service.Port < 1024)
-                problems.Unsupported(
+                problems.AddUnsupported(
                     service.Lines["port"],
                     "The units may not use ports below 1024. Use a higher port, with a proxy in front of it."
                 );
             foreach (var setting in service.Settings.Where(s => s.Name.Contains('.') || s.Name.Contains('-')))
-                problems.Unsupported(
+                problems.AddUnsupported(
                     setting.Line,
                     $"systemd allows no dots or hyphens in the name {setting.Name}. Remove the setting."
                 );
@@ -78,28 +80,31 @@ sealed class SystemdDropIns(Deployment deployment, Problems problems)
                 s is { IsExternal: true, Address: null, Name: Server.Kafka or Server.Influx }
             )
         )
-            problems.Unsupported(server.Lines.Start, $"The external server {server.Name} has no address. Add address.");
+            problems.AddUnsupported(
+                server.Lines.Start,
+                $"The external server {server.Name} has no address. Add address."
+            );
     }
 
-    string DropIn(Replica replica)
+    string RenderDropIn(Replica replica)
     {
         var service = replica.Service;
         var engines = _ports
             .Replicas.Where(r => r.Service.RunsEngine)
             .Select(r => $"http://127.0.0.1:{r.ProcessorsPort}");
-        var variables = Rendering.Environment(deployment, service, engines);
+        var variables = Rendering.BuildEnvironment(deployment, service, engines);
         variables.TryAdd("Pipeline__Kafka__BootstrapServers", $"127.0.0.1:{Server.Ports[Server.Kafka]}");
         if (deployment.Find(Server.Influx) is not null)
             variables.TryAdd("Pipeline__Influx__Url", $"http://127.0.0.1:{Server.Ports[Server.Influx]}");
         if (service.Host == HostKind.All)
             (variables["INGEST_PORT"], variables["PROCESSORS_PORT"]) = ($"{replica.Port}", $"{replica.ProcessorsPort}");
         if (service.RunsEngine)
-            variables["Pipeline__Analysis__GrpcAddress"] = GrpcAddress(replica);
+            variables["Pipeline__Analysis__GrpcAddress"] = AssignGrpcAddress(replica);
 
         List<string> after =
         [
             .. deployment.ServersOf(service).Where(s => !s.IsExternal).Select(s => ServerUnits[s.Name]),
-            .. _ports.Replicas.Where(r => service.Host == HostKind.Ingest && r.Service.RunsProcessors).Select(Unit),
+            .. _ports.Replicas.Where(r => service.Host == HostKind.Ingest && r.Service.RunsProcessors).Select(UnitName),
         ];
         List<string> lines = [Rendering.Header, $"# Replica {replica.Number} of the service {service.Name}."];
         if (after.Count > 0)
@@ -115,16 +120,16 @@ sealed class SystemdDropIns(Deployment deployment, Problems problems)
     }
 
     /// <summary>All engines of the machine would listen on the same gRPC port, so each takes the next free one.</summary>
-    string GrpcAddress(Replica replica)
+    string AssignGrpcAddress(Replica replica)
     {
-        var given = replica.Service.Find(GrpcSetting)?.Value ?? $"127.0.0.1:{PortPlan.GrpcPort}";
-        if (!IPEndPoint.TryParse(given, out var address) || address.Port == 0)
-            return given;
-        address.Port = _ports.TakeNext(address.Port);
+        var configured = replica.Service.Find(GrpcSetting)?.Value ?? $"127.0.0.1:{PortPlan.GrpcPort}";
+        if (!IPEndPoint.TryParse(configured, out var address) || address.Port == 0)
+            return configured;
+        address.Port = _ports.ReserveNext(address.Port);
         return address.ToString();
     }
 
-    static string Unit(Replica replica) =>
+    static string UnitName(Replica replica) =>
         replica.Service.Host switch
         {
             HostKind.Ingest => $"pipeline-ingest@{replica.Port}.service",

@@ -12,7 +12,7 @@ interface IPageKey<TSelf>
     where TSelf : class, IPageKey<TSelf>
 {
     /// <summary>The largest number of parts. Only the last may contain a line break.</summary>
-    static abstract int PartsMax { get; }
+    static abstract int MaxParts { get; }
 
     /// <summary>Returns the key's strings, numbers and times. Times are encoded as microseconds since 1970.</summary>
     object[] ToParts();
@@ -34,7 +34,7 @@ sealed record Cursor<TKey>(TKey After) : IQueryValue
             return false;
         var decoded = Encoding.UTF8.GetString(Base64Url.DecodeFromChars(text));
         // PostgreSQL rejects NUL characters in text values.
-        if (!decoded.Contains('\0') && TKey.FromParts(decoded.Split('\n', TKey.PartsMax)) is { } key)
+        if (!decoded.Contains('\0') && TKey.FromParts(decoded.Split('\n', TKey.MaxParts)) is { } key)
             cursor = new Cursor<TKey>(key);
         return cursor is not null;
     }
@@ -62,22 +62,22 @@ static class Pager
     public static (IReadOnlyList<TRow> Rows, string? NextCursor) Page<TRow, TKey>(
         IReadOnlyList<TRow> rows,
         int limit,
-        Func<TRow, TKey> keyOf
+        Func<TRow, TKey> keySelector
     )
         where TKey : class, IPageKey<TKey> =>
         rows.Count > limit
-            ? ([.. rows.Take(limit)], new Cursor<TKey>(keyOf(rows[limit - 1])).ToString())
+            ? ([.. rows.Take(limit)], new Cursor<TKey>(keySelector(rows[limit - 1])).ToString())
             : (rows, null);
 
     /// <summary>Reads a number in <see cref="IPageKey{TSelf}.FromParts"/>.</summary>
-    public static long? Number(string part) =>
+    public static long? ParseNumber(string part) =>
         long.TryParse(part, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
             ? number
             : null;
 
     /// <summary>Reads a time in <see cref="IPageKey{TSelf}.FromParts"/>.</summary>
-    public static DateTime? Time(string part) =>
-        Number(part) is >= QueryTime.CalendarStartUs and < QueryTime.CalendarEndUs and var us
-            ? QueryTime.OfUnix(us)
+    public static DateTime? ParseTime(string part) =>
+        ParseNumber(part) is >= QueryTime.CalendarStartUs and < QueryTime.CalendarEndUs and var us
+            ? QueryTime.FromUnixUs(us)
             : null;
 }

@@ -10,7 +10,7 @@ namespace Pipeline.Hosting.Http.Queries;
 /// </summary>
 static class QueryFilter
 {
-    const int ShownCharactersMax = 64;
+    const int MaxShownLength = 64;
 
     /// <summary>Rejects unknown parameters and invalid values.</summary>
     /// <param name="alwaysAllowCacheBusters">By default, only GET requests may have cache-busting parameters.</param>
@@ -24,7 +24,7 @@ static class QueryFilter
             {
                 var rules = context
                     .MethodInfo.GetParameters()
-                    .SelectMany(RulesOf)
+                    .SelectMany(GetRules)
                     .ToDictionary(rule => rule.Name, StringComparer.OrdinalIgnoreCase);
                 return async call =>
                     CheckNames(call.HttpContext.Request, rules, alwaysAllowCacheBusters)
@@ -41,7 +41,7 @@ static class QueryFilter
         var allowCacheBusters = alwaysAllowCacheBusters || HttpMethods.IsGet(request.Method);
         foreach (var name in request.Query.Keys)
             if (!rules.ContainsKey(name) && !(allowCacheBusters && IsCacheBuster(name)))
-                return Unknown(name, [.. rules.Keys.Order(StringComparer.Ordinal)]);
+                return UnknownParameter(name, [.. rules.Keys.Order(StringComparer.Ordinal)]);
         return null;
     }
 
@@ -50,7 +50,7 @@ static class QueryFilter
             .Query.Select(p => rules.GetValueOrDefault(p.Key)?.Check(p.Value.ToString()))
             .FirstOrDefault(p => p is not null);
 
-    static IEnumerable<QueryRule> RulesOf(ParameterInfo parameter)
+    static IEnumerable<QueryRule> GetRules(ParameterInfo parameter)
     {
         if (parameter.IsDefined(typeof(AsParametersAttribute)))
             return from property in parameter.ParameterType.GetProperties()
@@ -73,10 +73,10 @@ static class QueryFilter
             : [];
     }
 
-    static Problem Unknown(string name, string[] known)
+    static Problem UnknownParameter(string name, string[] known)
     {
         // The name comes from the caller, so keep the response and the log short.
-        var length = Math.Min(name.Length, ShownCharactersMax);
+        var length = Math.Min(name.Length, MaxShownLength);
         var shown = name[..(length > 0 && char.IsHighSurrogate(name[length - 1]) ? length - 1 : length)];
         var hint =
             known.Length == 0

@@ -17,47 +17,47 @@ interface IQueryValue
 /// </summary>
 sealed class QueryRule(string name, Type type, Attribute[] attributes)
 {
-    static readonly Type[] Simple = [typeof(string), typeof(int?), typeof(long?), typeof(double?), typeof(bool?)];
+    static readonly Type[] SimpleTypes = [typeof(string), typeof(int?), typeof(long?), typeof(double?), typeof(bool?)];
 
-    readonly Func<string, string, Problem?>? _own = OwnCheck(type);
+    readonly Func<string, string, Problem?>? _customCheck = FindCustomCheck(type);
 
     public string Name => name;
 
-    public static bool Supports(Type type) => Simple.Contains(type) || OwnCheck(type) is not null;
+    public static bool Supports(Type type) => SimpleTypes.Contains(type) || FindCustomCheck(type) is not null;
 
     public Problem? Check(string text) =>
-        Expected(text) is { } expected
+        Validate(text) is { } expected
             ? Problem.InvalidParameter(name, $"must be {expected}.")
-            : _own?.Invoke(name, text);
+            : _customCheck?.Invoke(name, text);
 
-    static Func<string, string, Problem?>? OwnCheck(Type type) =>
-        (Nullable.GetUnderlyingType(type) ?? type) is var own && own.IsAssignableTo(typeof(IQueryValue))
-            ? own.GetMethod(nameof(IQueryValue.Check))!.CreateDelegate<Func<string, string, Problem?>>()
+    static Func<string, string, Problem?>? FindCustomCheck(Type type) =>
+        (Nullable.GetUnderlyingType(type) ?? type) is var valueType && valueType.IsAssignableTo(typeof(IQueryValue))
+            ? valueType.GetMethod(nameof(IQueryValue.Check))!.CreateDelegate<Func<string, string, Problem?>>()
             : null;
 
     /// <returns>Null if the text is valid, otherwise a description of valid values.</returns>
-    string? Expected(string text) =>
+    string? Validate(string text) =>
         Type.GetTypeCode(Nullable.GetUnderlyingType(type) ?? type) switch
         {
-            TypeCode.Int32 => ExpectedNumber(text, NumberStyles.None, "a whole number", int.MaxValue),
-            TypeCode.Int64 => ExpectedNumber(text, NumberStyles.None, "a whole number", long.MaxValue),
-            TypeCode.Double => ExpectedNumber(text, NumberStyles.Float, "a number", long.MaxValue),
+            TypeCode.Int32 => ValidateNumber(text, NumberStyles.None, "a whole number", int.MaxValue),
+            TypeCode.Int64 => ValidateNumber(text, NumberStyles.None, "a whole number", long.MaxValue),
+            TypeCode.Double => ValidateNumber(text, NumberStyles.Float, "a number", long.MaxValue),
             TypeCode.Boolean => bool.TryParse(text, out _) ? null : "true or false",
-            _ => ExpectedText(text),
+            _ => ValidateText(text),
         };
 
-    string? ExpectedNumber(string text, NumberStyles style, string kind, long largest)
+    string? ValidateNumber(string text, NumberStyles style, string kind, long defaultMax)
     {
         var range = attributes.OfType<RangeAttribute>().FirstOrDefault();
         var min = Convert.ToDecimal(range?.Minimum ?? 0, CultureInfo.InvariantCulture);
-        var max = Convert.ToDecimal(range?.Maximum ?? largest, CultureInfo.InvariantCulture);
+        var max = Convert.ToDecimal(range?.Maximum ?? defaultMax, CultureInfo.InvariantCulture);
         return
             decimal.TryParse(text, style, CultureInfo.InvariantCulture, out var value) && value >= min && value <= max
             ? null
             : string.Create(CultureInfo.InvariantCulture, $"{kind} from {min} to {max}");
     }
 
-    string? ExpectedText(string text)
+    string? ValidateText(string text)
     {
         if (attributes.OfType<AllowedValuesAttribute>().FirstOrDefault() is { } allowed && !allowed.IsValid(text))
             return $"one of {string.Join(", ", allowed.Values)}";

@@ -43,7 +43,7 @@ sealed class ClusterProbe(SharedClient<IAdminClient> admin, AdminClientConfig co
 
     /// <summary>Uses a consumer, because an admin client can crash the process if the coordinator has just moved.</summary>
     public Task<bool> CoordinatorRespondsAsync(string group, TopicPartition partition) =>
-        OwnThread.RunAsync(() =>
+        DedicatedThread.RunAsync(() =>
         {
             var settings = new ConsumerConfig(config.ToDictionary()) { GroupId = group, EnableAutoCommit = false };
             using var consumer = new ConsumerBuilder<Ignore, Ignore>(settings).SetLogHandler((_, _) => { }).Build();
@@ -72,12 +72,12 @@ sealed class ClusterProbe(SharedClient<IAdminClient> admin, AdminClientConfig co
     {
         try
         {
-            var leaders = await OwnThread.RunAsync(() => ReadLeaders(client, names));
+            var leaders = await DedicatedThread.RunAsync(() => ReadLeaders(client, names));
             if (leaders.Count == 0)
                 return true;
             var offsets = await Task.WhenAll(
-                ReadEndsAsync(client, leaders.Keys, IsolationLevel.ReadCommitted),
-                ReadEndsAsync(client, leaders.Keys, IsolationLevel.ReadUncommitted)
+                ReadEndOffsetsAsync(client, leaders.Keys, IsolationLevel.ReadCommitted),
+                ReadEndOffsetsAsync(client, leaders.Keys, IsolationLevel.ReadUncommitted)
             );
             var (stable, ends) = (offsets[0], offsets[1]);
             foreach (var partition in stable.Keys.Intersect(ends.Keys))
@@ -102,7 +102,7 @@ sealed class ClusterProbe(SharedClient<IAdminClient> admin, AdminClientConfig co
             select (new TopicPartition(name, partition.PartitionId), partition.Leader)
         ).ToDictionary();
 
-    static async Task<Dictionary<TopicPartition, long>> ReadEndsAsync(
+    static async Task<Dictionary<TopicPartition, long>> ReadEndOffsetsAsync(
         SharedClient<IAdminClient> client,
         IEnumerable<TopicPartition> partitions,
         IsolationLevel isolation

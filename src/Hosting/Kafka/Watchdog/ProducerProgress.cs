@@ -29,25 +29,25 @@ sealed class ProducerProgress
             from partition in topic.Value.GetProperty("partitions").EnumerateObject()
             select (Topic: topic.Name, Fields: partition.Value)
         ).ToList();
-        var sent = Number(json.RootElement, "txmsgs");
-        var isSending = sent != _sent || partitions.Exists(p => Number(p.Fields, "msgs_inflight") > 0);
+        var sent = ReadInt64(json.RootElement, "txmsgs");
+        var isSending = sent != _sent || partitions.Exists(p => ReadInt64(p.Fields, "msgs_inflight") > 0);
         _sent = sent;
-        var waits = partitions.Select(p => WaitOf(p.Topic, p.Fields, isSending)).OfType<ClientWait>().ToList();
-        return Number(json.RootElement, "msg_cnt") > 0 ? waits : [];
+        var waits = partitions.Select(p => GetWait(p.Topic, p.Fields, isSending)).OfType<ClientWait>().ToList();
+        return ReadInt64(json.RootElement, "msg_cnt") > 0 ? waits : [];
     }
 
-    ClientWait? WaitOf(string topic, JsonElement fields, bool isSending)
+    ClientWait? GetWait(string topic, JsonElement fields, bool isSending)
     {
-        var (number, isQueued) = ((int)Number(fields, "partition"), Number(fields, "msgq_cnt") > 0);
+        var (partitionId, isQueued) = ((int)ReadInt64(fields, "partition"), ReadInt64(fields, "msgq_cnt") > 0);
         // Records wait in partition -1 until the client has the topic's metadata.
-        if (number < 0)
+        if (partitionId < 0)
             return isQueued ? new ClientWait($"find the partitions of {topic}", new(topic, 0), _sent) : null;
 
-        var partition = new TopicPartition(topic, number);
+        var partition = new TopicPartition(topic, partitionId);
         var (sequence, records, broker) = (
-            Number(fields, "next_ack_seq"),
-            Number(fields, "msgs"),
-            Number(fields, "broker")
+            ReadInt64(fields, "next_ack_seq"),
+            ReadInt64(fields, "msgs"),
+            ReadInt64(fields, "broker")
         );
         var last = _acknowledged.GetValueOrDefault(partition);
         // A timeout resets the sequence to 0, which isn't progress.
@@ -56,11 +56,11 @@ sealed class ProducerProgress
         // msgq_cnt omits the records that a broker's thread has taken.
         if (!isQueued && records == last.Records)
             return null;
-        return new ClientWait($"write to {topic}[{number}]", partition, last.Records)
+        return new ClientWait($"write to {topic}[{partitionId}]", partition, last.Records)
         {
             CanProgress = status => !isSending || status.Leader != broker,
         };
     }
 
-    static long Number(JsonElement parent, string name) => parent.GetProperty(name).GetInt64();
+    static long ReadInt64(JsonElement parent, string name) => parent.GetProperty(name).GetInt64();
 }

@@ -9,12 +9,12 @@ sealed class StallCounter
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
 
     /// <summary>These checks span 15 s. After an outage, a working client may wait 10 s before it reconnects.</summary>
-    public const int ChecksMax = 6;
+    public const int MaxChecks = 6;
 
     /// <summary>Long enough for a new client to stall again, if it is going to.</summary>
     public const int RecoveryChecks = 4;
 
-    const int DoublingsMax = 5;
+    const int MaxDoublings = 5;
 
     readonly Dictionary<string, (long Progress, int Checks)> _waits = [];
     int _recreations,
@@ -46,7 +46,7 @@ sealed class StallCounter
             if (checks > 1)
                 _goodChecks = 0;
             // If recreating didn't help, the client may only be slow, so each new one gets twice as long.
-            if (checks < (ChecksMax << Math.Min(_recreations, DoublingsMax)) + (wait.Grace / Interval))
+            if (checks < (MaxChecks << Math.Min(_recreations, MaxDoublings)) + (wait.Grace / Interval))
                 continue;
             FailedAction = wait.Action;
             _recreations++;

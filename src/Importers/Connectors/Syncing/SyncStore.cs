@@ -17,7 +17,7 @@ sealed class SyncStore(NpgsqlDataSource database)
         database
             .Command(
                 $"""
-                UPDATE control.connectors SET {Lease.Take("gen_random_uuid()", Duration)} WHERE (tenant, name) = (
+                UPDATE control.connectors SET {Lease.Acquire("gen_random_uuid()", Duration)} WHERE (tenant, name) = (
                     SELECT tenant, name FROM control.connectors
                     WHERE key_id = ANY ($1) AND kind = ANY ($2) AND next_sync_at <= clock_timestamp() AND {Lease.IsExpired}
                     ORDER BY next_sync_at LIMIT 1 FOR UPDATE SKIP LOCKED)

@@ -113,7 +113,7 @@ sealed partial record ParsedTime
         }
         if (!Unix().IsMatch(text) || !TimeForms.TryParse(Encoding.ASCII.GetBytes(text), out var us))
             return false;
-        var utc = QueryTime.OfUnix(us);
+        var utc = QueryTime.FromUnixUs(us);
         (_date, TimeOfDay, Offset) = (DateOnly.FromDateTime(utc), utc.TimeOfDay, TimeSpan.Zero);
         return true;
     }

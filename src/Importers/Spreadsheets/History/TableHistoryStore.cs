@@ -180,7 +180,8 @@ sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudony
             .. rows.Select(r =>
                     r with
                     {
-                        UserId = session.Upload?.StoredId(r.UserId) ?? pseudonyms.Of(session.Tenant, r.UserId),
+                        UserId = session.Upload?.StoredId(r.UserId)
+                            ?? pseudonyms.Pseudonymize(session.Tenant, r.UserId),
                     }
                 )
                 .Where(r => !_tombstones.Covers(session.Tenant, r.UserId, Us(session.ReceivedAt), Us(r.Place.End))),

@@ -54,9 +54,9 @@ sealed record UploadTotals(int Rows, int People, double Hours, long Objects, int
 
 sealed record UploadKey(DateTime ImportedAt) : IPageKey<UploadKey>
 {
-    public static int PartsMax => 1;
+    public static int MaxParts => 1;
 
     public object[] ToParts() => [ImportedAt];
 
-    public static UploadKey? FromParts(string[] parts) => Pager.Time(parts[0]) is { } time ? new(time) : null;
+    public static UploadKey? FromParts(string[] parts) => Pager.ParseTime(parts[0]) is { } time ? new(time) : null;
 }

@@ -56,9 +56,9 @@ sealed class WorkQuery
         )
             return invalid;
         if ((From is null ? TimeLimits.Beginning : ReadTime(From, zone, addedDays: 0)) is not { } from)
-            return QueryTime.Invalid("from", orDate: true);
+            return QueryTime.Invalid("from", acceptsDate: true);
         if ((To is null ? TimeLimits.End : ReadTime(To, zone, addedDays: 1)) is not { } to)
-            return QueryTime.Invalid("to", orDate: true);
+            return QueryTime.Invalid("to", acceptsDate: true);
         filter = new(
             tenant,
             from,
@@ -67,7 +67,7 @@ sealed class WorkQuery
             UserId is null ? null : pseudonyms.StoredIds(tenant, UserId),
             ProjectId is null ? null : IdText.Normal(ProjectId)
         );
-        return from < to ? null : QueryTime.Reversed("invalid_range", from, to);
+        return from < to ? null : QueryTime.ReversedRange("invalid_range", from, to);
     }
 
     public static Problem? CheckId(string name, string? id) =>

@@ -38,7 +38,7 @@ sealed class EarlierWork(NpgsqlDataSource database)
             SELECT tool, user_id, occurred_at, event_type, grown_us, {DurationMs} AS ms,
                 event_type = {(int)EventType.Annotation} AND position('"type":"create"' IN value) > 0 AS is_object
             FROM pipeline.events e
-            WHERE EXISTS (SELECT FROM logs) AND log_id = ANY (ARRAY(TABLE logs)) AND logged_at >= $2 - {EventSql.SkewMax}
+            WHERE EXISTS (SELECT FROM logs) AND log_id = ANY (ARRAY(TABLE logs)) AND logged_at >= $2 - {EventSql.MaxSkew}
                 AND tenant = $1 AND occurred_at >= $2 AND occurred_at < $3 AND tool IS NOT NULL
                 AND (user_id = ANY ($4) AND project_id = $5) IS NOT FALSE AND {UndoRequests.IsUnlisted}
             OFFSET 0

@@ -90,7 +90,7 @@ sealed class EntryWriter(
         var request = new UploadRequest(tenant, Source)
         {
             Sender = caller.Name,
-            Reason = pseudonyms.IsOn
+            Reason = pseudonyms.IsEnabled
                 ? Regex.Replace(entry.Reason!.Trim(), $"(?i)(?<![a-z0-9]){Regex.Escape(user)}(?![a-z0-9])", "…")
                 : entry.Reason!.Trim(),
             Corrects = corrects,

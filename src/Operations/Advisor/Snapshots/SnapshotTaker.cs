@@ -100,7 +100,7 @@ sealed class SnapshotTaker(
             Of(Batches).Any(s => !Of(Workers, s.Label).Any()),
             watch
                 ?.Dependencies.Select(d => d.State is { Healthy: false } state ? state.LastError : null)
-                .FirstOrDefault(MissingTopic.IsMessage)
+                .FirstOrDefault(MissingTopic.MatchesMessage)
         );
     }
 

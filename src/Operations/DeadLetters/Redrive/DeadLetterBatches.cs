@@ -31,14 +31,14 @@ sealed class DeadLetterBatches(NpgsqlDataSource database, DeadLetterCipher? ciph
     )
     {
         await using var command = database.CreateCommand();
-        var where = await UserDeadLetters.WhereAsync(database, cipher, filter, command, cancellationToken);
+        var where = await UserDeadLetters.BuildConditionsAsync(database, cipher, filter, command, cancellationToken);
         after?.AddTo(where, ">");
         where.Compare("failed_first <=", after?.Until);
         // The extra row shows whether another batch follows.
         command.CommandText = $"""
             SELECT {DeadLetterRow.Columns}, found, now()
             FROM (SELECT *, sum(size) OVER ({Order}) AS bytes, count(*) OVER () AS found
-                FROM (SELECT *, {DeadLetterRow.Size} AS size
+                FROM (SELECT *, {DeadLetterRow.SizeSql} AS size
                     FROM pipeline.dead_letters{where} {Order} LIMIT {where.Bind(limit + 1)}) due) sized
             WHERE bytes <= {where.Bind(bytesMax)} OR bytes = size {Order}
             """;

@@ -20,5 +20,5 @@ sealed class EventConflicts(NpgsqlDataSource database)
     ) =>
         !EventIdentity.IsOfSource(eventId)
         && await database.Command(Sql, eventId, tenant).FirstOrDefaultAsync<byte[]>(cancellationToken) is { } stored
-        && !JsonContent.Same(stored, value);
+        && !JsonContent.AreEquivalent(stored, value);
 }

@@ -133,7 +133,7 @@ static partial class RedriveEndpoints
         catch (BadHttpRequestException e)
         {
             // The body is too large or too slow. StoreFilter would report this exception as a database outage.
-            return (null, Problem.OfStatus(e.StatusCode) with { Detail = e.Message });
+            return (null, Problem.FromStatus(e.StatusCode) with { Detail = e.Message });
         }
     }
 

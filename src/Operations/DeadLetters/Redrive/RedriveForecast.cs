@@ -79,7 +79,7 @@ sealed class RedriveForecast(IReadOnlyList<EventRule> rules, EventConflicts conf
         if (!OccurredAt.TryCorrect(parsed.TimestampUs, skewUs, receivedUs, out _, out _))
             return new EventFault(FaultReason.TimestampOutOfRange, "timestamp");
         var eventId = parsed.EventIdToken.Kind == JsonTokenType.String ? parsed.EventId : redrive.DerivedId;
-        target = EventReading.AttributesOf(parsed, read.Event, eventId, header.Tenant, header.Tool);
+        target = EventRowFactory.ReadAttributes(parsed, read.Event, eventId, header.Tenant, header.Tool);
         return EventFault.None;
     }
 

@@ -22,13 +22,13 @@ sealed class ActivityErasure(
     /// contribute. All of it can be stored under one log id, because readers sum over log ids.
     /// </summary>
     /// <returns>The number of deleted rows.</returns>
-    public async Task<long> ReplaceOwnAsync(StoredRules rules, CancellationToken cancellationToken)
+    public async Task<long> ReplaceOwnAsync(StoredCountingRules rules, CancellationToken cancellationToken)
     {
         var (rows, _) = await recount.DeleteActivityAsync(OwnRows, request.Parameters, buckets, cancellationToken);
         foreach (var stored in scan.Erased.Concat(scan.Kept))
-            buckets.UncreditWithoutObject(stored.Row);
+            buckets.SubtractWithoutObjectId(stored.Row);
         foreach (var stored in scan.Kept)
-            buckets.Add(stored.Row, rules.Of(stored));
+            buckets.Add(stored.Row, rules.GetRules(stored));
         // A bucket without any remaining event of the user counts nothing, even for rows that retention dropped.
         if (request is { From: null, To: null })
             buckets.RemoveUnoccupied(IsOwn);
@@ -52,6 +52,6 @@ sealed class ActivityErasure(
     bool IsOwn(ActivityBuckets.Key key) =>
         key.Tenant == request.Tenant
         && key.UserId == request.UserId
-        && EventStatements.Time(key.BucketUs) >= request.OccurredFrom
-        && EventStatements.Time(key.BucketUs) < request.OccurredTo;
+        && EventStatements.ToDateTime(key.BucketUs) >= request.OccurredFrom
+        && EventStatements.ToDateTime(key.BucketUs) < request.OccurredTo;
 }

@@ -39,14 +39,14 @@ sealed class AnnotationTaskErasure(NpgsqlConnection session, Guid salt)
     const string Erased =
         "tenant = $1 AND user_id = $2 AND occurred_at >= $3 AND occurred_at < $4 AND event_id <> ALL ($5)";
 
-    const string Who = $"{TaskStepRows.WhoOf}::uuid";
+    const string Who = $"{TaskStepRows.PseudonymSql}::uuid";
 
     /// <param name="begin">The bucket of the earliest slot of any erased event.</param>
     public async Task EraseAsync(
         ErasureRequest request,
         DateTime begin,
         UserScan scan,
-        StoredRules rules,
+        StoredCountingRules rules,
         CancellationToken cancellationToken
     )
     {
@@ -69,8 +69,8 @@ sealed class AnnotationTaskErasure(NpgsqlConnection session, Guid salt)
         await Recount.RebuildTasksAsync(session, tasks, cancellationToken);
     }
 
-    static List<FollowedEvent> Followed(IEnumerable<StoredEvent> events, StoredRules rules) =>
-        [.. events.Select(e => FollowedEvent.Of(e, rules.Of(e))).OfType<FollowedEvent>()];
+    static List<FollowedEvent> Followed(IEnumerable<StoredEvent> events, StoredCountingRules rules) =>
+        [.. events.Select(e => FollowedEvent.FromStored(e, rules.GetRules(e))).OfType<FollowedEvent>()];
 
     async Task<HashSet<AnnotationTaskKey>> EraseStepsAsync(
         ErasureRequest request,
@@ -124,7 +124,7 @@ sealed class AnnotationTaskErasure(NpgsqlConnection session, Guid salt)
     )
     {
         // The changes of events that the follower hasn't read yet, and then those of events whose rows were dropped.
-        var changes = erased.Where(e => e.IsChange).Select(e => (e.Task, Us: e.OccurredAtUs)).ToHashSet();
+        var changes = erased.Where(e => e.ChangesObject).Select(e => (e.Task, Us: e.OccurredAtUs)).ToHashSet();
         const string Delete = """
             DELETE FROM task_marks WHERE tenant = $1 AND user_id = $2 AND bucket >= $3 AND bucket < $4
             RETURNING tenant, project_id, task_id, bucket, changed
@@ -137,10 +137,10 @@ sealed class AnnotationTaskErasure(NpgsqlConnection session, Guid salt)
         {
             var task = new AnnotationTaskKey(mark.Tenant, mark.ProjectId, mark.TaskId);
             tasks.Add(task);
-            changes.UnionWith(mark.Changed.Select(us => (task, TaskStepRows.Us(mark.Bucket) + us)));
+            changes.UnionWith(mark.Changed.Select(us => (task, TaskStepRows.ToUnixUs(mark.Bucket) + us)));
         }
         await TaskMarkRows.AddAsync(session, kept, cancellationToken);
-        changes.ExceptWith(kept.Where(e => e.IsChange).Select(e => (e.Task, e.OccurredAtUs)));
+        changes.ExceptWith(kept.Where(e => e.ChangesObject).Select(e => (e.Task, e.OccurredAtUs)));
         await TaskStepRows.AddErasedChangesAsync(session, changes, salt, cancellationToken);
         await ResetTimesAsync(request, begin, cancellationToken);
     }

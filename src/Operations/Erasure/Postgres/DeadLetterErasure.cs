@@ -45,12 +45,12 @@ static class DeadLetterErasure
             var headers = row.HeaderNames.Select(
                 (name, i) => KeyValuePair.Create(name, Decrypt(row.HeaderValues[i], DeadLetterCipher.HeaderPart(i)))
             );
-            var owner = DeadLetterUser.Of(reason, Decrypt(row.Key, DeadLetterCipher.KeyPart), value, headers);
+            var owner = DeadLetterUser.From(reason, Decrypt(row.Key, DeadLetterCipher.KeyPart), value, headers);
             if (!IsInRange(request, owner.TimestampUs))
                 continue;
             if (BelongsTo(user, quoted, owner, reason, value))
             {
-                changes.BatchCommands.Add(SqlCommands.InBatch($"DELETE FROM {table} {AtPosition}", key));
+                changes.BatchCommands.Add(SqlCommands.BatchCommand($"DELETE FROM {table} {AtPosition}", key));
                 deleted++;
                 continue;
             }
@@ -62,7 +62,7 @@ static class DeadLetterErasure
             {
                 var stored = cipher.Encrypt(keyId, position, DeadLetterCipher.ValuePart, without)!;
                 changes.BatchCommands.Add(
-                    SqlCommands.InBatch($"UPDATE {table} SET value = $5 {AtPosition}", [.. key, stored])
+                    SqlCommands.BatchCommand($"UPDATE {table} SET value = $5 {AtPosition}", [.. key, stored])
                 );
                 (value, redacted) = (without, redacted + 1);
             }

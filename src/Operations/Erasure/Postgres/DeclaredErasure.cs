@@ -12,7 +12,7 @@ sealed class DeclaredErasure(NpgsqlConnection session, string schema, IEnumerabl
         from table in tables
         where table.IsInRevision == (schema != "control") && table.Users.Length > 0
         let rule = table.Erasure!
-        where rule.Range is not null || request.IsWhole
+        where rule.Range is not null || request.IsUnbounded
         orderby rule.Order
         select (table, rule);
 
@@ -64,7 +64,7 @@ sealed class DeclaredErasure(NpgsqlConnection session, string schema, IEnumerabl
         {
             if (mayHaveEvents && rule is { Sql: null, Range: null })
                 continue;
-            var covered = request.IsWhole ? await NotNewerAsync(table, cancellationToken) : InRange(rule);
+            var covered = request.IsUnbounded ? await NotNewerAsync(table, cancellationToken) : InRange(rule);
             var rows = await CountAsync(Rows(table, covered), ParametersOf(request));
             if (rows == 0 && CoversMentions(table, request))
                 rows = await CountAsync(Mentions(table, covered), MentionParametersOf(request));
@@ -87,7 +87,7 @@ sealed class DeclaredErasure(NpgsqlConnection session, string schema, IEnumerabl
     /// <summary>In other people's text, a short number is far more likely a date or an amount than an id.</summary>
     static bool CoversMentions(TableDeclaration table, ErasureRequest request) =>
         table.Mentions.Length > 0
-        && request.IsWhole
+        && request.IsUnbounded
         && (request.UserId.Length > 4 || !request.UserId.All(char.IsAsciiDigit));
 
     static string Mentions(TableDeclaration table, string covered)

@@ -95,13 +95,13 @@ static class DroppedRows
         Func<FirstEvent, bool> isErased
     )
     {
-        var dropped = known.Submits - present.Submits;
+        var dropped = known.SubmitCount - present.SubmitCount;
         // The first submission is one of the dropped rows, and it is erased.
         if (known.Submitted is { } first && isErased(first) && present.Submitted?.EventId != first.EventId)
             dropped--;
         rebuilt.Submitted = First(rebuilt.Submitted, known.Submitted, isErased);
-        rebuilt.Item = First(rebuilt.Item, known.Item, isErased);
-        rebuilt.Submits = rebuilt.Submitted is null ? 0 : rebuilt.Submits + Math.Max(dropped, 0);
+        rebuilt.Finished = First(rebuilt.Finished, known.Finished, isErased);
+        rebuilt.SubmitCount = rebuilt.Submitted is null ? 0 : rebuilt.SubmitCount + Math.Max(dropped, 0);
         if (!rebuilt.IsEmpty && known.ModifiedUs > (present.ModifiedUs ?? long.MinValue))
             rebuilt.ModifiedUs = known.ModifiedUs;
     }

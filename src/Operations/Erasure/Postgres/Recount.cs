@@ -53,7 +53,7 @@ sealed class Recount(NpgsqlConnection session)
                 """,
                 events.Select(e => e.LogId).ToArray(),
                 events.Select(e => e.Row.Offset).ToArray(),
-                events.Select(e => EventStatements.Time(e.Row.LoggedAtUs)).ToArray()
+                events.Select(e => EventStatements.ToDateTime(e.Row.LoggedAtUs)).ToArray()
             )
             .RunAsync(cancellationToken);
 
@@ -84,22 +84,22 @@ sealed class Recount(NpgsqlConnection session)
             return 0;
         Dictionary<SubjectKey, TState> StatesOf(IEnumerable<StoredEvent> events)
         {
-            var built = keys.ToDictionary(k => k, _ => table.New());
+            var built = keys.ToDictionary(k => k, _ => table.CreateState());
             foreach (var stored in events)
                 if (stored.Subject is { } subject && subject.IsTask == isTask)
                     table.Add(built[subject.Key], stored.Row);
             return built;
         }
-        var known = await SubjectStatements.ReadAsync(table, session, keys, cancellationToken);
+        var known = await SubjectStatements.ReadForUpdateAsync(table, session, keys, cancellationToken);
         var (states, present) = (StatesOf(removal.Related), StatesOf(removal.Related.Concat(removal.Events)));
         foreach (var (key, state) in known)
         {
             DroppedRows.Keep(states[key], state, present[key], removal.IsRemoved);
-            table.Credit(state, key, buckets, -1);
+            table.AddCounts(state, key, buckets, -1);
         }
         foreach (var (key, state) in states)
-            table.Credit(state, key, buckets, 1);
-        await session.Command(table.Delete, SubjectStatements.Hashes(keys)).RunAsync(cancellationToken);
+            table.AddCounts(state, key, buckets, 1);
+        await session.Command(table.Delete, SubjectStatements.GetHashes(keys)).RunAsync(cancellationToken);
         var remaining = states
             .Where(s => !table.IsEmpty(s.Value))
             .OrderBy(s => s.Key)
@@ -128,9 +128,9 @@ sealed class Recount(NpgsqlConnection session)
         var deleted = (Rows: 0L, Events: 0L);
         await foreach (var row in session.Command(delete, values).StreamAsync<ActivityRow>(cancellationToken))
         {
-            var sums = buckets.Of(row.Key);
+            var sums = buckets.GetOrAdd(row.Key);
             // Remaining events set the bucket's times. This keeps a bucket without events valid.
-            sums.TimeWithin(row.Key.BucketUs);
+            sums.EnsureTimeRange(row.Key.BucketUs);
             foreach (var (column, value) in CreditSums.Zip(row.Credits))
                 column.Add(sums, value);
             deleted = (deleted.Rows + 1, deleted.Events + row.Events);
@@ -170,6 +170,6 @@ sealed class Recount(NpgsqlConnection session)
     )
     {
         public ActivityBuckets.Key Key =>
-            new(Tenant, UserId, ProjectId, TaskStepRows.Us(Bucket), EventType, Tool, AnnotationType);
+            new(Tenant, UserId, ProjectId, TaskStepRows.ToUnixUs(Bucket), EventType, Tool, AnnotationType);
     }
 }

@@ -135,7 +135,7 @@ sealed class RevisionEraser(
         (counts["objects"], counts["tasks"]) = await _recount.RebuildSubjectsAsync(removal, buckets, cancellationToken);
         // 6. Rebuild the user's own counts from the remaining rows, by the rules that they were first counted by, and
         // the active time that they occupy outside the range.
-        var rules = await StoredRules.ReadAsync(session, cancellationToken);
+        var rules = await StoredCountingRules.ReadAsync(session, cancellationToken);
         var activity = new ActivityErasure(session, request, scan, buckets, _recount);
         counts["aggregates"] =
             await activity.ReplaceOwnAsync(rules, cancellationToken)
@@ -164,7 +164,7 @@ sealed class RevisionEraser(
 
     async Task<long> DeleteRowsAsync(List<StoredEvent> erased, CancellationToken cancellationToken)
     {
-        var loggedAt = erased.Select(e => EventStatements.Time(e.Row.LoggedAtUs)).ToArray();
+        var loggedAt = erased.Select(e => EventStatements.ToDateTime(e.Row.LoggedAtUs)).ToArray();
         var ids = erased.Select(e => e.Row.EventId).ToArray();
         var tenants = erased.Select(e => e.Row.Tenant).ToArray();
         var rows = await _recount.DeleteRowsAsync(erased, cancellationToken);

@@ -17,11 +17,14 @@ static class SlotErasure
         """;
 
     /// <summary>The bucket of the earliest slot of any erased event. It can be before the range.</summary>
-    public static DateTime Begin(ErasureRequest request, UserScan scan, StoredRules rules)
+    public static DateTime Begin(ErasureRequest request, UserScan scan, StoredCountingRules rules)
     {
         var from = (request.OccurredFrom - DateTime.UnixEpoch).Ticks / 10;
-        var begin = scan.Erased.Select(e => ActivityBuckets.BucketOf(rules.Of(e).BeginUs(e.Row))).Append(from).Min();
-        return request.From is null ? request.OccurredFrom : EventStatements.Time(begin);
+        var begin = scan
+            .Erased.Select(e => ActivityBuckets.GetBucketStart(rules.GetRules(e).GetStartUs(e.Row)))
+            .Append(from)
+            .Min();
+        return request.From is null ? request.OccurredFrom : EventStatements.ToDateTime(begin);
     }
 
     /// <summary>
@@ -33,7 +36,7 @@ static class SlotErasure
         ErasureRequest request,
         DateTime begin,
         UserScan scan,
-        StoredRules rules,
+        StoredCountingRules rules,
         ActivityBuckets buckets,
         CancellationToken cancellationToken
     )
@@ -49,7 +52,7 @@ static class SlotErasure
         foreach (var stored in scan.Adjacent)
             // An event that ended before the cleared slots has none among them. A later event lost only the slots
             // that were in rows before the end of the range.
-            if (stored.Row.OccurredAtUs >= beginUs && rules.Of(stored).BeginUs(stored.Row) < toUs)
-                buckets.AddSlots(stored.Row, rules.Of(stored), toUs);
+            if (stored.Row.OccurredAtUs >= beginUs && rules.GetRules(stored).GetStartUs(stored.Row) < toUs)
+                buckets.AddSlots(stored.Row, rules.GetRules(stored), toUs);
     }
 }

@@ -57,14 +57,16 @@ sealed class UserScan(ErasureRequest request)
                 .StreamAsync<(int, long)>(cancellationToken)
         )
             scan.NextOffsets.Add(logId, next);
-        await foreach (var stored in StoredEvents.ReadAsync(StoredEvents.OfUser(session, request), cancellationToken))
+        await foreach (
+            var stored in StoredEvents.ReadAsync(StoredEvents.SelectByUser(session, request), cancellationToken)
+        )
             scan.AddOwn(stored);
         if (request is { From: null, To: null })
             await scan.AddNamedSubjectsAsync(session, cancellationToken);
         if (scan.Projects.Length > 0)
             await foreach (
                 var stored in StoredEvents.ReadAsync(
-                    StoredEvents.OfProjects(session, request.Tenant, scan.Projects),
+                    StoredEvents.SelectByProjects(session, request.Tenant, scan.Projects),
                     cancellationToken
                 )
             )
@@ -88,7 +90,7 @@ sealed class UserScan(ErasureRequest request)
         var subjects = _subjects.Count;
         await foreach (
             var stored in StoredEvents.ReadAsync(
-                StoredEvents.Since(session, request, NextOffsets, Projects),
+                StoredEvents.SelectFromOffsets(session, request, NextOffsets, Projects),
                 cancellationToken
             )
         )
@@ -141,8 +143,8 @@ sealed class UserScan(ErasureRequest request)
         if (stored.Row.OccurredAtUs >= _from && stored.Row.OccurredAtUs < _to)
             Kept.Add(stored);
         else if (
-            stored.Row.OccurredAtUs >= _from - CountingRules.ReachUs
-            && stored.Row.OccurredAtUs < _to + CountingRules.ReachUs
+            stored.Row.OccurredAtUs >= _from - CountingRules.MaxLookbackUs
+            && stored.Row.OccurredAtUs < _to + CountingRules.MaxLookbackUs
         )
             Adjacent.Add(stored);
     }

@@ -97,7 +97,7 @@ sealed class EarlierObjects(NpgsqlConnection session, string revision, string li
         {
             await RunAsync($"SET LOCAL search_path = {from}, pg_catalog", cancellationToken);
             foreach (var (key, state) in await SubjectStatements.FindAsync(table, session, keys, cancellationToken))
-                table.Credit(state, key, buckets, sign);
+                table.AddCounts(state, key, buckets, sign);
         }
         // The rows of earlier days are copied from the live revision.
         buckets.RemoveUnoccupied(k => k.BucketUs < _beforeUs);

@@ -35,7 +35,7 @@ sealed class LiveCopies(NpgsqlDataSource database)
         """;
 
     const string Unsettled =
-        $"""SELECT "offset" FROM pipeline.dead_letters d WHERE {OfPartition} AND "offset" = $3 AND {RedriveStatement.Unsettled}""";
+        $"""SELECT "offset" FROM pipeline.dead_letters d WHERE {OfPartition} AND "offset" = $3 AND {RedriveStatement.IsOpenOrDiscarded}""";
 
     const string Closed = $"""
         SELECT reason, nullif(split_part(fingerprint, ':', 2), '') AS field, message FROM pipeline.dead_letters
@@ -60,9 +60,9 @@ sealed class LiveCopies(NpgsqlDataSource database)
                 rows.Select(r => r.EventId).ToArray(),
                 rows.Select(r => r.Tenant).ToArray()
             );
-        var stored = await OffsetsAsync(Stored, batch.From, batch.Next);
+        var stored = await OffsetsAsync(Stored, batch.FirstOffset, batch.NextOffset);
         var deadLetters = await session
-            .Command(DeadLetters, partition.TopicId, partition.Partition, batch.From, batch.Next)
+            .Command(DeadLetters, partition.TopicId, partition.Partition, batch.FirstOffset, batch.NextOffset)
             .StreamAsync<(long Offset, string Reason, DateTime LoggedAt)>(cancellationToken)
             .ToDictionaryAsync(d => d.Offset, cancellationToken: cancellationToken);
         var redacted = await AmongAsync(Redacted, batch.Events);
@@ -76,7 +76,7 @@ sealed class LiveCopies(NpgsqlDataSource database)
                 row.Redact(Assignees.Remove([.. row.Value], _ => true) ?? row.Value);
             // A redrive that fails gets no dead letter of its own: the original one stays open.
             if (
-                row is { IsLaterCopy: true, Redriven: { } first }
+                row is { IsLaterCopy: true, RedrivenFrom: { } first }
                 && await session
                     .Command(Unsettled, first.TopicId, first.Partition, first.Offset)
                     .ToListAsync<long>(cancellationToken)
@@ -115,7 +115,7 @@ sealed class LiveCopies(NpgsqlDataSource database)
         CancellationToken cancellationToken
     ) =>
         (
-            row.Redriven is { } first
+            row.RedrivenFrom is { } first
                 ? session.Command(Closed, first.TopicId, first.Partition, first.Offset)
                 : session.Command(Closed, partition.TopicId, partition.Partition, row.Offset)
         ).FirstOrDefaultAsync<ClosedDeadLetter?>(cancellationToken);

@@ -73,7 +73,7 @@ sealed class MissingPointCheck(NpgsqlDataSource database, PointLookup influx)
         await using var batch = database.CreateBatch();
         batch.BatchCommands.Add(new("DELETE FROM control.missing_points"));
         batch.BatchCommands.Add(
-            SqlCommands.InBatch(
+            SqlCommands.BatchCommand(
                 Insert,
                 missing.Select(row => row.TopicId).ToArray(),
                 missing.Select(row => row.Partition).ToArray(),

@@ -39,7 +39,7 @@ static class PointRewrites
         """;
 
     /// <summary>Points from before this event time aren't rewritten, because they may be the only copy.</summary>
-    internal const string RowsFrom = $"SELECT max(rows_from) + {EventSql.SkewMax} FROM control.retention";
+    internal const string RowsFrom = $"SELECT max(rows_from) + {EventSql.MaxSkew} FROM control.retention";
 
     internal const string IsPending = "EXISTS (SELECT FROM control.point_rewrites WHERE finished_at IS NULL)";
 

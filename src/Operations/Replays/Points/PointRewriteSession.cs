@@ -22,7 +22,7 @@ sealed class PointRewriteSession(NpgsqlConnection session)
     public async Task<PointRewrite?> FindAsync(CancellationToken cancellationToken)
     {
         const string Pending = $"""
-            SELECT number, revision, coalesce(written_from, date_trunc('second', clock_timestamp()) + {EventSql.SkewMax}) AS
+            SELECT number, revision, coalesce(written_from, date_trunc('second', clock_timestamp()) + {EventSql.MaxSkew}) AS
                 until,
                 written_from IS NULL AND requested_at < clock_timestamp() - interval '1 day' AS is_overdue,
                     touched_at IS NULL AS is_new
@@ -34,7 +34,7 @@ sealed class PointRewriteSession(NpgsqlConnection session)
         // The events-influx consumers read this version with each batch. When it changes, they query again for the event
         // times that they got from the replaced revision. A week that is being dropped finishes first, and after that
         // none is dropped until the rewrite ends.
-        await Migrations.RunAsync(session, Tombstones.RaiseVersion, cancellationToken);
+        await Migrations.RunAsync(session, Tombstones.IncrementVersion, cancellationToken);
         await TouchAsync(rewrite, cancellationToken);
         return rewrite;
     }

@@ -36,7 +36,7 @@ sealed class PointRewriteWorker(
             && !await undos.AnyDueAsync(database, cancellationToken)
         )
             return;
-        await using var locked = await sessions.TakeTurnAsync("points", "", cancellationToken);
+        await using var locked = await sessions.TryLockExclusiveAsync("points", "", cancellationToken);
         if (locked is null)
             return;
         var session = new PointRewriteSession(locked);

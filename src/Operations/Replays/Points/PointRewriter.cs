@@ -60,7 +60,7 @@ sealed class PointRewriter(
     /// <returns>Null if InfluxDB deletes points.</returns>
     async Task<string?> WhyNotDeletableAsync(PointRewrite rewrite, CancellationToken cancellationToken)
     {
-        if (!await influx.DeletesPointsAsync(cancellationToken))
+        if (!await influx.CanDeletePointsAsync(cancellationToken))
             return InfluxDb3;
         try
         {
@@ -75,7 +75,7 @@ sealed class PointRewriter(
 
     /// <summary>Deletes a time range that has no points.</summary>
     Task ProbeDeleteAsync(string tenant, CancellationToken cancellationToken) =>
-        influx.DeleteAllAsync(tenant, InfluxErasure.First, InfluxErasure.First.AddSeconds(1), cancellationToken);
+        influx.DeleteAllAsync(tenant, InfluxErasure.MinTime, InfluxErasure.MinTime.AddSeconds(1), cancellationToken);
 
     /// <summary>Retrying doesn't help with status 401, 403, 404 or 405.</summary>
     static bool IsPermanent(InfluxUnavailableException e) => e.Message is ['4', '0', '1' or '3' or '4' or '5', ' ', ..];
@@ -85,7 +85,7 @@ sealed class PointRewriter(
         var cancellationToken = tokens.Refusing;
         var rows = new TimedRows(session.Connection, rewrite.Revision);
         await rows.IndexAsync(cancellationToken);
-        var since = await session.RowsFromAsync(cancellationToken) ?? InfluxErasure.First;
+        var since = await session.RowsFromAsync(cancellationToken) ?? InfluxErasure.MinTime;
         // A bucket that is created after this has no points to delete.
         var tenants = new List<string> { Topics.DefaultTenant };
         foreach (var tenant in await session.TenantsAsync(cancellationToken))

@@ -117,7 +117,7 @@ sealed class TimedRows(NpgsqlConnection session, string revision)
         ReadAsync(
             $"""
             e.tenant = $1 AND e.tool = $2 AND date_trunc('day', occurred_at, 'UTC') = ANY ($3)
-                AND e.logged_at >= $4 - {EventSql.SkewMax}
+                AND e.logged_at >= $4 - {EventSql.MaxSkew}
             """,
             [tenant, tool, days, days.Min()],
             cancellationToken
@@ -178,6 +178,6 @@ sealed class TimedRows(NpgsqlConnection session, string revision)
                     + "WHERE consumer = 'events-postgres' AND closed_at IS NULL"
             )
             .ToListAsync<(string TopicId, int Partition, long Next)>(cancellationToken);
-        return offsets.ToDictionary(o => (PartitionHistory.KafkaIdOf(o.TopicId), o.Partition), o => o.Next);
+        return offsets.ToDictionary(o => (PartitionHistory.GetKafkaId(o.TopicId), o.Partition), o => o.Next);
     }
 }

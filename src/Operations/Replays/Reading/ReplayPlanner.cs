@@ -90,7 +90,7 @@ sealed class ReplayPlanner(IConfiguredTopics topics, ITopicCatalog catalog, Stor
             return [.. current.Select(c => RangeOfOffsets(replay, c.Topic, c.Stored))];
         await RejectRangeBeforeRestartAsync(
             replay,
-            [.. current.Select(c => PartitionHistory.KafkaIdOf(c.Stored.TopicId))],
+            [.. current.Select(c => PartitionHistory.GetKafkaId(c.Stored.TopicId))],
             cancellationToken
         );
         var ranges = new List<PartitionRange>();
@@ -104,7 +104,7 @@ sealed class ReplayPlanner(IConfiguredTopics topics, ITopicCatalog catalog, Stor
                 ?? extent.End;
             var start = replay.From is { } from ? await OffsetAtAsync(from) : stored.FirstOffset;
             var end = replay.To is { } to ? await OffsetAtAsync(to) : stored.NextOffset;
-            if (PartitionHistory.GenerationOf(stored.TopicId) > 0)
+            if (PartitionHistory.ParseGeneration(stored.TopicId) > 0)
             {
                 start = Math.Max(start, stored.FirstOffset);
                 ranges.AddRange(await EarlierGenerationsAsync(replay, topic, stored, cancellationToken));
@@ -128,7 +128,7 @@ sealed class ReplayPlanner(IConfiguredTopics topics, ITopicCatalog catalog, Stor
             if (
                 stored.Partition != current.Partition
                 || stored.TopicId == current.TopicId
-                || PartitionHistory.KafkaIdOf(stored.TopicId) != PartitionHistory.KafkaIdOf(current.TopicId)
+                || PartitionHistory.GetKafkaId(stored.TopicId) != PartitionHistory.GetKafkaId(current.TopicId)
             )
                 continue;
             async Task<long> OffsetAtAsync(DateTime time) =>
@@ -171,7 +171,7 @@ sealed class ReplayPlanner(IConfiguredTopics topics, ITopicCatalog catalog, Stor
         foreach (var topic in replay.Topics ?? topics.EventTopics)
         foreach (var stored in await records.PartitionsAsync(topic, cancellationToken))
         {
-            if (currentTopicIds.Contains(PartitionHistory.KafkaIdOf(stored.TopicId)))
+            if (currentTopicIds.Contains(PartitionHistory.GetKafkaId(stored.TopicId)))
                 continue;
             var end = replay.To is { } to
                 ? await records.FindOffsetAsync(stored, to, stored.NextOffset, cancellationToken)

@@ -10,7 +10,7 @@ namespace Pipeline.Operations.Undo.Postgres;
 /// Rebuilds the rows of table <c>activity</c> in which changed events count. Slots and histograms can't be subtracted,
 /// so the rows are deleted and the remaining events are added again.
 /// </summary>
-sealed class ActivityUndo(NpgsqlConnection session, Recount recount, StoredRules rules)
+sealed class ActivityUndo(NpgsqlConnection session, Recount recount, StoredCountingRules rules)
 {
     /// <summary>One index lookup per cell, even if the table's statistics don't know the tenant yet.</summary>
     const string Touched = """
@@ -33,7 +33,7 @@ sealed class ActivityUndo(NpgsqlConnection session, Recount recount, StoredRules
     {
         var buckets = new ActivityBuckets();
         foreach (var stored in events)
-            buckets.Add(stored.Row, rules.Of(stored));
+            buckets.Add(stored.Row, rules.GetRules(stored));
         _cells.UnionWith(buckets.Keys.Select(Cell.Of));
     }
 
@@ -48,16 +48,16 @@ sealed class ActivityUndo(NpgsqlConnection session, Recount recount, StoredRules
         // Labels have no activity, so they must not make up for dropped rows in the comparison below.
         counted.RemoveAll(e => e.Row.IsLabel);
         foreach (var stored in counted)
-            rebuilt.UncreditWithoutObject(stored.Row);
+            rebuilt.SubtractWithoutObjectId(stored.Row);
         foreach (var stored in scan.Kept)
-            rebuilt.Add(stored.Row, rules.Of(stored));
+            rebuilt.Add(stored.Row, rules.GetRules(stored));
         rebuilt.Remove(key => !_cells.Contains(Cell.Of(key)));
         object[] cells =
         [
             tenant,
             _cells.Select(c => c.UserId).ToArray(),
             _cells.Select(c => c.ProjectId).ToArray(),
-            _cells.Select(c => EventStatements.Time(c.BucketUs)).ToArray(),
+            _cells.Select(c => EventStatements.ToDateTime(c.BucketUs)).ToArray(),
             _cells.Select(c => c.Tool).ToArray(),
         ];
         if ((await recount.DeleteActivityAsync(Touched, cells, rebuilt, cancellationToken)).Events > counted.Count)
@@ -93,6 +93,6 @@ sealed class ActivityUndo(NpgsqlConnection session, Recount recount, StoredRules
         public static Cell Of(ActivityBuckets.Key key) => new(key.UserId, key.ProjectId, key.BucketUs, key.Tool);
 
         public static Cell Of(EventRow row) =>
-            new(row.UserId, row.ProjectId, ActivityBuckets.BucketOf(row.OccurredAtUs), row.Tool ?? "");
+            new(row.UserId, row.ProjectId, ActivityBuckets.GetBucketStart(row.OccurredAtUs), row.Tool ?? "");
     }
 }

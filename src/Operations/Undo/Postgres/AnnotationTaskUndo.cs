@@ -8,7 +8,7 @@ using Pipeline.Sinks.Redaction;
 namespace Pipeline.Operations.Undo.Postgres;
 
 /// <summary>Removes events from the tables of annotation tasks. Unlike an erasure, it keeps nothing of them.</summary>
-sealed class AnnotationTaskUndo(NpgsqlConnection session, StoredRules rules)
+sealed class AnnotationTaskUndo(NpgsqlConnection session, StoredCountingRules rules)
 {
     const string DeleteSteps = """
         DELETE FROM task_steps WHERE (tenant, project_id, task_id, occurred_at, event_id)
@@ -40,8 +40,8 @@ sealed class AnnotationTaskUndo(NpgsqlConnection session, StoredRules rules)
             .Command(
                 DeleteSteps,
                 [
-                    .. TaskStepRows.Keys(steps.Select(e => e.Task)),
-                    TaskStepRows.Times(steps.Select(e => e.OccurredAtUs)),
+                    .. TaskStepRows.KeyArrays(steps.Select(e => e.Task)),
+                    TaskStepRows.TimestampArray(steps.Select(e => e.OccurredAtUs)),
                     (steps.Select(e => e.EventId).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Uuid),
                 ]
             )
@@ -50,9 +50,9 @@ sealed class AnnotationTaskUndo(NpgsqlConnection session, StoredRules rules)
             .Command(
                 DeleteMarks,
                 [
-                    .. TaskStepRows.Keys(_marks.Select(m => m.Task)),
-                    TaskStepRows.Texts(_marks.Select(m => m.UserId)),
-                    TaskStepRows.Times(_marks.Select(m => m.BucketUs)),
+                    .. TaskStepRows.KeyArrays(_marks.Select(m => m.Task)),
+                    TaskStepRows.TextArray(_marks.Select(m => m.UserId)),
+                    TaskStepRows.TimestampArray(_marks.Select(m => m.BucketUs)),
                 ]
             )
             .RunAsync(cancellationToken);
@@ -72,11 +72,11 @@ sealed class AnnotationTaskUndo(NpgsqlConnection session, StoredRules rules)
     }
 
     IEnumerable<FollowedEvent> Followed(IEnumerable<StoredEvent> events) =>
-        events.Select(e => FollowedEvent.Of(e, rules.Of(e))).OfType<FollowedEvent>();
+        events.Select(e => FollowedEvent.FromStored(e, rules.GetRules(e))).OfType<FollowedEvent>();
 
     static (AnnotationTaskKey, string, long)[] MarksOf(FollowedEvent e) =>
         [
-            (e.Task, e.UserId, ActivityBuckets.BucketOf(e.BegunUs ?? e.OccurredAtUs)),
-            (e.Task, e.UserId, ActivityBuckets.BucketOf(e.OccurredAtUs)),
+            (e.Task, e.UserId, ActivityBuckets.GetBucketStart(e.StartUs ?? e.OccurredAtUs)),
+            (e.Task, e.UserId, ActivityBuckets.GetBucketStart(e.OccurredAtUs)),
         ];
 }

@@ -8,7 +8,7 @@ static class ExpiredDays
     /// <summary>Later days have all their rows.</summary>
     const string OldDays = $"""
         SELECT day FROM unnest($1::timestamptz[]) AS day, control.retention JOIN control.live USING (revision)
-        WHERE day < rows_from + {EventSql.SkewMax}
+        WHERE day < rows_from + {EventSql.MaxSkew}
         """;
 
     /// <summary>The aggregates count more events than there are rows.</summary>

@@ -109,7 +109,7 @@ sealed class SliceUndo(NpgsqlConnection session, PendingUndo undo, UndoSlice sli
                 scan.Removed.Select(e => e.Row.EventId).ToArray()
             )
             .RunAsync(cancellationToken);
-        var rules = await StoredRules.ReadAsync(session, cancellationToken);
+        var rules = await StoredCountingRules.ReadAsync(session, cancellationToken);
         var (activity, tasks) = (new ActivityUndo(session, _recount, rules), new AnnotationTaskUndo(session, rules));
         void Touch(IReadOnlyCollection<StoredEvent> events)
         {
@@ -129,10 +129,10 @@ sealed class SliceUndo(NpgsqlConnection session, PendingUndo undo, UndoSlice sli
     async Task RecordAsync(List<EventRow> removed, HashSet<Guid> labels, CancellationToken cancellationToken)
     {
         Task RunAsync(string sql, params object[] values) => session.Command(sql, values).RunAsync(cancellationToken);
-        var latest = EventStatements.Time(removed.Select(r => r.ReceivedAtUs).DefaultIfEmpty().Max());
+        var latest = EventStatements.ToDateTime(removed.Select(r => r.ReceivedAtUs).DefaultIfEmpty().Max());
         Guid[] ids = [.. removed.Select(r => r.EventId).Union(labels)];
         await RunAsync(AddTombstones, undo.UndoId, undo.Tenant, slice.Ids, slice.ReceivedFrom, latest, ids.Length);
-        await RunAsync(Tombstones.RaiseVersion);
+        await RunAsync(Tombstones.IncrementVersion);
         await RunAsync($"DELETE FROM control.redacted_events {OfIds}", undo.Tenant, ids);
         await ImportStateUndo.RunAsync(session, undo, slice, removed, cancellationToken);
     }

@@ -55,20 +55,20 @@ static class TotalsUndo
     public static Task RegrowAsync(
         NpgsqlConnection session,
         Dictionary<StoredEvent, long> regrown,
-        StoredRules rules,
+        StoredCountingRules rules,
         CancellationToken cancellationToken
     )
     {
         foreach (var (stored, us) in regrown)
-            stored.Row.Grow(us);
+            stored.Row.SetIncrease(us);
         return session
             .Command(
                 UpdateEvents,
                 regrown.Keys.Select(e => e.LogId).ToArray(),
                 regrown.Keys.Select(e => e.Row.Offset).ToArray(),
-                regrown.Keys.Select(e => EventStatements.Time(e.Row.LoggedAtUs)).ToArray(),
+                regrown.Keys.Select(e => EventStatements.ToDateTime(e.Row.LoggedAtUs)).ToArray(),
                 regrown.Values.ToArray(),
-                regrown.Keys.Select(e => EventStatements.Time(rules.Of(e).BeginUs(e.Row))).ToArray()
+                regrown.Keys.Select(e => EventStatements.ToDateTime(rules.GetRules(e).GetStartUs(e.Row))).ToArray()
             )
             .RunAsync(cancellationToken);
     }
@@ -88,7 +88,7 @@ static class TotalsUndo
         var (withUs, withoutUs) = (0L, 0L);
         foreach (var stored in history)
         {
-            var (totalUs, grownUs) = (stored.Row.TotalUs!.Value, stored.Row.GrownUs ?? 0);
+            var (totalUs, grownUs) = (stored.Row.TotalUs!.Value, stored.Row.IncreaseUs ?? 0);
             if (SourceIds.IsNobody(stored.Row.UserId))
             {
                 (withUs, withoutUs) = (totalUs, removed.Contains(stored) ? withoutUs : totalUs);
@@ -106,5 +106,5 @@ static class TotalsUndo
         return storedUs > withUs ? Math.Max(withoutUs, storedUs) : withoutUs;
     }
 
-    static Guid KeyOf(StoredEvent stored) => RunningTotals.KeyOf(stored.Row).Hash;
+    static Guid KeyOf(StoredEvent stored) => RunningTotals.GetKey(stored.Row).Hash;
 }

@@ -47,7 +47,7 @@ sealed class UndoPlan(NpgsqlConnection session, PendingUndo undo)
     const string AddUnlisted = $"""
         INSERT INTO undo_candidates (event_id) SELECT DISTINCT e.event_id FROM control.undos u
             JOIN (SELECT event_id, tenant, user_id, tool, received_at, occurred_at FROM pipeline.events
-                WHERE logged_at >= $2 - {EventSql.SkewMax}
+                WHERE logged_at >= $2 - {EventSql.MaxSkew}
                 UNION ALL SELECT event_id, tenant, user_id, tool, received_at, occurred_at FROM pipeline.labels) e
             ON e.tenant = u.tenant AND e.tool = u.source AND e.received_at <= u.requested_at
                 AND e.occurred_at >= u.occurred_from AND e.occurred_at < u.occurred_to

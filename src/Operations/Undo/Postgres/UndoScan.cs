@@ -15,7 +15,7 @@ namespace Pipeline.Operations.Undo.Postgres;
 /// </summary>
 sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
 {
-    const string Select = $"SELECT {StoredEvents.Attributes}, e.value FROM";
+    const string Select = $"SELECT {StoredEvents.MetadataColumns}, e.value FROM";
 
     const string SelectRemoved = $"""
         {Select} unnest($2::uuid[], $3::timestamptz[]) AS s (event_id, received_from)
@@ -28,7 +28,7 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
     /// <summary>Only a packed row has its task as a column, and no row has its object.</summary>
     static readonly string SelectRelated = $"""
         {Select} (SELECT log_id, "offset", logged_at FROM events WHERE tenant = $1 AND event_id <> ALL ($2)
-            AND (event_type = 1 AND project_id = ANY ($3) AND {EventPacker.MayNameObject("$6")}
+            AND (event_type = 1 AND project_id = ANY ($3) AND {EventPacker.MayContainObjectSql("$6")}
                 OR event_type = 2 AND project_id = ANY ($4) AND (task_id IS NULL OR task_id = ANY ($5)))) k
         CROSS JOIN LATERAL (SELECT * FROM unpacked_events
             WHERE (log_id, "offset", logged_at) = (k.log_id, k."offset", k.logged_at) OFFSET 0) e
@@ -36,7 +36,7 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
 
     /// <summary>Rows of table activity are per tool, and marks per task.</summary>
     const string SelectNearby = $"""
-        {Select} unpacked_events e WHERE e.logged_at >= $8 - {EventSql.SkewMax}
+        {Select} unpacked_events e WHERE e.logged_at >= $8 - {EventSql.MaxSkew}
             AND (coalesce(e.tool, '') = ANY ($3) OR e.task_id = ANY ($4) OR NOT e.is_packed AND cardinality($4) > 0)
             AND e.tenant = $1 AND e.event_id <> ALL ($2) AND {EventSql.IsNotLabel}
             AND ((e.user_id, e.project_id, date_bin('1 day', e.occurred_at, 'epoch'))
@@ -51,7 +51,7 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
         """;
 
     /// <summary>An event's slots can be in a row of up to two buckets before its start.</summary>
-    const long ReachUs = CountingRules.ReachUs + (2 * ActivityBuckets.BucketUs);
+    const long ReachUs = CountingRules.MaxLookbackUs + (2 * ActivityBuckets.BucketUs);
 
     readonly HashSet<(bool IsTask, SubjectKey Key)> _subjects = [];
     readonly Dictionary<(int LogId, long Offset), StoredEvent> _kept = [];
@@ -158,7 +158,7 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
 
     /// <summary>A system user's event sets an object's running total without changing the object.</summary>
     static (bool IsTask, SubjectKey Key)? SubjectOf(StoredEvent stored) =>
-        stored.Row.TotalUs is null ? stored.Subject : (false, RunningTotals.KeyOf(stored.Row));
+        stored.Row.TotalUs is null ? stored.Subject : (false, RunningTotals.GetKey(stored.Row));
 
     static string[] TasksOf(List<StoredEvent> events) =>
         [.. events.Select(e => e.Task?.TaskId).OfType<string>().Distinct()];
@@ -166,5 +166,5 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
     static (string, string, DateTime)[] DaysAround(EventRow row) => [DayOf(row, -ReachUs), DayOf(row, ReachUs)];
 
     static (string, string, DateTime) DayOf(EventRow row, long shiftUs) =>
-        (row.UserId, row.ProjectId, EventStatements.Time(row.OccurredAtUs + shiftUs).Date);
+        (row.UserId, row.ProjectId, EventStatements.ToDateTime(row.OccurredAtUs + shiftUs).Date);
 }

@@ -17,13 +17,18 @@ sealed class KafkaJobTopics(KafkaOptions kafka, ClientWatchdog watchdog, IHistor
         CancellationToken cancellationToken
     )
     {
-        var found = new Dictionary<TopicPartition, PartitionHistory>();
+        var historyByPartition = new Dictionary<TopicPartition, PartitionHistory>();
         foreach (var (topic, topicId, partition, _, _) in ranges)
-            found[new(topic, partition)] = await histories.OpenAsync(topic, topicId, partition, cancellationToken);
-        return new KafkaJobRangeReader(kafka, ranges, watchdog) { Histories = found };
+            historyByPartition[new(topic, partition)] = await histories.OpenAsync(
+                topic,
+                topicId,
+                partition,
+                cancellationToken
+            );
+        return new KafkaJobRangeReader(kafka, ranges, watchdog) { Histories = historyByPartition };
     }
 
-    public void PassFailpoint(byte[] value) => ReadFailpoint.Pass(value);
+    public void HitFailpoint(byte[] value) => ReadFailpoint.Hit(value);
 }
 
 /// <summary>Reads the ranges of a replay with a consumer that assigns its own partitions and commits nothing.</summary>
@@ -36,7 +41,7 @@ sealed class KafkaJobRangeReader : IJobRangeReader
     readonly KafkaOptions _kafka;
     readonly Dictionary<TopicPartition, JobReplayRange> _positions;
     readonly Dictionary<TopicPartition, FetchProgress> _fetches;
-    readonly IDisposable? _watch;
+    readonly IDisposable? _watchdogRegistration;
     IConsumer<byte[], byte[]> _consumer;
     int _unfinished;
     long _received;
@@ -54,7 +59,7 @@ sealed class KafkaJobRangeReader : IJobRangeReader
         _fetches = _positions.Keys.ToDictionary(p => p, _ => new FetchProgress());
         _unfinished = ranges.Count(r => r.Next < r.End);
         _consumer = Connect();
-        _watch = watchdog?.Watch(Name, GetWaits, () => _isStuck = true);
+        _watchdogRegistration = watchdog?.Watch(Name, GetWaits, () => _isStuck = true);
     }
 
     /// <summary>
@@ -64,7 +69,7 @@ sealed class KafkaJobRangeReader : IJobRangeReader
 
     public IReadOnlyCollection<JobReplayRange> Positions => _positions.Values;
 
-    public async Task<LoggedJob?> ReadAsync(CancellationToken cancellationToken)
+    public async Task<JobReplayRecord?> ReadAsync(CancellationToken cancellationToken)
     {
         while (_unfinished > 0)
         {
@@ -90,7 +95,7 @@ sealed class KafkaJobRangeReader : IJobRangeReader
 
     public void Dispose()
     {
-        _watch?.Dispose();
+        _watchdogRegistration?.Dispose();
         _consumer.Close();
         _consumer.Dispose();
     }
@@ -129,21 +134,22 @@ sealed class KafkaJobRangeReader : IJobRangeReader
     IEnumerable<ClientWait> GetWaits() =>
         _isWaiting
             ? _fetches
-                .Select(f => f.Value.WaitFor(f.Key))
+                .Select(f => f.Value.GetWait(f.Key))
                 .OfType<ClientWait>()
                 .Select(w => w with { Progress = _received })
             : [];
 
-    LoggedJob Parse(ConsumeResult<byte[], byte[]> record, JobReplayRange position)
+    JobReplayRecord Parse(ConsumeResult<byte[], byte[]> record, JobReplayRange position)
     {
-        var timestamp = RecordTime.Of(record.Message.Timestamp.UnixTimestampMs);
-        var topicId = Histories.GetValueOrDefault(record.TopicPartition)?.IdAt(record.Offset) ?? position.TopicId;
+        var timestamp = RecordTime.FromUnixMs(record.Message.Timestamp.UnixTimestampMs);
+        var topicId = Histories.GetValueOrDefault(record.TopicPartition)?.GetGenerationId(record.Offset)
+            ?? position.TopicId;
         var partition = new ConsumerPartition(Roles.Analysis, position.Topic, topicId, position.Partition);
         var parsed =
             _kafka.Requests.FirstOrDefault(t => t.Name == position.Topic) is { } topic
             && JobRecord.TryGetTenant(topic, record.Message.Headers, out var tenant)
-                ? JobRecord.Read(FailedRecord.Of(record, partition, tenant, JobRecord.Pending, timestamp))
+                ? JobRecord.Read(FailedRecord.FromKafka(record, partition, tenant, JobRecord.Pending, timestamp))
                 : null;
-        return new LoggedJob(position, timestamp, record.Message.Value, parsed?.Job, parsed?.Request);
+        return new JobReplayRecord(position, timestamp, record.Message.Value, parsed?.Job, parsed?.Request);
     }
 }

@@ -9,7 +9,7 @@ namespace Pipeline.Processors.AnalysisJobs.Adapters;
 sealed class ScheduledJobProducer(TopicProducer producer, KafkaOptions kafka, TimeProvider clock)
     : IScheduledJobProducer
 {
-    public string TopicOf(string tenant) =>
+    public string GetTopic(string tenant) =>
         kafka.Requests.FirstOrDefault(t => t.TrustHeaders || t.Tenant == tenant)?.Name
         ?? throw new InvalidOperationException(
             $"No request topic belongs to the tenant {tenant}, and none trusts headers. Check Pipeline:Kafka:RequestTopics."
@@ -19,19 +19,20 @@ sealed class ScheduledJobProducer(TopicProducer producer, KafkaOptions kafka, Ti
         string topic,
         IReadOnlyCollection<(NewJob Job, byte[] Request)> requests,
         CancellationToken cancellationToken
-    ) => producer.ProduceAsync(topic, [.. requests.Select(r => Message(r.Job.Key, r.Request))], cancellationToken);
+    ) =>
+        producer.ProduceAsync(topic, [.. requests.Select(r => CreateMessage(r.Job.Key, r.Request))], cancellationToken);
 
-    Message<byte[], byte[]> Message(JobKey key, byte[] request)
+    Message<byte[], byte[]> CreateMessage(JobKey key, byte[] request)
     {
         var now = clock.GetUtcNow().ToUnixTimeMilliseconds();
         var header = new IngestHeader.Template(now, key.Tenant, null, null, null, null);
-        var text = new byte[header.Length(0)];
-        header.Write(0, text);
+        var headerBytes = new byte[header.Length(0)];
+        header.Write(0, headerBytes);
         return new Message<byte[], byte[]>
         {
             Key = Encoding.UTF8.GetBytes(key.RequestId),
             Value = request,
-            Headers = [new Header(Topics.IngestHeaderName, text)],
+            Headers = [new Header(Topics.IngestHeaderName, headerBytes)],
         };
     }
 }
@@ -43,5 +44,5 @@ sealed class ScheduledPointWriter(InfluxPoints influx) : IScheduledPointWriter
         string tenant,
         ReadOnlyMemory<byte> lines,
         CancellationToken cancellationToken
-    ) => (await influx.WriteAsync(tenant, lines, cancellationToken)).Refusal;
+    ) => (await influx.WriteAsync(tenant, lines, cancellationToken)).SkipReason;
 }

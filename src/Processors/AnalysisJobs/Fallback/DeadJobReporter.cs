@@ -10,7 +10,7 @@ namespace Pipeline.Processors.AnalysisJobs.Fallback;
 /// </summary>
 sealed class DeadJobReporter(ResultProducer results)
 {
-    public Task ReportAsync(FailedRecord record, CancellationToken stop)
+    public Task ReportAsync(FailedRecord record, CancellationToken cancellationToken)
     {
         // A conflicting id belongs to another request. A job that was read too late starts over if it is sent again.
         if (
@@ -20,8 +20,8 @@ sealed class DeadJobReporter(ResultProducer results)
             return Task.CompletedTask;
         var request = JobRecord.Read(record);
         return results.ProduceAsync(
-            [new(request.Job.Key, JobOutcomes.Abandoned(request.Job.Key, record.Cause), record.Trace)],
-            stop
+            [new(request.Job.Key, JobOutcomes.SerializeAbandoned(request.Job.Key, record.Cause), record.TraceParent)],
+            cancellationToken
         );
     }
 }

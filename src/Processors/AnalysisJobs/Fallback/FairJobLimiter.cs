@@ -20,32 +20,32 @@ sealed class FairJobLimiter(AnalysisSettings settings)
 
     readonly Lock _sync = new();
     readonly PriorityQueue<TaskCompletionSource, double> _queue = new();
-    readonly Dictionary<AnalysisPriority, double> _last = Shares.Keys.ToDictionary(p => p, _ => 0.0);
+    readonly Dictionary<AnalysisPriority, double> _lastVirtualTime = Shares.Keys.ToDictionary(p => p, _ => 0.0);
     readonly ConcurrentDictionary<AnalysisPriority, int> _waiting = new(
         Shares.Keys.Select(p => KeyValuePair.Create(p, 0))
     );
-    double _now;
-    int _free = settings.JobsMax;
+    double _virtualTime;
+    int _freePermits = settings.JobsMax;
 
     /// <summary>The prefetch count of each priority queue. A single priority must be able to use all permits.</summary>
     public int Prefetch => settings.JobsMax;
 
-    public int Waiting(AnalysisPriority priority) => _waiting[priority];
+    public int CountWaiting(AnalysisPriority priority) => _waiting[priority];
 
     /// <summary>Waits for a permit. Dispose the result to release the permit.</summary>
-    public async Task<IDisposable> AcquireAsync(AnalysisPriority priority, CancellationToken stop)
+    public async Task<IDisposable> AcquireAsync(AnalysisPriority priority, CancellationToken cancellationToken)
     {
         var waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _waiting.AddOrUpdate(priority, 1, (_, n) => n + 1);
         lock (_sync)
         {
-            _last[priority] = Math.Max(_now, _last[priority]) + (1.0 / Shares[priority]);
-            _queue.Enqueue(waiter, _last[priority]);
+            _lastVirtualTime[priority] = Math.Max(_virtualTime, _lastVirtualTime[priority]) + (1.0 / Shares[priority]);
+            _queue.Enqueue(waiter, _lastVirtualTime[priority]);
             Grant();
         }
         try
         {
-            using var cancelled = stop.UnsafeRegister((_, token) => waiter.TrySetCanceled(token), null);
+            using var registration = cancellationToken.UnsafeRegister((_, token) => waiter.TrySetCanceled(token), null);
             await waiter.Task;
         }
         finally
@@ -58,12 +58,12 @@ sealed class FairJobLimiter(AnalysisSettings settings)
     /// <summary>Hands free permits to the next waiters. The caller holds the lock.</summary>
     void Grant()
     {
-        while (_free > 0 && _queue.TryDequeue(out var next, out var time))
+        while (_freePermits > 0 && _queue.TryDequeue(out var next, out var time))
         {
-            _now = time;
+            _virtualTime = time;
             // A canceled waiter takes no permit.
             if (next.TrySetResult())
-                _free--;
+                _freePermits--;
         }
     }
 
@@ -77,7 +77,7 @@ sealed class FairJobLimiter(AnalysisSettings settings)
                 return;
             lock (limiter._sync)
             {
-                limiter._free++;
+                limiter._freePermits++;
                 limiter.Grant();
             }
         }

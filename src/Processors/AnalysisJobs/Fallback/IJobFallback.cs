@@ -9,12 +9,12 @@ namespace Pipeline.Processors.AnalysisJobs.Fallback;
 interface IJobFallback
 {
     /// <summary>Completes when the consumer may start reading.</summary>
-    Task ReadyAsync(PythonEngine python, CancellationToken stop);
+    Task WaitUntilReadyAsync(PythonEngine python, CancellationToken cancellationToken);
 
     /// <summary>Returns when the jobs no longer need their Kafka records, so that the offset may advance.</summary>
     /// <returns>Null, or the first job that still needs its record. The next consumer reads again from there.</returns>
-    Task<JobRecord?> TakeOverAsync(JobTriage requests, CancellationToken stop);
+    Task<JobRecord?> TakeOverAsync(JobTriage requests, CancellationToken cancellationToken);
 
     /// <summary>Translates an outcome of <see cref="JobTriage"/> to its label in the metrics.</summary>
-    string Outcome(string outcome);
+    string ToMetricLabel(string outcome);
 }

@@ -14,11 +14,11 @@ sealed class JobAbandoner(
     TimeProvider clock
 )
 {
-    readonly Action<RequestPoint>? _armed = failpoints.Of<RequestPoint>();
+    readonly Action<RequestPoint>? _failpoint = failpoints.Of<RequestPoint>();
 
     public async Task AbandonAsync(
         IReadOnlyList<(JobRecord Request, FailureCause Cause)> failed,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         if (failed.Count == 0)
@@ -26,12 +26,12 @@ sealed class JobAbandoner(
         // 1. Store the dead letters, and the errors in the jobs' rows, in one transaction. After a crash here, the next
         // reader of the records runs none of them and reports the stored errors.
         var stored = await deadLetters.WriteAsync(
-            failed[0].Request.Record.Log,
-            [.. failed.Select(f => Failed(f.Request, f.Cause))],
+            failed[0].Request.Record.Source,
+            [.. failed.Select(f => ToFailedJob(f.Request, f.Cause))],
             claims.Owner,
-            stop
+            cancellationToken
         );
-        _armed?.Invoke(RequestPoint.FailuresStored);
+        _failpoint?.Invoke(RequestPoint.FailuresStored);
         // 2. Produce the errors. After a crash here they are produced again, and the first one wins.
         await results.ProduceAsync(
             [
@@ -39,23 +39,23 @@ sealed class JobAbandoner(
                     .Where(f => f.Job is not null)
                     .Select(f => new TracedResult(
                         f.Job!.Key,
-                        JobOutcomes.Abandoned(f.Job.Key, f.Error),
-                        failed.First(r => r.Request.Job.Key == f.Job.Key).Request.Record.Trace
+                        JobOutcomes.SerializeAbandoned(f.Job.Key, f.Error),
+                        failed.First(r => r.Request.Job.Key == f.Job.Key).Request.Record.TraceParent
                     )),
             ],
-            stop
+            cancellationToken
         );
-        _armed?.Invoke(RequestPoint.FailuresAnswered);
+        _failpoint?.Invoke(RequestPoint.FailuresAnswered);
         // 3. The caller advances its offset.
     }
 
-    FailedJob Failed(JobRecord request, FailureCause cause)
+    FailedJob ToFailedJob(JobRecord request, FailureCause cause)
     {
         var ownsJob = cause != JobOutcomes.Conflict && cause != JobOutcomes.TooLate;
         return new FailedJob(
-            request.Record.Again(cause, clock.GetUtcNow()).ToDeadLetter(),
+            request.Record.WithFailedAttempt(cause, clock.GetUtcNow()).ToDeadLetter(),
             ownsJob ? request.Job : null,
-            JobOutcomes.Error(cause)
+            JobOutcomes.ToError(cause)
         );
     }
 }

@@ -18,23 +18,23 @@ sealed class JobMessageHandler(
 {
     static readonly TimeSpan LeasePollInterval = TimeSpan.FromSeconds(1);
 
-    /// <param name="alone">
+    /// <param name="isIsolated">
     /// Whether the job runs in isolation. If not, a job whose lease has expired is moved to the isolation queue.
     /// </param>
     /// <exception cref="RecordFailedException">This attempt failed, and the retry queues take over.</exception>
     /// <exception cref="NotTriedException">Another process is running the job, or the engine is full.</exception>
-    public async Task ExecuteAsync(FailedRecord record, bool alone, CancellationToken stop)
+    public async Task ExecuteAsync(FailedRecord record, bool isIsolated, CancellationToken cancellationToken)
     {
         var request = JobRecord.Read(record);
-        if (!executor.HasRoom)
-            throw new NotTriedException("The analysis engine is at capacity.", JobExecutor.EngineFullPause);
+        if (!executor.HasCapacity)
+            throw new NotTriedException("The analysis engine is at capacity.", JobExecutor.EngineFullDelay);
         try
         {
-            await ExecuteAsync(request, record, alone, stop);
+            await ExecuteAsync(request, record, isIsolated, cancellationToken);
         }
         catch (Exception e)
             when (e is not NotTriedException
-                && !stop.IsCancellationRequested
+                && !cancellationToken.IsCancellationRequested
                 && FailureClassifier.Classify(e) is { Kind: FailureKind.Transient, Dependency: not null }
             )
         {
@@ -44,9 +44,14 @@ sealed class JobMessageHandler(
         }
     }
 
-    async Task ExecuteAsync(JobRecord request, FailedRecord record, bool alone, CancellationToken stop)
+    async Task ExecuteAsync(
+        JobRecord request,
+        FailedRecord record,
+        bool isIsolated,
+        CancellationToken cancellationToken
+    )
     {
-        switch (await ClaimAsync(request, alone, stop))
+        switch (await ClaimAsync(request, isIsolated, cancellationToken))
         {
             // The process that stored the dead letter still has the record and produces the error.
             case Claim.Finished or Claim.Failed:
@@ -54,22 +59,22 @@ sealed class JobMessageHandler(
             case Claim.Leased:
                 throw new NotTriedException("Another processor is running this job.", LeasePollInterval);
             case Claim.LeaseExpired:
-                await fallback.IsolateAsync(record, stop);
+                await fallback.IsolateAsync(record, cancellationToken);
                 return;
         }
         try
         {
             var outcome = request.Fault is { } fault
                 ? new AnalysisOutcome(default, fault, null)
-                : await executor.RunAsync(request, settings.JobTimeoutMax, wait: false, stop);
+                : await executor.RunAsync(request, settings.JobTimeoutMax, waitForCapacity: false, cancellationToken);
             if (outcome.Fault is null)
-                await results.ProduceAsync([JobTriage.ResultOf(request, outcome)], stop);
+                await results.ProduceAsync([JobTriage.ToResult(request, outcome)], cancellationToken);
             else if (outcome.Fault.Reason == AnalysisFaultCode.Overloaded)
-                throw new NotTriedException(outcome.Fault.Message, JobExecutor.EngineFullPause);
+                throw new NotTriedException(outcome.Fault.Message, JobExecutor.EngineFullDelay);
             else if (outcome.Fault.Reason != AnalysisFaultCode.Cancelled)
             {
-                var cause = JobOutcomes.Cause(outcome.Fault, request.Request);
-                await fallback.MarkRetryingAsync([(request, cause, record.Attempt + 1)], stop);
+                var cause = JobOutcomes.ToCause(outcome.Fault, request.Request);
+                await fallback.MarkRetryingAsync([(request, cause, record.Attempt + 1)], cancellationToken);
                 throw new RecordFailedException(cause);
             }
         }
@@ -81,23 +86,24 @@ sealed class JobMessageHandler(
     }
 
     /// <summary>The consumer of the retry queues. It sends long jobs back to their priority queue.</summary>
-    public RetriedConsumer Retried =>
-        new(Roles.Analysis, (record, stop) =>
+    public ConsumerRetryHandlers RetryConsumer =>
+        new(Roles.Analysis, (record, cancellationToken) =>
             JobRecord.Read(record) is var request && executor.IsLong(request.Request)
-                ? fallback.EnqueueAsync(request, stop)
-                : ExecuteAsync(record, alone: false, stop)
+                ? fallback.EnqueueAsync(request, cancellationToken)
+                : ExecuteAsync(record, isIsolated: false, cancellationToken)
         )
         {
-            HandleAloneAsync = (record, stop) => ExecuteAsync(record, alone: true, stop),
+            HandleIsolatedAsync = (record, cancellationToken) =>
+                ExecuteAsync(record, isIsolated: true, cancellationToken),
         };
 
-    async Task<Claim> ClaimAsync(JobRecord request, bool takeOver, CancellationToken stop)
+    async Task<Claim> ClaimAsync(JobRecord request, bool takeOver, CancellationToken cancellationToken)
     {
-        var claim = await claims.ClaimAsync(request, takeOver, stop);
+        var claim = await claims.ClaimAsync(request, takeOver, cancellationToken);
         if (claim != Claim.Missing)
             return claim;
         // Retention deleted the row while the message was waiting.
-        await claims.AdmitAsync([(request.Job, false)], stop);
-        return await claims.ClaimAsync(request, takeOver, stop);
+        await claims.AdmitAsync([(request.Job, false)], cancellationToken);
+        return await claims.ClaimAsync(request, takeOver, cancellationToken);
     }
 }

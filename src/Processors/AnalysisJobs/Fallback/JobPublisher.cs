@@ -8,12 +8,13 @@ namespace Pipeline.Processors.AnalysisJobs.Fallback;
 sealed class JobPublisher(RabbitMqPublisher publisher, RabbitMqTopology topology, RetryMetrics metrics)
 {
     /// <summary>Completes when the queues have been declared.</summary>
-    public Task ReadyAsync(CancellationToken stop) => topology.Declared.WaitAsync(stop);
+    public Task WaitUntilReadyAsync(CancellationToken cancellationToken) =>
+        topology.Declared.WaitAsync(cancellationToken);
 
     /// <summary>Publishes the jobs and waits for RabbitMQ's publisher confirms.</summary>
     public async Task PublishAsync(
         IReadOnlyCollection<(FailedRecord Record, AnalysisPriority Priority)> jobs,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         if (jobs.Count == 0)
@@ -21,15 +22,20 @@ sealed class JobPublisher(RabbitMqPublisher publisher, RabbitMqTopology topology
         await publisher.PublishAsync(
             [
                 .. jobs.Select(j =>
-                    FailureMessage.Write(j.Record, topology.Names.Jobs, dead: false, publisher.FrameBytes) with
+                    FailureMessage.Write(
+                        j.Record,
+                        topology.Names.JobsExchange,
+                        isDeadLetter: false,
+                        publisher.FrameBytes
+                    ) with
                     {
                         RoutingKey = j.Priority.Name(),
                     }
                 ),
             ],
-            stop
+            cancellationToken
         );
         foreach (var (record, _) in jobs)
-            metrics.HandedOver(record.Log.Consumer, "job");
+            metrics.RecordForwarded(record.Source.Consumer, "job");
     }
 }

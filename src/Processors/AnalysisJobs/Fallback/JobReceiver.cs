@@ -11,7 +11,7 @@ namespace Pipeline.Processors.AnalysisJobs.Fallback;
 /// </summary>
 sealed class JobReceiver(
     JobMessageHandler handler,
-    MessageHandling messages,
+    RecordMessageHandler messages,
     JobPublisher jobs,
     RabbitMqReceiver receiver,
     FairJobLimiter limiter
@@ -20,28 +20,28 @@ sealed class JobReceiver(
     /// <summary>
     /// RabbitMQ requeues a message after its consumer timeout of 30 minutes, and a job may run for most of that time.
     /// </summary>
-    static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(5);
+    static readonly TimeSpan MaxPermitWait = TimeSpan.FromMinutes(5);
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(
             FairJobLimiter.Shares.Keys.Select(priority =>
                 receiver.RunAsync(
-                    new ReceivedQueue(
+                    new QueueSubscription(
                         receiver.Names.JobQueue(priority.Name()),
                         ExchangeType.Fanout,
                         limiter.Prefetch,
-                        IsRenewed: true
+                        RepublishesRedeliveries: true
                     ),
-                    (message, lost) => HandleAsync(message, priority, lost),
+                    (message, deliveryLost) => HandleAsync(message, priority, deliveryLost),
                     stoppingToken
                 )
             )
         );
 
-    async Task HandleAsync(Delivery message, AnalysisPriority priority, CancellationToken lost)
+    async Task HandleAsync(Delivery message, AnalysisPriority priority, CancellationToken deliveryLost)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(message.Stopping);
-        timeout.CancelAfter(WaitMax);
+        timeout.CancelAfter(MaxPermitWait);
         IDisposable permit;
         try
         {
@@ -53,14 +53,18 @@ sealed class JobReceiver(
             )
         {
             // Republish the job at the end of its queue, which restarts the consumer timeout.
-            await messages.HandOverAsync(stop => jobs.PublishAsync([(record!, priority)], stop), message, lost);
+            await messages.ForwardAsync(
+                cancellationToken => jobs.PublishAsync([(record!, priority)], cancellationToken),
+                message,
+                deliveryLost
+            );
             return;
         }
         using (permit)
             await messages.HandleAsync(
                 message,
-                (record, stop) => handler.ExecuteAsync(record, alone: false, stop),
-                lost
+                (record, cancellationToken) => handler.ExecuteAsync(record, isIsolated: false, cancellationToken),
+                deliveryLost
             );
     }
 }

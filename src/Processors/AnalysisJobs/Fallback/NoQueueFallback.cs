@@ -18,19 +18,20 @@ sealed class NoQueueFallback(
 {
     static readonly TimeSpan LeasePollInterval = TimeSpan.FromSeconds(1);
 
-    public Task ReadyAsync(PythonEngine python, CancellationToken stop) => python.Ready.WaitAsync(stop);
+    public Task WaitUntilReadyAsync(PythonEngine python, CancellationToken cancellationToken) =>
+        python.Ready.WaitAsync(cancellationToken);
 
-    public async Task<JobRecord?> TakeOverAsync(JobTriage requests, CancellationToken stop)
+    public async Task<JobRecord?> TakeOverAsync(JobTriage requests, CancellationToken cancellationToken)
     {
         // Abandon jobs first, because the suspected jobs may have to wait for a lease.
-        await AbandonAsync(requests, stop);
+        await AbandonAsync(requests, cancellationToken);
         foreach (var (request, wasIsolated) in requests.Suspected)
-            if (!await TryIsolatedAsync(request, wasIsolated, stop))
+            if (!await TryRunSuspectedAsync(request, wasIsolated, cancellationToken))
                 return request;
         return null;
     }
 
-    public string Outcome(string outcome) =>
+    public string ToMetricLabel(string outcome) =>
         outcome switch
         {
             "job" => "no_queue",
@@ -38,24 +39,24 @@ sealed class NoQueueFallback(
             _ => outcome,
         };
 
-    Task AbandonAsync(JobTriage requests, CancellationToken stop) =>
+    Task AbandonAsync(JobTriage requests, CancellationToken cancellationToken) =>
         abandoner.AbandonAsync(
             [
                 .. requests.Failed.Select(f => (f.Request, JobOutcomes.WithoutRetry(f.Cause))),
-                .. requests.Long.Select(r => (r, JobOutcomes.WithoutQueue(executor.LongFrom))),
+                .. requests.LongJobs.Select(r => (r, JobOutcomes.WithoutQueue(executor.LongJobThreshold))),
             ],
-            stop
+            cancellationToken
         );
 
     /// <summary>
     /// Runs a job that may have crashed a process, after that process's lease has ended. Only this partition waits.
     /// </summary>
     /// <returns>False if the host is stopping or the job's row is gone. The record is then read again.</returns>
-    async Task<bool> TryIsolatedAsync(JobRecord request, bool wasIsolated, CancellationToken stop)
+    async Task<bool> TryRunSuspectedAsync(JobRecord request, bool wasIsolated, CancellationToken cancellationToken)
     {
         while (true)
         {
-            switch (await claims.ClaimAsync(request, takeOver: false, stop))
+            switch (await claims.ClaimAsync(request, takeOver: false, cancellationToken))
             {
                 case Claim.Finished:
                     return true;
@@ -63,54 +64,54 @@ sealed class NoQueueFallback(
                     return false;
                 case Claim.Acquired:
                     // The job was released normally, so it crashed nothing.
-                    using (await executor.AcquireAsync(alone: false, stop))
-                        await ExecuteAsync(request, stop);
+                    using (await executor.AcquireAsync(exclusive: false, cancellationToken))
+                        await ExecuteAsync(request, cancellationToken);
                     return true;
                 case Claim.LeaseExpired:
-                    using (await executor.AcquireAsync(alone: true, stop))
+                    using (await executor.AcquireAsync(exclusive: true, cancellationToken))
                     {
                         // 1. Record that the job runs in isolation. After a crash here it isn't tried again, because it
                         // has crashed a second process.
-                        if (await claims.ClaimAsync(request, takeOver: true, stop) != Claim.Acquired)
+                        if (await claims.ClaimAsync(request, takeOver: true, cancellationToken) != Claim.Acquired)
                             continue;
                         failpoints.Of<RequestPoint>()?.Invoke(RequestPoint.SuspectClaimed);
                         // 2. Run it, or abandon it if it is known to crash processes.
                         await (
                             wasIsolated
-                                ? abandoner.AbandonAsync([(request, JobOutcomes.Killed)], stop)
-                                : ExecuteIsolatedAsync(request, stop)
+                                ? abandoner.AbandonAsync([(request, JobOutcomes.CrashedProcess)], cancellationToken)
+                                : ExecuteIsolatedAsync(request, cancellationToken)
                         );
                     }
                     return true;
             }
             if (executor.IsStopping)
                 return false;
-            await executor.PauseAsync(LeasePollInterval, stop);
+            await executor.DelayAsync(LeasePollInterval, cancellationToken);
         }
     }
 
-    async Task ExecuteIsolatedAsync(JobRecord request, CancellationToken stop)
+    async Task ExecuteIsolatedAsync(JobRecord request, CancellationToken cancellationToken)
     {
-        await ExecuteAsync(request, stop);
+        await ExecuteAsync(request, cancellationToken);
         // Release the job now, to record that it didn't crash this process. The next job might cause a crash before
         // results-postgres has stored this job's result.
-        await claims.ReleaseAsync([request], stop);
+        await claims.ReleaseAsync([request], cancellationToken);
     }
 
-    async Task ExecuteAsync(JobRecord request, CancellationToken stop)
+    async Task ExecuteAsync(JobRecord request, CancellationToken cancellationToken)
     {
         var triage = new JobTriage();
         if (request.Fault is { } fault)
-            triage.Failed.Add((request, JobOutcomes.Cause(fault, request.Request)));
+            triage.Failed.Add((request, JobOutcomes.ToCause(fault, request.Request)));
         else if (request.IsLong)
-            triage.Long.Add(request);
+            triage.LongJobs.Add(request);
         else
             triage.Add(
                 request,
-                await executor.RunAsync(request, executor.InlineTimeout, wait: true, stop),
+                await executor.RunAsync(request, executor.InlineTimeout, waitForCapacity: true, cancellationToken),
                 executor.InlineTimeout
             );
-        await results.ProduceAsync(triage.Results, stop);
-        await AbandonAsync(triage, stop);
+        await results.ProduceAsync(triage.Results, cancellationToken);
+        await AbandonAsync(triage, cancellationToken);
     }
 }

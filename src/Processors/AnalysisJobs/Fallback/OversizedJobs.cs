@@ -15,10 +15,10 @@ sealed class OversizedJobs(RabbitMqPublisher publisher, NoQueueFallback withoutQ
             return null;
         var reason = $"The job needs a queue, but it exceeds RabbitMQ's max_message_size of {limit} bytes.";
         FailureCause TooLarge(JobRecord job, string message) =>
-            JobOutcomes.Cause(new AnalysisFault(AnalysisFaultCode.TooLarge, message), job.Request);
+            JobOutcomes.ToCause(new AnalysisFault(AnalysisFaultCode.TooLarge, message), job.Request);
 
         var oversized = new JobTriage();
-        foreach (var job in Extract(jobs.Long, j => j))
+        foreach (var job in Extract(jobs.LongJobs, j => j))
             oversized.Failed.Add((job, TooLarge(job, reason)));
         foreach (var (job, cause) in Extract(jobs.Failed, f => f.Request))
             oversized.Failed.Add(
@@ -33,9 +33,9 @@ sealed class OversizedJobs(RabbitMqPublisher publisher, NoQueueFallback withoutQ
         return await withoutQueues.TakeOverAsync(oversized, cancellationToken);
     }
 
-    List<T> Extract<T>(List<T> items, Func<T, JobRecord> jobOf)
+    List<T> Extract<T>(List<T> items, Func<T, JobRecord> getJob)
     {
-        var extracted = items.FindAll(item => !publisher.Fits(jobOf(item).Record));
+        var extracted = items.FindAll(item => !publisher.Fits(getJob(item).Record));
         items.RemoveAll(extracted.Contains);
         return extracted;
     }

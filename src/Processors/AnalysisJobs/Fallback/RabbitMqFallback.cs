@@ -13,46 +13,57 @@ sealed class RabbitMqFallback(
     TimeProvider clock
 ) : IJobFallback
 {
-    public Task ReadyAsync(PythonEngine python, CancellationToken stop) => jobs.ReadyAsync(stop);
+    public Task WaitUntilReadyAsync(PythonEngine python, CancellationToken cancellationToken) =>
+        jobs.WaitUntilReadyAsync(cancellationToken);
 
-    public async Task<JobRecord?> TakeOverAsync(JobTriage requests, CancellationToken stop)
+    public async Task<JobRecord?> TakeOverAsync(JobTriage requests, CancellationToken cancellationToken)
     {
-        var resumeAt = await oversized.TakeOverAsync(requests, stop);
-        await FailAsync(requests.Failed, stop);
-        await claims.ReleaseAsync(requests.Long, stop);
-        await jobs.PublishAsync([.. requests.Long.Select(j => (j.Record, j.Job.Priority))], stop);
+        var resumeAt = await oversized.TakeOverAsync(requests, cancellationToken);
+        await FailAsync(requests.Failed, cancellationToken);
+        await claims.ReleaseAsync(requests.LongJobs, cancellationToken);
+        await jobs.PublishAsync([.. requests.LongJobs.Select(j => (j.Record, j.Job.Priority))], cancellationToken);
         // A job that already ran in isolation still has its message in RabbitMQ.
         foreach (var (request, _) in requests.Suspected.Where(s => !s.WasIsolated))
-            await IsolateAsync(request.Record, stop);
+            await IsolateAsync(request.Record, cancellationToken);
         return resumeAt;
     }
 
-    public string Outcome(string outcome) => outcome;
+    public string ToMetricLabel(string outcome) => outcome;
 
-    public Task IsolateAsync(FailedRecord record, CancellationToken stop) => retries.IsolateAsync(record, stop);
+    public Task IsolateAsync(FailedRecord record, CancellationToken cancellationToken) =>
+        retries.IsolateAsync(record, cancellationToken);
 
     /// <summary>Puts a long job into the queue of its priority.</summary>
-    public Task EnqueueAsync(JobRecord request, CancellationToken stop) =>
-        jobs.PublishAsync([(request.Record, request.Job.Priority)], stop);
+    public Task EnqueueAsync(JobRecord request, CancellationToken cancellationToken) =>
+        jobs.PublishAsync([(request.Record, request.Job.Priority)], cancellationToken);
 
     /// <summary>
     /// Handles failed first attempts. <see cref="DeadJobReporter"/> produces the error only after the dead letter is
     /// stored. In the other order, a crash in between would leave an abandoned job without a dead letter, because the
     /// next reader would find it finished.
     /// </summary>
-    async Task FailAsync(IReadOnlyCollection<(JobRecord Request, FailureCause Cause)> failed, CancellationToken stop)
+    async Task FailAsync(
+        IReadOnlyCollection<(JobRecord Request, FailureCause Cause)> failed,
+        CancellationToken cancellationToken
+    )
     {
-        await MarkRetryingAsync([.. failed.Select(f => (f.Request, f.Cause, f.Request.Record.Attempt + 1))], stop);
-        await retries.FailAsync([.. failed.Select(f => f.Request.Record.Again(f.Cause, clock.GetUtcNow()))], stop);
+        await MarkRetryingAsync(
+            [.. failed.Select(f => (f.Request, f.Cause, f.Request.Record.Attempt + 1))],
+            cancellationToken
+        );
+        await retries.RetryOrDeadLetterAsync(
+            [.. failed.Select(f => f.Request.Record.WithFailedAttempt(f.Cause, clock.GetUtcNow()))],
+            cancellationToken
+        );
     }
 
     /// <summary>Updates the rows of the jobs that will be retried.</summary>
     public Task MarkRetryingAsync(
         IEnumerable<(JobRecord Request, FailureCause Cause, int Attempt)> failed,
-        CancellationToken stop
+        CancellationToken cancellationToken
     ) =>
         claims.MarkRetryingAsync(
-            failed.Where(f => schedule.Next(f.Attempt, f.Cause).Delay is not null).Select(f => f.Request),
-            stop
+            failed.Where(f => schedule.GetNextStep(f.Attempt, f.Cause).Delay is not null).Select(f => f.Request),
+            cancellationToken
         );
 }

@@ -12,23 +12,24 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 sealed record Delivery(string Queue, IReadOnlyBasicProperties Properties, byte[] Body, CancellationToken Stopping)
 {
     /// <summary>Whether the message was delivered before without being acknowledged.</summary>
-    public bool IsRepeated => Properties.Headers?.Any(h => IsCount(h.Key) && h.Value is not (0 or 0L)) == true;
+    public bool IsRedelivered =>
+        Properties.Headers?.Any(h => IsDeliveryCounter(h.Key) && h.Value is not (0 or 0L)) == true;
 
     /// <summary>
     /// Matches both delivery counters. Since RabbitMQ 4.3, a negative acknowledgement or a consumer timeout increments
     /// only <c>x-acquired-count</c>.
     /// </summary>
-    static bool IsCount(string header) => header is "x-delivery-count" or "x-acquired-count";
+    static bool IsDeliveryCounter(string header) => header is "x-delivery-count" or "x-acquired-count";
 
     /// <summary>
     /// Copies the properties for republishing, without the delivery counters. The user id is removed too, because
     /// RabbitMQ rejects a message whose user id isn't the publisher's.
     /// </summary>
-    public BasicProperties AsNew() =>
+    public BasicProperties CopyPropertiesForRepublish() =>
         new(Properties)
         {
             Persistent = true,
             UserId = null,
-            Headers = Properties.Headers?.Where(h => !IsCount(h.Key)).ToDictionary(),
+            Headers = Properties.Headers?.Where(h => !IsDeliveryCounter(h.Key)).ToDictionary(),
         };
 }

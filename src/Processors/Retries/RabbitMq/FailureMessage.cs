@@ -36,16 +36,16 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 static class FailureMessage
 {
     /// <summary>RabbitMQ's default <c>frame_max</c>. Messages make no use of a larger one.</summary>
-    public const int FrameBytesDefault = 128 * 1024;
+    public const int DefaultFrameBytes = 128 * 1024;
 
-    const int MessageCharactersMax = 2000;
+    const int MaxMessageLength = 2000;
 
     /// <summary>
     /// The limits for the message id and for other strings except the error message. Pipeline's own records stay below
     /// them, and together they fit into the header frame.
     /// </summary>
-    const int IdentityBytesMax = 255,
-        TextCharactersMax = 1024;
+    const int MaxIdentityBytes = 255,
+        MaxTextLength = 1024;
     const string Prefix = "pipeline-";
 
     /// <param name="frameBytes">
@@ -56,47 +56,47 @@ static class FailureMessage
     public static OutgoingMessage Write(
         FailedRecord record,
         string exchange,
-        bool dead,
-        int frameBytes = FrameBytesDefault
+        bool isDeadLetter,
+        int frameBytes = DefaultFrameBytes
     )
     {
-        var framed =
+        var isFramed =
             (record.Key?.Length ?? 0)
                 + record.Headers.Sum(h => 8L + Encoding.UTF8.GetByteCount(h.Key) + (h.Value?.Length ?? 0))
             > frameBytes / 8;
         var headers = new Dictionary<string, object?>
         {
             [Prefix + "version"] = 1,
-            [Prefix + "state"] = dead ? "dead" : "retry",
-            [Prefix + "consumer"] = record.Log.Consumer,
-            [Prefix + "topic"] = record.Log.Topic,
-            [Prefix + "topic-id"] = record.Log.TopicId,
-            [Prefix + "partition"] = record.Log.Partition,
+            [Prefix + "state"] = isDeadLetter ? "dead" : "retry",
+            [Prefix + "consumer"] = record.Source.Consumer,
+            [Prefix + "topic"] = record.Source.Topic,
+            [Prefix + "topic-id"] = record.Source.TopicId,
+            [Prefix + "partition"] = record.Source.Partition,
             [Prefix + "offset"] = record.Offset,
-            [Prefix + "tenant"] = Shorten(record.Tenant, frameBytes / 4),
-            [Prefix + "logged-at"] = Micros(record.LoggedAt),
+            [Prefix + "tenant"] = Truncate(record.Tenant, frameBytes / 4),
+            [Prefix + "logged-at"] = ToUnixMicroseconds(record.AppendedAt),
             [Prefix + "body"] =
-                framed ? "framed"
+                isFramed ? "framed"
                 : record.Value is null ? "none"
                 : "value",
             [Prefix + "stage"] = record.Cause.Stage,
             [Prefix + "kind"] = record.Cause.Kind,
             [Prefix + "reason"] = new EventFault(record.Cause.Reason).Code,
-            [Prefix + "message"] = Shorten(record.Cause.Message, frameBytes / 8, MessageCharactersMax),
-            [Prefix + "fingerprint"] = Shorten(record.Fingerprint, frameBytes / 32),
-            [Prefix + "failed-first"] = Micros(record.FailedFirst),
-            [Prefix + "failed-last"] = Micros(record.FailedLast),
+            [Prefix + "message"] = Truncate(record.Cause.Message, frameBytes / 8, MaxMessageLength),
+            [Prefix + "fingerprint"] = Truncate(record.Fingerprint, frameBytes / 32),
+            [Prefix + "failed-first"] = ToUnixMicroseconds(record.FirstFailedAt),
+            [Prefix + "failed-last"] = ToUnixMicroseconds(record.LastFailedAt),
             [Prefix + "attempt"] = record.Attempt,
         };
         if (record.Algorithm is { } algorithm)
-            headers[Prefix + "algorithm"] = Shorten(algorithm, frameBytes / 32);
+            headers[Prefix + "algorithm"] = Truncate(algorithm, frameBytes / 32);
         if (record.AlgorithmVersion is { } version)
-            headers[Prefix + "algorithm-version"] = Shorten(version, frameBytes / 32);
-        if (record.Trace is { } trace && Traces.IsSampled(trace))
+            headers[Prefix + "algorithm-version"] = Truncate(version, frameBytes / 32);
+        if (record.TraceParent is { } trace && Traces.IsSampled(trace))
             headers[Topics.TraceHeaderName] = trace;
-        if (!framed && record.Key is { } key)
+        if (!isFramed && record.Key is { } key)
             headers[Prefix + "key"] = key;
-        if (!framed && record.Headers.Count > 0)
+        if (!isFramed && record.Headers.Count > 0)
             headers[Prefix + "headers"] = record
                 .Headers.SelectMany(h => new object?[] { Encoding.UTF8.GetBytes(h.Key), h.Value })
                 .ToList();
@@ -109,9 +109,9 @@ static class FailureMessage
         };
         return new OutgoingMessage(
             exchange,
-            record.Log.Consumer,
+            record.Source.Consumer,
             properties,
-            framed ? Frame(record) : record.Value ?? []
+            isFramed ? WriteFramedBody(record) : record.Value ?? []
         );
     }
 
@@ -120,16 +120,18 @@ static class FailureMessage
         IReadOnlyBasicProperties properties,
         byte[] body,
         out FailedRecord? record,
-        out bool dead
+        out bool isDeadLetter
     )
     {
-        (record, dead) = (null, false);
+        (record, isDeadLetter) = (null, false);
         try
         {
-            var fields = new Fields(properties.Headers ?? throw new FormatException("the message has no headers"));
-            if (fields.Number("version") != 1)
+            var fields = new HeaderFields(
+                properties.Headers ?? throw new FormatException("the message has no headers")
+            );
+            if (fields.GetInt64("version") != 1)
                 return false;
-            dead = fields.Text("state") switch
+            isDeadLetter = fields.GetString("state") switch
             {
                 "dead" => true,
                 "retry" => false,
@@ -151,145 +153,158 @@ static class FailureMessage
         }
     }
 
-    static FailedRecord Read(Fields fields, byte[] body)
+    static FailedRecord Read(HeaderFields fields, byte[] body)
     {
-        var form = fields.Text("body");
-        var (key, headers, value) = form switch
+        var bodyFormat = fields.GetString("body");
+        var (key, headers, value) = bodyFormat switch
         {
-            "framed" => Unframe(body),
-            "none" => (fields.Bytes("key"), fields.Pairs("headers"), null),
-            "value" => (fields.Bytes("key"), fields.Pairs("headers"), (byte[]?)body),
-            _ => throw new FormatException(form),
+            "framed" => ReadFramedBody(body),
+            "none" => (fields.GetBytes("key"), fields.GetPairs("headers"), null),
+            "value" => (fields.GetBytes("key"), fields.GetPairs("headers"), (byte[]?)body),
+            _ => throw new FormatException(bodyFormat),
         };
-        return Publishable(
+        return EnsurePublishable(
             new FailedRecord
             {
-                Log = new ConsumerPartition(
-                    fields.Text("consumer"),
-                    fields.Text("topic"),
-                    fields.Text("topic-id"),
-                    checked((int)fields.Number("partition"))
+                Source = new ConsumerPartition(
+                    fields.GetString("consumer"),
+                    fields.GetString("topic"),
+                    fields.GetString("topic-id"),
+                    checked((int)fields.GetInt64("partition"))
                 ),
-                Offset = fields.Number("offset"),
-                Tenant = fields.Text("tenant"),
+                Offset = fields.GetInt64("offset"),
+                Tenant = fields.GetString("tenant"),
                 Key = key,
                 Headers = headers,
                 Value = value,
-                LoggedAt = fields.Time("logged-at"),
+                AppendedAt = fields.GetTime("logged-at"),
                 Cause = new FailureCause(
-                    OneOf(fields.Text("stage"), "receiving", "processing", "sending"),
-                    OneOf(fields.Text("kind"), FailureCause.Transient, FailureCause.Invalid, FailureCause.Fatal),
-                    Reason(fields.Text("reason")),
-                    fields.Text("message"),
-                    fields.Text("fingerprint")
+                    RequireOneOf(fields.GetString("stage"), "receiving", "processing", "sending"),
+                    RequireOneOf(
+                        fields.GetString("kind"),
+                        FailureCause.Transient,
+                        FailureCause.Invalid,
+                        FailureCause.Fatal
+                    ),
+                    ParseReason(fields.GetString("reason")),
+                    fields.GetString("message"),
+                    fields.GetString("fingerprint")
                 ),
-                FailedFirst = fields.Time("failed-first"),
-                FailedLast = fields.Time("failed-last"),
-                Attempt = checked((int)fields.Number("attempt")),
-                Algorithm = fields.TextOrNull("algorithm"),
-                AlgorithmVersion = fields.TextOrNull("algorithm-version"),
-                Trace = fields.Trace,
+                FirstFailedAt = fields.GetTime("failed-first"),
+                LastFailedAt = fields.GetTime("failed-last"),
+                Attempt = checked((int)fields.GetInt64("attempt")),
+                Algorithm = fields.GetStringOrNull("algorithm"),
+                AlgorithmVersion = fields.GetStringOrNull("algorithm-version"),
+                TraceParent = fields.TraceParent,
             }
         );
     }
 
     /// <summary>Rejects a record that couldn't be republished, because that publish would be retried forever.</summary>
-    static FailedRecord Publishable(FailedRecord record)
+    static FailedRecord EnsurePublishable(FailedRecord record)
     {
-        string?[] texts = [record.Log.Topic, record.Tenant, record.Algorithm, record.AlgorithmVersion];
+        string?[] texts = [record.Source.Topic, record.Tenant, record.Algorithm, record.AlgorithmVersion];
         return
-            Encoding.UTF8.GetByteCount(record.Identity) <= IdentityBytesMax
-            && texts.All(t => t is null or { Length: <= TextCharactersMax })
-            && record is { Attempt: >= 0 and < int.MaxValue, Offset: >= 0, Log.Partition: >= 0 }
+            Encoding.UTF8.GetByteCount(record.Identity) <= MaxIdentityBytes
+            && texts.All(t => t is null or { Length: <= MaxTextLength })
+            && record is { Attempt: >= 0 and < int.MaxValue, Offset: >= 0, Source.Partition: >= 0 }
             ? record
             : throw new FormatException("a value is out of range");
     }
 
-    static string OneOf(string text, params string[] known) =>
-        known.Contains(text) ? text : throw new FormatException(text);
+    static string RequireOneOf(string text, params string[] allowed) =>
+        allowed.Contains(text) ? text : throw new FormatException(text);
 
     /// <summary>Parses a reason code. An unknown code from a newer version becomes <c>processor_failed</c>.</summary>
-    static FaultReason Reason(string code) =>
-        EventFault.ReasonOf(code) is var known && known == FaultReason.None ? FaultReason.ProcessorFailed : known;
+    static FaultReason ParseReason(string code) =>
+        EventFault.ReasonOf(code) is var reason && reason == FaultReason.None ? FaultReason.ProcessorFailed : reason;
 
-    static byte[] Frame(FailedRecord record)
+    static byte[] WriteFramedBody(FailedRecord record)
     {
         var body = new MemoryStream();
-        void Bytes(byte[]? bytes)
+        void WriteBytes(byte[]? bytes)
         {
-            Length(bytes?.Length ?? -1);
+            WriteLength(bytes?.Length ?? -1);
             body.Write(bytes ?? []);
         }
-        void Length(int n)
+        void WriteLength(int n)
         {
             Span<byte> length = stackalloc byte[4];
             BinaryPrimitives.WriteInt32BigEndian(length, n);
             body.Write(length);
         }
-        Bytes(record.Key);
-        Length(record.Headers.Count);
+        WriteBytes(record.Key);
+        WriteLength(record.Headers.Count);
         foreach (var (name, value) in record.Headers)
         {
-            Bytes(Encoding.UTF8.GetBytes(name));
-            Bytes(value);
+            WriteBytes(Encoding.UTF8.GetBytes(name));
+            WriteBytes(value);
         }
-        Bytes(record.Value);
+        WriteBytes(record.Value);
         return body.ToArray();
     }
 
-    static (byte[]? Key, IReadOnlyList<KeyValuePair<string, byte[]?>> Headers, byte[]? Value) Unframe(byte[] body)
+    static (byte[]? Key, IReadOnlyList<KeyValuePair<string, byte[]?>> Headers, byte[]? Value) ReadFramedBody(
+        byte[] body
+    )
     {
-        var at = 0;
-        int Length() => BinaryPrimitives.ReadInt32BigEndian(body.AsSpan((at += 4) - 4, 4));
-        byte[]? Bytes()
+        var position = 0;
+        int ReadLength() => BinaryPrimitives.ReadInt32BigEndian(body.AsSpan((position += 4) - 4, 4));
+        byte[]? ReadBytes()
         {
-            var length = Length();
-            return length < 0 ? null : body.AsSpan((at += length) - length, length).ToArray();
+            var length = ReadLength();
+            return length < 0 ? null : body.AsSpan((position += length) - length, length).ToArray();
         }
-        var key = Bytes();
+        var key = ReadBytes();
         var headers = new List<KeyValuePair<string, byte[]?>>();
-        for (var left = Length(); left > 0; left--)
+        for (var remaining = ReadLength(); remaining > 0; remaining--)
             headers.Add(
-                new(Encoding.UTF8.GetString(Bytes() ?? throw new FormatException("a header has no name")), Bytes())
+                new(
+                    Encoding.UTF8.GetString(ReadBytes() ?? throw new FormatException("a header has no name")),
+                    ReadBytes()
+                )
             );
-        return (key, headers, Bytes());
+        return (key, headers, ReadBytes());
     }
 
-    static string Shorten(string text, int bytesMax, int charactersMax = TextCharactersMax)
+    static string Truncate(string text, int maxBytes, int maxLength = MaxTextLength)
     {
-        if (text.Length <= charactersMax && Encoding.UTF8.GetByteCount(text) <= bytesMax)
+        if (text.Length <= maxLength && Encoding.UTF8.GetByteCount(text) <= maxBytes)
             return text;
-        var start = text.AsSpan(0, Math.Min(text.Length, charactersMax - 1));
-        Utf8.FromUtf16(start, new byte[bytesMax - "…"u8.Length], out var length, out _, isFinalBlock: false);
+        var start = text.AsSpan(0, Math.Min(text.Length, maxLength - 1));
+        Utf8.FromUtf16(start, new byte[maxBytes - "…"u8.Length], out var length, out _, isFinalBlock: false);
         return text[..length] + "…";
     }
 
-    static long Micros(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+    static long ToUnixMicroseconds(DateTimeOffset time) =>
+        (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
     /// <summary>Reads AMQP headers, in which strings arrive as bytes and integers can have any width.</summary>
-    sealed class Fields(IDictionary<string, object?> headers)
+    sealed class HeaderFields(IDictionary<string, object?> headers)
     {
-        public string Text(string name) => TextOrNull(name) ?? throw new FormatException(name);
+        public string GetString(string name) => GetStringOrNull(name) ?? throw new FormatException(name);
 
-        public string? TextOrNull(string name) =>
+        public string? GetStringOrNull(string name) =>
             headers.TryGetValue(Prefix + name, out var value) && value is not null
                 ? value as string ?? Encoding.UTF8.GetString((byte[])value)
                 : null;
 
-        public byte[]? Trace => headers.TryGetValue(Topics.TraceHeaderName, out var value) ? value as byte[] : null;
+        public byte[]? TraceParent =>
+            headers.TryGetValue(Topics.TraceHeaderName, out var value) ? value as byte[] : null;
 
-        public byte[]? Bytes(string name) => headers.TryGetValue(Prefix + name, out var value) ? (byte[]?)value : null;
+        public byte[]? GetBytes(string name) =>
+            headers.TryGetValue(Prefix + name, out var value) ? (byte[]?)value : null;
 
-        public long Number(string name) =>
+        public long GetInt64(string name) =>
             Convert.ToInt64(
                 headers[Prefix + name] is byte[] or null ? throw new FormatException(name) : headers[Prefix + name],
                 CultureInfo.InvariantCulture
             );
 
-        public DateTimeOffset Time(string name) =>
-            DateTimeOffset.UnixEpoch.AddTicks(checked(Number(name) * TimeSpan.TicksPerMicrosecond));
+        public DateTimeOffset GetTime(string name) =>
+            DateTimeOffset.UnixEpoch.AddTicks(checked(GetInt64(name) * TimeSpan.TicksPerMicrosecond));
 
-        public IReadOnlyList<KeyValuePair<string, byte[]?>> Pairs(string name)
+        public IReadOnlyList<KeyValuePair<string, byte[]?>> GetPairs(string name)
         {
             if (!headers.TryGetValue(Prefix + name, out var value) || value is null)
                 return [];

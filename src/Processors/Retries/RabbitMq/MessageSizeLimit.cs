@@ -10,20 +10,21 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 sealed partial class MessageSizeLimit(TimeProvider clock)
 {
     /// <summary>The limit is forgotten after this time, because it may have been raised.</summary>
-    static readonly TimeSpan Memory = TimeSpan.FromMinutes(10);
+    static readonly TimeSpan CacheDuration = TimeSpan.FromMinutes(10);
 
-    volatile Learned? _learned;
+    volatile ObservedLimit? _observed;
 
-    public long? Bytes => _learned is { } learned && clock.GetElapsedTime(learned.At) < Memory ? learned.Bytes : null;
+    public long? Bytes =>
+        _observed is { } observed && clock.GetElapsedTime(observed.At) < CacheDuration ? observed.Bytes : null;
 
-    public void Learn(string? closeReason)
+    public void UpdateFromCloseReason(string? closeReason)
     {
         if (Rejection().Match(closeReason ?? "") is { Success: true } match)
-            _learned = new(long.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture), clock.GetTimestamp());
+            _observed = new(long.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture), clock.GetTimestamp());
     }
 
     [GeneratedRegex("is larger than (?:configured )?max size ([0-9]{1,18})")]
     private static partial Regex Rejection();
 
-    sealed record Learned(long Bytes, long At);
+    sealed record ObservedLimit(long Bytes, long At);
 }

@@ -7,7 +7,7 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
 {
     static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(10),
-        AbortWithin = TimeSpan.FromSeconds(5);
+        AbortTimeout = TimeSpan.FromSeconds(5);
 
     public RabbitMqOptions Options => options;
 
@@ -17,20 +17,20 @@ sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
     public TimeSpan Timeout => options.PublishTimeout;
 
     /// <exception cref="RabbitMqUnavailableException">The connection attempt failed or timed out.</exception>
-    public async Task<IConnection> OpenAsync(string purpose, CancellationToken stop)
+    public async Task<IConnection> OpenAsync(string purpose, CancellationToken cancellationToken)
     {
         var opening = ConnectAsync(purpose);
         try
         {
-            return await opening.WaitAsync(options.PublishTimeout, clock, stop);
+            return await opening.WaitAsync(options.PublishTimeout, clock, cancellationToken);
         }
         catch (Exception e)
         {
             // The abandoned attempt may still succeed. Its connection would then leak, because heartbeats keep it open.
-            _ = DisposeLateAsync(opening);
-            if (e is OperationCanceledException && stop.IsCancellationRequested)
+            _ = DropWhenOpenedAsync(opening);
+            if (e is OperationCanceledException && cancellationToken.IsCancellationRequested)
                 throw;
-            throw new RabbitMqUnavailableException($"RabbitMQ cannot be reached: {Reason.Of(Deepest(e))}", e);
+            throw new RabbitMqUnavailableException($"RabbitMQ cannot be reached: {Reason.Of(GetInnermost(e))}", e);
         }
     }
 
@@ -62,8 +62,8 @@ sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
     {
         try
         {
-            await connection.AbortAsync(AbortWithin).WaitAsync(AbortWithin * 2, clock);
-            await connection.DisposeAsync().AsTask().WaitAsync(AbortWithin, clock);
+            await connection.AbortAsync(AbortTimeout).WaitAsync(AbortTimeout * 2, clock);
+            await connection.DisposeAsync().AsTask().WaitAsync(AbortTimeout, clock);
         }
         catch (Exception)
         {
@@ -71,7 +71,7 @@ sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
         }
     }
 
-    async Task DisposeLateAsync(Task<IConnection> opening)
+    async Task DropWhenOpenedAsync(Task<IConnection> opening)
     {
         try
         {
@@ -83,5 +83,5 @@ sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
         }
     }
 
-    static Exception Deepest(Exception e) => e.InnerException is { } inner ? Deepest(inner) : e;
+    static Exception GetInnermost(Exception e) => e.InnerException is { } inner ? GetInnermost(inner) : e;
 }

@@ -8,30 +8,30 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 sealed class RabbitMqNames(string prefix)
 {
     /// <summary>The direct exchange that routes retries back to their consumer after the delay.</summary>
-    public string Work { get; } = prefix + "pipeline.work";
+    public string WorkExchange { get; } = prefix + "pipeline.work";
 
     /// <summary>The dead-letter queue and its topic exchange. The routing key is the consumer's name.</summary>
     public string DeadLetters { get; } = prefix + "dead-letters";
 
     /// <summary>The direct exchange that routes long jobs to the queue for their priority.</summary>
-    public string Jobs { get; } = prefix + "pipeline.jobs";
+    public string JobsExchange { get; } = prefix + "pipeline.jobs";
 
-    public string JobQueue(string queue) => $"{Jobs}.{queue}";
+    public string JobQueue(string queue) => $"{JobsExchange}.{queue}";
 
-    public string WorkQueue(string consumer) => $"{Work}.{consumer}";
+    public string WorkQueue(string consumer) => $"{WorkExchange}.{consumer}";
 
     /// <summary>
     /// Returns the name of the queue whose records are retried one at a time, because a process crashed while it held
     /// them.
     /// </summary>
-    public string AloneQueue(string consumer) => $"{Work}.{AloneKey(consumer)}";
+    public string IsolationQueue(string consumer) => $"{WorkExchange}.{IsolationRoutingKey(consumer)}";
 
-    public static string AloneKey(string consumer) => consumer + ".alone";
+    public static string IsolationRoutingKey(string consumer) => consumer + ".alone";
 
     /// <summary>
     /// Returns the name of a retry queue and its exchange. It is a fanout exchange, so that the routing key can remain
     /// the consumer's name.
     /// </summary>
-    public string Retry(TimeSpan delay) =>
+    public string RetryQueue(TimeSpan delay) =>
         string.Create(CultureInfo.InvariantCulture, $"{prefix}pipeline.retry.{(long)delay.TotalMilliseconds}");
 }

@@ -84,8 +84,8 @@ public sealed class RabbitMqOptions : IValidatableObject
         TimeSpan.FromMinutes(1),
         TimeSpan.FromMinutes(10),
     ];
-    static readonly TimeSpan DelayMin = TimeSpan.FromMilliseconds(1),
-        DelayMax = TimeSpan.FromDays(7);
+    static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(1),
+        MaxDelay = TimeSpan.FromDays(7);
 
     const string CaSetting = $"{Section}:{nameof(CaFile)}";
 
@@ -97,7 +97,7 @@ public sealed class RabbitMqOptions : IValidatableObject
         CaFile.Length > 0 ? Authorities.Read(CaFile, CaSetting).Check : null;
 
     /// <summary>Validates the URI, including the client's own rules, such as at most one path segment.</summary>
-    static bool IsAddress(string text)
+    static bool IsValidAmqpUri(string text)
     {
         if (!Addresses.TryRead(text, out var uri) || uri.Scheme is not ("amqp" or "amqps") || uri.Host.Length == 0)
             return false;
@@ -115,7 +115,7 @@ public sealed class RabbitMqOptions : IValidatableObject
 
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        if (Uri.Length > 0 && !IsAddress(Uri))
+        if (Uri.Length > 0 && !IsValidAmqpUri(Uri))
             yield return new ValidationResult(
                 "Uri must look like amqp://user:password@host:port/vhost.",
                 [nameof(Uri)]
@@ -135,7 +135,7 @@ public sealed class RabbitMqOptions : IValidatableObject
                 "CaFile needs an encrypted connection: begin Uri with amqps://.",
                 [nameof(CaFile)]
             );
-        if (Delays.Any(d => d < DelayMin || d > DelayMax))
+        if (Delays.Any(d => d < MinDelay || d > MaxDelay))
             yield return new ValidationResult("Each delay must be between 1 ms and 7 days.", [nameof(RetryDelays)]);
         if (Prefix.Length > 64 || !Prefix.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_'))
             yield return new ValidationResult(

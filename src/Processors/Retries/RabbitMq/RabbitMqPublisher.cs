@@ -39,25 +39,25 @@ sealed class RabbitMqPublisher(
     Failpoints failpoints
 ) : IAsyncDisposable
 {
-    readonly Action<HandOverPoint>? _armed = failpoints.Of<HandOverPoint>();
+    readonly Action<HandOverPoint>? _failpoint = failpoints.Of<HandOverPoint>();
 
     /// <summary>
     /// Enables publisher confirms without the client's rate limiter, which would only slow publishing down. Callers
     /// already limit the size of each batch.
     /// </summary>
-    static readonly CreateChannelOptions Confirming = new(
+    static readonly CreateChannelOptions ChannelOptions = new(
         publisherConfirmationsEnabled: true,
         publisherConfirmationTrackingEnabled: true
     );
 
-    readonly SemaphoreSlim _opening = new(1);
+    readonly SemaphoreSlim _connectLock = new(1);
     volatile Session? _session;
 
     /// <summary>
     /// The last confirm timeout, cleared when a publish succeeds. The health check needs it, because a server that
     /// blocks publishers still responds to other requests.
     /// </summary>
-    volatile Silence? _silence;
+    volatile ConfirmTimeout? _lastTimeout;
 
     public MessageSizeLimit SizeLimit { get; } = new(connector.Clock);
 
@@ -65,17 +65,17 @@ sealed class RabbitMqPublisher(
     /// The last connection's <c>frame_max</c>, up to the default. A message that was written before the first connection
     /// may exceed it. That publish fails, and its caller writes the message again.
     /// </summary>
-    public int FrameBytes { get; private set; } = FailureMessage.FrameBytesDefault;
+    public int FrameBytes { get; private set; } = FailureMessage.DefaultFrameBytes;
 
     public RabbitMqNames Names => topology.Names;
 
     /// <summary>The reason why the server is blocking this connection, such as a memory alarm, or null.</summary>
-    public string? Blocked { get; private set; }
+    public string? BlockedReason { get; private set; }
 
     /// <summary>False if the record's message is known to exceed <see cref="SizeLimit"/>.</summary>
     public bool Fits(FailedRecord record) =>
         SizeLimit.Bytes is not { } limit
-        || FailureMessage.Write(record, "", dead: false, FrameBytes).Body.Length <= limit;
+        || FailureMessage.Write(record, "", isDeadLetter: false, FrameBytes).Body.Length <= limit;
 
     /// <summary>
     /// Publishes the messages in order, and then waits for all confirms. After an exception, any of the messages may
@@ -84,47 +84,49 @@ sealed class RabbitMqPublisher(
     /// <exception cref="RabbitMqUnavailableException">At least one message was not confirmed.</exception>
     /// <exception cref="MessageReturnedException">A message was unroutable.</exception>
     /// <exception cref="DependencyUnavailableException">The circuit breaker is open, so nothing was sent.</exception>
-    public Task PublishAsync(IReadOnlyList<OutgoingMessage> messages, CancellationToken stop) =>
-        messages.Count == 0 ? Task.CompletedTask : breaker.RunAsync(inner => ConfirmedAsync(messages, inner), stop);
+    public Task PublishAsync(IReadOnlyList<OutgoingMessage> messages, CancellationToken cancellationToken) =>
+        messages.Count == 0
+            ? Task.CompletedTask
+            : breaker.RunAsync(token => PublishAndConfirmAsync(messages, token), cancellationToken);
 
-    async Task ConfirmedAsync(IReadOnlyList<OutgoingMessage> messages, CancellationToken stop)
+    async Task PublishAndConfirmAsync(IReadOnlyList<OutgoingMessage> messages, CancellationToken cancellationToken)
     {
-        var session = await SessionAsync(stop);
+        var session = await GetSessionAsync(cancellationToken);
         var confirms = messages.Select(m => PublishAsync(session, m)).ToList();
-        var all = Task.WhenAll(confirms);
-        _armed?.Invoke(HandOverPoint.BeforeConfirm);
+        var allConfirms = Task.WhenAll(confirms);
+        _failpoint?.Invoke(HandOverPoint.BeforeConfirm);
         try
         {
-            await all.WaitAsync(connector.Timeout, connector.Clock, stop);
-            _armed?.Invoke(HandOverPoint.AfterConfirm);
-            metrics.Published(messages.Count);
-            _silence = null;
+            await allConfirms.WaitAsync(connector.Timeout, connector.Clock, cancellationToken);
+            _failpoint?.Invoke(HandOverPoint.AfterConfirm);
+            metrics.RecordPublished(messages.Count);
+            _lastTimeout = null;
         }
         catch (TimeoutException e)
         {
-            metrics.PublishDeadlinePassed();
-            GiveUp(session);
-            Observe(all);
+            metrics.RecordPublishTimeout();
+            DropSession(session);
+            ObserveException(allConfirms);
             var message =
-                $"RabbitMQ did not confirm the message within {connector.Timeout.TotalSeconds} s{(Blocked is { } why ? $"; it is blocking publishers: {why}" : "")}";
-            _silence = new Silence(message, connector.Clock.GetTimestamp());
+                $"RabbitMQ did not confirm the message within {connector.Timeout.TotalSeconds} s{(BlockedReason is { } reason ? $"; it is blocking publishers: {reason}" : "")}";
+            _lastTimeout = new ConfirmTimeout(message, connector.Clock.GetTimestamp());
             throw new RabbitMqUnavailableException(message, e);
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            Observe(all);
+            ObserveException(allConfirms);
             throw;
         }
         catch (MessageReturnedException)
         {
-            metrics.Returned();
+            metrics.RecordReturned();
             // The queue may have been deleted since the connection was opened. Reconnecting declares it again.
-            GiveUp(session);
+            DropSession(session);
             throw;
         }
         catch (Exception e)
         {
-            GiveUp(session);
+            DropSession(session);
             throw e as RabbitMqUnavailableException
                 ?? new RabbitMqUnavailableException($"RabbitMQ did not accept the message: {e.Message}", e);
         }
@@ -134,24 +136,26 @@ sealed class RabbitMqPublisher(
     /// <exception cref="RabbitMqUnavailableException">
     /// RabbitMQ doesn't respond, is blocking publishers, or recently failed to confirm a publish.
     /// </exception>
-    public async Task PingAsync(CancellationToken stop)
+    public async Task PingAsync(CancellationToken cancellationToken)
     {
-        var session = await SessionAsync(stop);
-        if (Blocked is { } why)
-            throw new RabbitMqUnavailableException($"RabbitMQ is blocking publishers: {why}");
-        if (_silence is { } silence && connector.Clock.GetElapsedTime(silence.At) < connector.Timeout * 3)
-            throw new RabbitMqUnavailableException(silence.Message);
+        var session = await GetSessionAsync(cancellationToken);
+        if (BlockedReason is { } reason)
+            throw new RabbitMqUnavailableException($"RabbitMQ is blocking publishers: {reason}");
+        if (_lastTimeout is { } timeout && connector.Clock.GetElapsedTime(timeout.At) < connector.Timeout * 3)
+            throw new RabbitMqUnavailableException(timeout.Message);
         try
         {
             var channel = await session
-                .Connection.CreateChannelAsync(cancellationToken: stop)
-                .WaitAsync(connector.Timeout, connector.Clock, stop);
-            metrics.QueueMessages(
-                await topology.CountAsync(channel, stop).WaitAsync(connector.Timeout, connector.Clock, stop)
+                .Connection.CreateChannelAsync(cancellationToken: cancellationToken)
+                .WaitAsync(connector.Timeout, connector.Clock, cancellationToken);
+            metrics.SetQueueLengths(
+                await topology
+                    .CountMessagesAsync(channel, cancellationToken)
+                    .WaitAsync(connector.Timeout, connector.Clock, cancellationToken)
             );
-            await channel.DisposeAsync().AsTask().WaitAsync(connector.Timeout, connector.Clock, stop);
+            await channel.DisposeAsync().AsTask().WaitAsync(connector.Timeout, connector.Clock, cancellationToken);
         }
-        catch (Exception e) when (!stop.IsCancellationRequested)
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
             throw new RabbitMqUnavailableException($"RabbitMQ is not responding: {e.Message}", e);
         }
@@ -159,7 +163,7 @@ sealed class RabbitMqPublisher(
 
     async Task PublishAsync(Session session, OutgoingMessage message)
     {
-        using var trace = Trace(message);
+        using var trace = StartPublishSpan(message);
         try
         {
             // Never cancel a publish, because that corrupts the client's count of confirms.
@@ -182,7 +186,7 @@ sealed class RabbitMqPublisher(
     /// Starts a publish span and updates the message's trace header. The client's built-in tracing isn't used, because
     /// it also adds a header to unsampled messages. A message that is republished to its own queue is left unchanged.
     /// </summary>
-    static Activity? Trace(OutgoingMessage message)
+    static Activity? StartPublishSpan(OutgoingMessage message)
     {
         if (message.Exchange.Length == 0 || message.Properties.Headers is not { } headers)
             return null;
@@ -196,11 +200,11 @@ sealed class RabbitMqPublisher(
         return span;
     }
 
-    async Task<Session> SessionAsync(CancellationToken stop)
+    async Task<Session> GetSessionAsync(CancellationToken cancellationToken)
     {
         if (_session is { IsOpen: true } open)
             return open;
-        if (!await _opening.WaitAsync(connector.Timeout * 3, stop))
+        if (!await _connectLock.WaitAsync(connector.Timeout * 3, cancellationToken))
             throw new RabbitMqUnavailableException(
                 "RabbitMQ cannot be reached: another connection attempt is still in progress"
             );
@@ -209,36 +213,38 @@ sealed class RabbitMqPublisher(
             if (_session is { IsOpen: true } opened)
                 return opened;
             if (_session is { } broken)
-                GiveUp(broken);
-            return _session = await OpenAsync(stop);
+                DropSession(broken);
+            return _session = await OpenAsync(cancellationToken);
         }
         finally
         {
-            _opening.Release();
+            _connectLock.Release();
         }
     }
 
-    async Task<Session> OpenAsync(CancellationToken stop)
+    async Task<Session> OpenAsync(CancellationToken cancellationToken)
     {
-        var connection = await connector.OpenAsync("publisher", stop);
-        FrameBytes = connection.FrameMax is > 0 and < FailureMessage.FrameBytesDefault
+        var connection = await connector.OpenAsync("publisher", cancellationToken);
+        FrameBytes = connection.FrameMax is > 0 and < FailureMessage.DefaultFrameBytes
             ? (int)connection.FrameMax
-            : FailureMessage.FrameBytesDefault;
+            : FailureMessage.DefaultFrameBytes;
         try
         {
-            await topology.DeclareAsync(connection, stop).WaitAsync(connector.Timeout * 2, connector.Clock, stop);
+            await topology
+                .DeclareAsync(connection, cancellationToken)
+                .WaitAsync(connector.Timeout * 2, connector.Clock, cancellationToken);
             var channel = await connection
-                .CreateChannelAsync(Confirming, stop)
-                .WaitAsync(connector.Timeout, connector.Clock, stop);
-            Blocked = null;
+                .CreateChannelAsync(ChannelOptions, cancellationToken)
+                .WaitAsync(connector.Timeout, connector.Clock, cancellationToken);
+            BlockedReason = null;
             connection.ConnectionBlockedAsync += (_, blocked) =>
             {
-                Blocked = blocked.Reason;
+                BlockedReason = blocked.Reason;
                 return Task.CompletedTask;
             };
             connection.ConnectionUnblockedAsync += (_, _) =>
             {
-                Blocked = null;
+                BlockedReason = null;
                 return Task.CompletedTask;
             };
             return new Session(connection, channel);
@@ -246,24 +252,27 @@ sealed class RabbitMqPublisher(
         catch (Exception e)
         {
             connector.Drop(connection);
-            if (e is TopologyMismatchException || (e is OperationCanceledException && stop.IsCancellationRequested))
+            if (
+                e is TopologyMismatchException
+                || (e is OperationCanceledException && cancellationToken.IsCancellationRequested)
+            )
                 throw;
             throw new RabbitMqUnavailableException($"RabbitMQ cannot be used: {e.Message}", e);
         }
     }
 
-    void GiveUp(Session session)
+    void DropSession(Session session)
     {
-        SizeLimit.Learn(session.Channel.CloseReason?.ReplyText);
+        SizeLimit.UpdateFromCloseReason(session.Channel.CloseReason?.ReplyText);
         if (Interlocked.CompareExchange(ref _session, null, session) == session)
         {
-            metrics.PublisherRebuilt();
+            metrics.RecordDroppedConnection();
             connector.Drop(session.Connection);
         }
     }
 
     /// <summary>Prevents an abandoned task from raising an unobserved task exception.</summary>
-    static void Observe(Task task) =>
+    static void ObserveException(Task task) =>
         task.ContinueWith(
             t => t.Exception,
             CancellationToken.None,
@@ -275,11 +284,11 @@ sealed class RabbitMqPublisher(
     {
         if (_session is { } session)
             connector.Drop(session.Connection);
-        _opening.Dispose();
+        _connectLock.Dispose();
         return ValueTask.CompletedTask;
     }
 
-    sealed record Silence(string Message, long At);
+    sealed record ConfirmTimeout(string Message, long At);
 
     sealed record Session(IConnection Connection, IChannel Channel)
     {

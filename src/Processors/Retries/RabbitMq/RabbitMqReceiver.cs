@@ -12,12 +12,17 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 /// the topology. Otherwise the exchange is unused.
 /// </param>
 /// <param name="Prefetch">The number of messages to handle concurrently, or null for the configured value.</param>
-/// <param name="IsRenewed">
+/// <param name="RepublishesRedeliveries">
 /// Whether a redelivered message is republished to the end of its queue, which resets its delivery count. Use this for
 /// queues that must have no delivery limit, because a RabbitMQ policy can impose one and remove a message after many
 /// restarts.
 /// </param>
-readonly record struct ReceivedQueue(string Name, string ExchangeType, int? Prefetch = null, bool IsRenewed = false);
+readonly record struct QueueSubscription(
+    string Name,
+    string ExchangeType,
+    int? Prefetch = null,
+    bool RepublishesRedeliveries = false
+);
 
 /// <summary>
 /// Consumes a queue with MassTransit, which handles the channel, prefetch, concurrency, acknowledgements and graceful
@@ -29,16 +34,16 @@ sealed class RabbitMqReceiver(
     RabbitMqConnector connector,
     RabbitMqTopology topology,
     RabbitMqPublisher publisher,
-    FailureWork work,
-    ILoggerFactory logs
+    FailureWorkerSupervisor supervisor,
+    ILoggerFactory loggerFactory
 )
 {
-    static readonly TimeSpan StartWithin = TimeSpan.FromSeconds(15),
-        EndWithin = TimeSpan.FromSeconds(5),
-        StopMost = TimeSpan.FromMinutes(10),
-        Pause = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(15),
+        StopAfterFailureTimeout = TimeSpan.FromSeconds(5),
+        MaxShutdownWait = TimeSpan.FromMinutes(10),
+        RetryDelay = TimeSpan.FromSeconds(1);
 
-    readonly ILogger _log = new RepeatFilterLogger<RabbitMqReceiver>(logs, TimeProvider.System);
+    readonly ILogger _log = new RepeatFilterLogger<RabbitMqReceiver>(loggerFactory, TimeProvider.System);
 
     public RabbitMqNames Names => topology.Names;
 
@@ -50,33 +55,36 @@ sealed class RabbitMqReceiver(
     /// no longer owns the message.
     /// </param>
     public async Task RunAsync(
-        ReceivedQueue source,
+        QueueSubscription subscription,
         Func<Delivery, CancellationToken, Task> handle,
         CancellationToken stopping
     )
     {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping, work.Stop.Refusing);
-        var stop = ending.Token;
-        await topology.Declared.WaitAsync(stop);
-        while (!stop.IsCancellationRequested)
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(stopping, supervisor.Shutdown.Refusing);
+        var cancellationToken = linked.Token;
+        await topology.Declared.WaitAsync(cancellationToken);
+        while (!cancellationToken.IsCancellationRequested)
         {
             try
             {
                 await ReceiveAsync(
-                    source,
-                    source.IsRenewed ? (message, lost) => RenewOrHandleAsync(message, handle, lost) : handle,
-                    stop
+                    subscription,
+                    subscription.RepublishesRedeliveries
+                        ? (message, ownershipLost) => RepublishOrHandleAsync(message, handle, ownershipLost)
+                        : handle,
+                    cancellationToken
                 );
             }
-            catch (OperationCanceledException) when (stop.IsCancellationRequested)
+            catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
                 return;
             }
             catch (Exception e)
             {
-                work.Failed(source.Name, e.Message);
-                _log.ReceiverWaits(source.Name, e.Message);
-                await Task.Delay(Pause, connector.Clock, stop).ContinueWith(_ => { }, TaskScheduler.Default);
+                supervisor.MarkFailed(subscription.Name, e.Message);
+                _log.ReceiverInterrupted(subscription.Name, e.Message);
+                await Task.Delay(RetryDelay, connector.Clock, cancellationToken)
+                    .ContinueWith(_ => { }, TaskScheduler.Default);
             }
         }
     }
@@ -86,64 +94,67 @@ sealed class RabbitMqReceiver(
     /// subscribers get no duplicate. If the publish fails, for example without write permission, the message is handled
     /// directly.
     /// </summary>
-    async Task RenewOrHandleAsync(
+    async Task RepublishOrHandleAsync(
         Delivery message,
         Func<Delivery, CancellationToken, Task> handle,
-        CancellationToken lost
+        CancellationToken ownershipLost
     )
     {
         // A shutdown waits for the confirmation. Otherwise both the copy and the original would stay in the queue.
-        if (!message.IsRepeated || !await TryRenewAsync(message, lost))
-            await handle(message, lost);
+        if (!message.IsRedelivered || !await TryRepublishAsync(message, ownershipLost))
+            await handle(message, ownershipLost);
     }
 
-    async Task<bool> TryRenewAsync(Delivery message, CancellationToken stop)
+    async Task<bool> TryRepublishAsync(Delivery message, CancellationToken cancellationToken)
     {
         try
         {
-            await publisher.PublishAsync([new OutgoingMessage("", message.Queue, message.AsNew(), message.Body)], stop);
+            await publisher.PublishAsync(
+                [new OutgoingMessage("", message.Queue, message.CopyPropertiesForRepublish(), message.Body)],
+                cancellationToken
+            );
             return true;
         }
-        catch (Exception e) when (!stop.IsCancellationRequested)
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            _log.MessageNotRenewed(message.Queue, e.Message);
+            _log.MessageNotRepublished(message.Queue, e.Message);
             return false;
         }
     }
 
     async Task ReceiveAsync(
-        ReceivedQueue source,
+        QueueSubscription subscription,
         Func<Delivery, CancellationToken, Task> handle,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
-        await DeclareAsync(stop);
-        var ended = new EndpointEnd();
-        LogContext.ConfigureCurrentLogContext(logs);
+        await DeclareAsync(cancellationToken);
+        var observer = new EndpointStopObserver();
+        LogContext.ConfigureCurrentLogContext(loggerFactory);
         var bus = Bus.Factory.CreateUsingRabbitMq(configure =>
-            Configure(configure, source, new RawMessages(source.Name, handle, stop))
+            Configure(configure, subscription, new RawMessageFilter(subscription.Name, handle, cancellationToken))
         );
-        bus.ConnectReceiveEndpointObserver(ended);
+        bus.ConnectReceiveEndpointObserver(observer);
         try
         {
-            using (var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop))
+            using (var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken))
             {
-                deadline.CancelAfter(StartWithin);
-                await bus.StartAsync(deadline.Token).WaitAsync(StartWithin * 2, connector.Clock, stop);
+                deadline.CancelAfter(StartTimeout);
+                await bus.StartAsync(deadline.Token).WaitAsync(StartTimeout * 2, connector.Clock, cancellationToken);
             }
-            work.Runs(source.Name);
-            _log.Receiving(source.Name);
-            await ended.Task.WaitAsync(stop);
+            supervisor.MarkRunning(subscription.Name);
+            _log.Receiving(subscription.Name);
+            await observer.Task.WaitAsync(cancellationToken);
         }
         finally
         {
             // A shutdown waits for messages in progress. After a connection failure, RabbitMQ requeues them anyway.
-            using var end = CancellationTokenSource.CreateLinkedTokenSource(work.Stop.Abandoning);
-            if (!stop.IsCancellationRequested)
-                end.CancelAfter(EndWithin);
-            await StopAsync(bus, ended.Endpoint, end.Token)
+            using var stopDeadline = CancellationTokenSource.CreateLinkedTokenSource(supervisor.Shutdown.Abandoning);
+            if (!cancellationToken.IsCancellationRequested)
+                stopDeadline.CancelAfter(StopAfterFailureTimeout);
+            await StopAsync(bus, observer.Endpoint, stopDeadline.Token)
                 .WaitAsync(
-                    stop.IsCancellationRequested ? StopMost : EndWithin * 2,
+                    cancellationToken.IsCancellationRequested ? MaxShutdownWait : StopAfterFailureTimeout * 2,
                     connector.Clock,
                     CancellationToken.None
                 );
@@ -154,26 +165,28 @@ sealed class RabbitMqReceiver(
     /// Stops the endpoint and then the bus. Stopping the bus skips an endpoint that has completed, as happens when its
     /// connection is lost. That endpoint would reconnect and compete with its replacement.
     /// </summary>
-    static async Task StopAsync(IBusControl bus, IReceiveEndpoint? endpoint, CancellationToken end)
+    static async Task StopAsync(IBusControl bus, IReceiveEndpoint? endpoint, CancellationToken cancellationToken)
     {
         try
         {
             if (endpoint is not null)
-                await endpoint.Stop(end);
+                await endpoint.Stop(cancellationToken);
         }
         finally
         {
-            await bus.StopAsync(end);
+            await bus.StopAsync(cancellationToken);
         }
     }
 
     /// <summary>Recreates any deleted exchanges and queues before MassTransit uses them.</summary>
-    async Task DeclareAsync(CancellationToken stop)
+    async Task DeclareAsync(CancellationToken cancellationToken)
     {
-        var connection = await connector.OpenAsync("topology", stop);
+        var connection = await connector.OpenAsync("topology", cancellationToken);
         try
         {
-            await topology.DeclareAsync(connection, stop).WaitAsync(StartWithin, connector.Clock, stop);
+            await topology
+                .DeclareAsync(connection, cancellationToken)
+                .WaitAsync(StartTimeout, connector.Clock, cancellationToken);
         }
         finally
         {
@@ -181,7 +194,7 @@ sealed class RabbitMqReceiver(
         }
     }
 
-    void Configure(IRabbitMqBusFactoryConfigurator bus, ReceivedQueue source, RawMessages messages)
+    void Configure(IRabbitMqBusFactoryConfigurator bus, QueueSubscription subscription, RawMessageFilter filter)
     {
         var options = connector.Options;
         var uri = new Uri(options.Uri);
@@ -195,7 +208,7 @@ sealed class RabbitMqReceiver(
                 : 5672
             ),
             virtualHost,
-            $"pipeline-processors {source.Name}",
+            $"pipeline-processors {subscription.Name}",
             host =>
             {
                 host.Username(Uri.UnescapeDataString(user[0]));
@@ -214,24 +227,24 @@ sealed class RabbitMqReceiver(
                     });
             }
         );
-        bus.ReceiveEndpoint(source.Name, endpoint =>
+        bus.ReceiveEndpoint(subscription.Name, endpoint =>
         {
             // The queue is already declared and checked. MassTransit would redeclare it with its own arguments.
             endpoint.BindQueue = false;
             endpoint.ConfigureConsumeTopology = false;
-            endpoint.ExchangeType = source.ExchangeType;
-            endpoint.PrefetchCount = source.Prefetch ?? options.Prefetch;
-            endpoint.ConcurrentMessageLimit = source.Prefetch ?? options.Prefetch;
-            endpoint.ConfigureReceive(pipe => pipe.AddPipeSpecification(messages));
+            endpoint.ExchangeType = subscription.ExchangeType;
+            endpoint.PrefetchCount = subscription.Prefetch ?? options.Prefetch;
+            endpoint.ConcurrentMessageLimit = subscription.Prefetch ?? options.Prefetch;
+            endpoint.ConfigureReceive(pipe => pipe.AddPipeSpecification(filter));
         });
     }
 
     /// <summary>Provides a task that fails when the endpoint stops receiving.</summary>
-    sealed class EndpointEnd : IReceiveEndpointObserver
+    sealed class EndpointStopObserver : IReceiveEndpointObserver
     {
-        readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Task Task => _ended.Task;
+        public Task Task => _stopped.Task;
 
         /// <summary>Null until the endpoint is ready.</summary>
         public IReceiveEndpoint? Endpoint { get; private set; }
@@ -246,13 +259,13 @@ sealed class RabbitMqReceiver(
 
         Task IReceiveEndpointObserver.Completed(ReceiveEndpointCompleted completed)
         {
-            _ended.TrySetException(new RabbitMqUnavailableException("the RabbitMQ receiver stopped"));
+            _stopped.TrySetException(new RabbitMqUnavailableException("the RabbitMQ receiver stopped"));
             return Task.CompletedTask;
         }
 
         Task IReceiveEndpointObserver.Faulted(ReceiveEndpointFaulted faulted)
         {
-            _ended.TrySetException(
+            _stopped.TrySetException(
                 new RabbitMqUnavailableException(
                     faulted.Exception?.Message ?? "the RabbitMQ receiver failed",
                     faulted.Exception
@@ -263,9 +276,11 @@ sealed class RabbitMqReceiver(
     }
 
     /// <summary>Intercepts each message before MassTransit tries to deserialize it.</summary>
-    sealed class RawMessages(string queue, Func<Delivery, CancellationToken, Task> handle, CancellationToken stopping)
-        : IPipeSpecification<ReceiveContext>,
-            IFilter<ReceiveContext>
+    sealed class RawMessageFilter(
+        string queue,
+        Func<Delivery, CancellationToken, Task> handle,
+        CancellationToken stopping
+    ) : IPipeSpecification<ReceiveContext>, IFilter<ReceiveContext>
     {
         public void Apply(IPipeBuilder<ReceiveContext> builder) => builder.AddFilter(this);
 
@@ -276,11 +291,11 @@ sealed class RabbitMqReceiver(
         public async Task Send(ReceiveContext context, IPipe<ReceiveContext> next)
         {
             var message = (RabbitMqReceiveContext)context;
-            using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping, context.CancellationToken);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(stopping, context.CancellationToken);
             try
             {
                 await handle(
-                    new Delivery(queue, message.Properties, context.Body.GetBytes(), ending.Token),
+                    new Delivery(queue, message.Properties, context.Body.GetBytes(), linked.Token),
                     context.CancellationToken
                 );
             }
@@ -288,7 +303,7 @@ sealed class RabbitMqReceiver(
             {
                 // MassTransit is about to cancel the subscription, and doesn't report when it has. Until then, a
                 // returned message would come straight back, and every round would count towards its delivery limit.
-                await Task.Delay(Pause, context.CancellationToken);
+                await Task.Delay(RetryDelay, context.CancellationToken);
                 throw;
             }
         }

@@ -8,7 +8,11 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 /// instead of dropping messages, and dead-lettering is at-least-once. In a test with RabbitMQ's default (at-most-once)
 /// and a missing target, 100 of 100 confirmed messages were lost.
 /// </summary>
-sealed class RabbitMqTopology(RabbitMqOptions options, IEnumerable<RetriedQueue> consumers, IEnumerable<JobQueue> jobs)
+sealed class RabbitMqTopology(
+    RabbitMqOptions options,
+    IEnumerable<RetryQueueRegistration> consumers,
+    IEnumerable<JobQueue> jobs
+)
 {
     readonly TaskCompletionSource _declared = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly IReadOnlyList<string> _consumers = [.. consumers.Select(c => c.Consumer)];
@@ -17,7 +21,7 @@ sealed class RabbitMqTopology(RabbitMqOptions options, IEnumerable<RetriedQueue>
     /// <summary>
     /// Effectively disables the delivery limit, which RabbitMQ 4 sets by default and which would drop messages from the
     /// dead-letter queue. A lower limit in a policy still applies, and clients can't read policies. See
-    /// <see cref="ReceivedQueue.IsRenewed"/>.
+    /// <see cref="QueueSubscription.RepublishesRedeliveries"/>.
     /// </summary>
     const int NoDeliveryLimit = 2_000_000_000;
 
@@ -28,79 +32,102 @@ sealed class RabbitMqTopology(RabbitMqOptions options, IEnumerable<RetriedQueue>
 
     /// <summary>Creates missing exchanges and queues, and checks existing ones without changing them.</summary>
     /// <exception cref="TopologyMismatchException">An exchange or queue exists with other settings.</exception>
-    public async Task DeclareAsync(IConnection connection, CancellationToken stop)
+    public async Task DeclareAsync(IConnection connection, CancellationToken cancellationToken)
     {
-        await using var channel = await connection.CreateChannelAsync(cancellationToken: stop);
-        await ExchangeAsync(channel, Names.DeadLetters, ExchangeType.Topic, null, stop);
-        await QueueAsync(channel, Names.DeadLetters, new() { ["x-delivery-limit"] = NoDeliveryLimit }, stop);
-        await channel.QueueBindAsync(Names.DeadLetters, Names.DeadLetters, "#", cancellationToken: stop);
+        await using var channel = await connection.CreateChannelAsync(cancellationToken: cancellationToken);
+        await DeclareExchangeAsync(channel, Names.DeadLetters, ExchangeType.Topic, null, cancellationToken);
+        await DeclareQueueAsync(
+            channel,
+            Names.DeadLetters,
+            new() { ["x-delivery-limit"] = NoDeliveryLimit },
+            cancellationToken
+        );
+        await channel.QueueBindAsync(Names.DeadLetters, Names.DeadLetters, "#", cancellationToken: cancellationToken);
         // Unroutable messages would stall a retry queue for all consumers, so the alternate exchange turns them into
         // dead letters.
-        await ExchangeAsync(
+        await DeclareExchangeAsync(
             channel,
-            Names.Work,
+            Names.WorkExchange,
             ExchangeType.Direct,
             new() { ["alternate-exchange"] = Names.DeadLetters },
-            stop
+            cancellationToken
         );
         foreach (var consumer in _consumers)
         {
-            await QueueAsync(channel, Names.WorkQueue(consumer), DeadLettering(Names.DeadLetters), stop);
-            await channel.QueueBindAsync(Names.WorkQueue(consumer), Names.Work, consumer, cancellationToken: stop);
-            var alone = DeadLettering(Names.DeadLetters);
-            alone["x-dead-letter-routing-key"] = consumer;
-            await QueueAsync(channel, Names.AloneQueue(consumer), alone, stop);
+            await DeclareQueueAsync(
+                channel,
+                Names.WorkQueue(consumer),
+                CreateDeadLetterArguments(Names.DeadLetters),
+                cancellationToken
+            );
             await channel.QueueBindAsync(
-                Names.AloneQueue(consumer),
-                Names.Work,
-                RabbitMqNames.AloneKey(consumer),
-                cancellationToken: stop
+                Names.WorkQueue(consumer),
+                Names.WorkExchange,
+                consumer,
+                cancellationToken: cancellationToken
+            );
+            var isolationArguments = CreateDeadLetterArguments(Names.DeadLetters);
+            isolationArguments["x-dead-letter-routing-key"] = consumer;
+            await DeclareQueueAsync(channel, Names.IsolationQueue(consumer), isolationArguments, cancellationToken);
+            await channel.QueueBindAsync(
+                Names.IsolationQueue(consumer),
+                Names.WorkExchange,
+                RabbitMqNames.IsolationRoutingKey(consumer),
+                cancellationToken: cancellationToken
             );
         }
         if (_jobs.Count > 0)
-            await ExchangeAsync(channel, Names.Jobs, ExchangeType.Direct, null, stop);
+            await DeclareExchangeAsync(channel, Names.JobsExchange, ExchangeType.Direct, null, cancellationToken);
         foreach (var (queue, consumer) in _jobs)
         {
             // Crashes are tracked in the job's PostgreSQL row. The delivery count would be misleading, because a
             // process also holds jobs that it hasn't started.
-            var arguments = DeadLettering(Names.DeadLetters);
+            var arguments = CreateDeadLetterArguments(Names.DeadLetters);
             arguments["x-delivery-limit"] = NoDeliveryLimit;
             arguments["x-dead-letter-routing-key"] = consumer;
-            await QueueAsync(channel, Names.JobQueue(queue), arguments, stop);
-            await channel.QueueBindAsync(Names.JobQueue(queue), Names.Jobs, queue, cancellationToken: stop);
+            await DeclareQueueAsync(channel, Names.JobQueue(queue), arguments, cancellationToken);
+            await channel.QueueBindAsync(
+                Names.JobQueue(queue),
+                Names.JobsExchange,
+                queue,
+                cancellationToken: cancellationToken
+            );
         }
         foreach (var delay in options.Delays.Distinct())
         {
-            var name = Names.Retry(delay);
-            var arguments = DeadLettering(Names.Work);
+            var name = Names.RetryQueue(delay);
+            var arguments = CreateDeadLetterArguments(Names.WorkExchange);
             arguments["x-message-ttl"] = (long)delay.TotalMilliseconds;
-            await ExchangeAsync(channel, name, ExchangeType.Fanout, null, stop);
-            await QueueAsync(channel, name, arguments, stop);
-            await channel.QueueBindAsync(name, name, "", cancellationToken: stop);
+            await DeclareExchangeAsync(channel, name, ExchangeType.Fanout, null, cancellationToken);
+            await DeclareQueueAsync(channel, name, arguments, cancellationToken);
+            await channel.QueueBindAsync(name, name, "", cancellationToken: cancellationToken);
         }
         _declared.TrySetResult();
     }
 
     /// <summary>Returns the number of messages that are waiting in each queue.</summary>
     /// <exception cref="OperationInterruptedException">A queue is missing; the channel is closed.</exception>
-    public async Task<IReadOnlyDictionary<string, long>> CountAsync(IChannel channel, CancellationToken stop)
+    public async Task<IReadOnlyDictionary<string, long>> CountMessagesAsync(
+        IChannel channel,
+        CancellationToken cancellationToken
+    )
     {
         var counts = new Dictionary<string, long>();
         foreach (
             var queue in (IEnumerable<string>)
                 [
                     Names.DeadLetters,
-                    .. _consumers.SelectMany(r => new[] { Names.WorkQueue(r), Names.AloneQueue(r) }),
+                    .. _consumers.SelectMany(c => new[] { Names.WorkQueue(c), Names.IsolationQueue(c) }),
                     .. _jobs.Select(j => Names.JobQueue(j.Name)),
-                    .. options.Delays.Distinct().Select(Names.Retry),
+                    .. options.Delays.Distinct().Select(Names.RetryQueue),
                 ]
         )
-            counts[queue] = (await channel.QueueDeclarePassiveAsync(queue, stop)).MessageCount;
+            counts[queue] = (await channel.QueueDeclarePassiveAsync(queue, cancellationToken)).MessageCount;
         return counts;
     }
 
     /// <summary>Returns the queue arguments for dead-lettering. Messages keep their routing key.</summary>
-    Dictionary<string, object?> DeadLettering(string exchange) =>
+    Dictionary<string, object?> CreateDeadLetterArguments(string exchange) =>
         new()
         {
             ["x-dead-letter-exchange"] = exchange,
@@ -108,11 +135,11 @@ sealed class RabbitMqTopology(RabbitMqOptions options, IEnumerable<RetriedQueue>
             ["x-delivery-limit"] = options.DeliveryLimit,
         };
 
-    static async Task QueueAsync(
+    static async Task DeclareQueueAsync(
         IChannel channel,
         string name,
         Dictionary<string, object?> arguments,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         arguments["x-queue-type"] = "quorum";
@@ -125,13 +152,13 @@ sealed class RabbitMqTopology(RabbitMqOptions options, IEnumerable<RetriedQueue>
                 exclusive: false,
                 autoDelete: false,
                 arguments,
-                cancellationToken: stop
+                cancellationToken: cancellationToken
             );
         }
         catch (OperationInterruptedException e)
             when (e.ShutdownReason?.ReplyCode is Constants.PreconditionFailed or Constants.ResourceLocked)
         {
-            throw Mismatch(
+            throw CreateMismatchException(
                 "queue",
                 name,
                 e,
@@ -144,12 +171,12 @@ sealed class RabbitMqTopology(RabbitMqOptions options, IEnumerable<RetriedQueue>
         }
     }
 
-    static async Task ExchangeAsync(
+    static async Task DeclareExchangeAsync(
         IChannel channel,
         string name,
         string type,
         Dictionary<string, object?>? arguments,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         try
@@ -160,32 +187,32 @@ sealed class RabbitMqTopology(RabbitMqOptions options, IEnumerable<RetriedQueue>
                 durable: true,
                 autoDelete: false,
                 arguments,
-                cancellationToken: stop
+                cancellationToken: cancellationToken
             );
         }
         catch (OperationInterruptedException e) when (e.ShutdownReason?.ReplyCode == Constants.PreconditionFailed)
         {
-            throw Mismatch("exchange", name, e, $"type {type}", "rabbitmqadmin delete exchange");
+            throw CreateMismatchException("exchange", name, e, $"type {type}", "rabbitmqadmin delete exchange");
         }
     }
 
     /// <summary>Builds the error from the server's reply, which names the requested and the existing value.</summary>
-    static TopologyMismatchException Mismatch(
-        string what,
+    static TopologyMismatchException CreateMismatchException(
+        string kind,
         string name,
         OperationInterruptedException e,
-        string needed,
-        string remedy
+        string requiredSettings,
+        string deleteCommand
     ) =>
         new(
-            $"The RabbitMQ {what} {name} already exists with other settings than this configuration needs ({needed}): {e.ShutdownReason!.ReplyText} "
-                + $"('received' is the needed value, 'current' the existing one). Nothing was changed. Move its messages elsewhere and delete it ({remedy}), or set Pipeline:RabbitMq:Prefix. Then restart the host.",
+            $"The RabbitMQ {kind} {name} already exists with other settings than this configuration needs ({requiredSettings}): {e.ShutdownReason!.ReplyText} "
+                + $"('received' is the needed value, 'current' the existing one). Nothing was changed. Move its messages elsewhere and delete it ({deleteCommand}), or set Pipeline:RabbitMq:Prefix. Then restart the host.",
             e
         );
 }
 
 /// <summary>Registers a consumer whose work queue and isolation queue must be declared.</summary>
-sealed record RetriedQueue(string Consumer);
+sealed record RetryQueueRegistration(string Consumer);
 
 /// <summary>Registers a queue in which a consumer's long jobs wait for their first attempt.</summary>
 sealed record JobQueue(string Name, string Consumer);

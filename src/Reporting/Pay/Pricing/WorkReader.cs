@@ -45,15 +45,15 @@ sealed class WorkReader(NpgsqlConnection session, MetricsQuery query)
                     EndMember();
                 member = (user, project);
                 if (isDay)
-                    slots.UniteDay(start, bits);
+                    slots.AddDay(start, bits);
                 else
-                    slots.Unite(start, bits);
+                    slots.Add(start, bits);
             }
             EndMember();
 
             void EndMember()
             {
-                if (slots.Runs(query.GapSeconds) is [_, ..] runs)
+                if (slots.GetRuns(query.GapSeconds) is [_, ..] runs)
                     TimeOf(member.User).AddActive(member.Project, runs);
                 slots.Clear();
             }

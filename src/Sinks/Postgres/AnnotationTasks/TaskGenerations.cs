@@ -11,12 +11,12 @@ sealed class TaskGenerations
     /// <param name="changes">The time and person of each change to the task's objects.</param>
     public TaskGenerations(IEnumerable<TaskStep> steps, IReadOnlyList<(long AtUs, string Key)> changes)
     {
-        var inOrder = steps.ToList();
-        inOrder.Sort(TaskStep.Compare);
-        var firstUs = inOrder.Find(s => s.Action != TaskAction.Delete)?.AtUs;
-        var successors = inOrder.FindAll(s => s.Resets && s.AtUs > firstUs);
+        var sorted = steps.ToList();
+        sorted.Sort(TaskStep.Compare);
+        var firstUs = sorted.Find(s => s.Action != TaskAction.Delete)?.AtUs;
+        var successors = sorted.FindAll(s => s.Resets && s.AtUs > firstUs);
         var current = new List<TaskStep>();
-        foreach (var step in inOrder)
+        foreach (var step in sorted)
         {
             var isDelete = step.Action == TaskAction.Delete;
             // Tools don't report when they deleted a task, so a delete can be dated after the task that replaced it.
@@ -34,7 +34,7 @@ sealed class TaskGenerations
         if (current.Count > 0)
             Histories.Add(new TaskHistory(current, changes));
         CanChangeEarlierTimes =
-            Histories.Count > 1 || inOrder.Exists(s => s.SubmissionId is not null || s.Action == TaskAction.Delete);
+            Histories.Count > 1 || sorted.Exists(s => s.SubmissionId is not null || s.Action == TaskAction.Delete);
     }
 
     /// <summary>One history per generation, oldest first. Empty if all steps are deletes.</summary>
@@ -47,10 +47,10 @@ sealed class TaskGenerations
     public bool CanChangeEarlierTimes { get; }
 
     /// <summary>Returns the first generation that isn't deleted at this time, or else the last one.</summary>
-    public (int Generation, TaskHistory? History) At(long us)
+    public (int Generation, TaskHistory? History) GetGenerationAt(long us)
     {
         var generation = 0;
-        while (generation < Histories.Count - 1 && Histories[generation].Moves[^1].AtUs <= us)
+        while (generation < Histories.Count - 1 && Histories[generation].Transitions[^1].AtUs <= us)
             generation++;
         return (generation, Histories.ElementAtOrDefault(generation));
     }

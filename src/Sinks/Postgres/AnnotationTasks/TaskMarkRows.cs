@@ -30,7 +30,7 @@ sealed class TaskMarkRows
     readonly record struct Key(AnnotationTaskKey Task, string UserId, long BucketUs);
 
     /// <summary>Times in microseconds from the start of the bucket.</summary>
-    sealed record Marks(List<int> Begun, List<int> Changed);
+    sealed record Marks(List<int> Started, List<int> Changed);
 
     readonly Dictionary<Key, Marks> _rows = [];
 
@@ -47,14 +47,14 @@ sealed class TaskMarkRows
     }
 
     public void Add(FollowedEvent e) =>
-        Add(e.Task, e.UserId, e.BegunUs is { } begunUs ? [begunUs] : [], e.IsChange ? [e.OccurredAtUs] : []);
+        Add(e.Task, e.UserId, e.StartUs is { } startUs ? [startUs] : [], e.ChangesObject ? [e.OccurredAtUs] : []);
 
-    public void Add(AnnotationTaskKey task, string userId, ReadOnlySpan<long> begunUs, ReadOnlySpan<long> changedUs)
+    public void Add(AnnotationTaskKey task, string userId, ReadOnlySpan<long> startUs, ReadOnlySpan<long> changedUs)
     {
-        foreach (var us in begunUs)
-            MarksAt(task, userId, us).Begun.Add(WithinBucket(us));
+        foreach (var us in startUs)
+            GetOrAddMarks(task, userId, us).Started.Add(GetOffsetInBucket(us));
         foreach (var us in changedUs)
-            MarksAt(task, userId, us).Changed.Add(WithinBucket(us));
+            GetOrAddMarks(task, userId, us).Changed.Add(GetOffsetInBucket(us));
     }
 
     public async Task WriteAsync(NpgsqlConnection session, CancellationToken cancellationToken)
@@ -65,26 +65,26 @@ sealed class TaskMarkRows
             .Command(
                 Upsert,
                 [
-                    .. TaskStepRows.Keys(_rows.Keys.Select(k => k.Task)),
-                    TaskStepRows.Texts(_rows.Keys.Select(k => k.UserId)),
-                    TaskStepRows.Times(_rows.Keys.Select(k => k.BucketUs)),
-                    TaskStepRows.Texts(_rows.Values.Select(m => LastOfEach(m.Begun, SlotUs))),
-                    TaskStepRows.Texts(_rows.Values.Select(m => LastOfEach(m.Changed, 1))),
+                    .. TaskStepRows.KeyArrays(_rows.Keys.Select(k => k.Task)),
+                    TaskStepRows.TextArray(_rows.Keys.Select(k => k.UserId)),
+                    TaskStepRows.TimestampArray(_rows.Keys.Select(k => k.BucketUs)),
+                    TaskStepRows.TextArray(_rows.Values.Select(m => FormatLastPerPeriod(m.Started, SlotUs))),
+                    TaskStepRows.TextArray(_rows.Values.Select(m => FormatLastPerPeriod(m.Changed, 1))),
                 ]
             )
             .RunAsync(cancellationToken);
     }
 
-    Marks MarksAt(AnnotationTaskKey task, string userId, long us)
+    Marks GetOrAddMarks(AnnotationTaskKey task, string userId, long us)
     {
-        var key = new Key(task, userId, ActivityBuckets.BucketOf(us));
+        var key = new Key(task, userId, ActivityBuckets.GetBucketStart(us));
         return _rows.TryGetValue(key, out var marks) ? marks : _rows[key] = new Marks([], []);
     }
 
-    static int WithinBucket(long us) => (int)(us - ActivityBuckets.BucketOf(us));
+    static int GetOffsetInBucket(long us) => (int)(us - ActivityBuckets.GetBucketStart(us));
 
     /// <returns>An array literal with the last time in each period, in ascending order.</returns>
-    static string LastOfEach(List<int> times, int periodUs)
+    static string FormatLastPerPeriod(List<int> times, int periodUs)
     {
         times.Sort();
         var last = times.Where((us, i) => i == times.Count - 1 || us / periodUs != times[i + 1] / periodUs);

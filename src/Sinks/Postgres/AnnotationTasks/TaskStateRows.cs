@@ -10,9 +10,9 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 static class TaskStateRows
 {
     /// <summary>Rebuilding a task and recomputing its times both write its totals, so they claim the same lock.</summary>
-    public const string Claim = "followed_project";
+    public const string ClaimName = "followed_project";
 
-    const string AddStates = """
+    const string UpsertStatesSql = """
         INSERT INTO task_states (tenant, project_id, task_id, generation, state, since, user_id, assignee, submitted_at, submitted_by, submitted_tool, annotated_s, reviewed_s)
         SELECT k.*, coalesce(t.annotated_s, 0), coalesce(t.reviewed_s, 0)
         FROM unnest($1::text[], $2::text[], $3::text[], $4::int[], $5::smallint[], $6::timestamptz[], $7::text[], $8::text[], $9::timestamptz[], $10::text[], $11::text[]) AS k (tenant, project_id, task_id, generation)
@@ -23,7 +23,7 @@ static class TaskStateRows
             WHERE task_states.* IS DISTINCT FROM excluded.*
         """;
 
-    const string AddMoves = """
+    const string UpsertTransitionsSql = """
         INSERT INTO task_moves (tenant, project_id, task_id, n, at, before, state, user_id, generation, accepted_again)
         SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::int[], $5::timestamptz[], $6::smallint[], $7::smallint[], $8::text[], $9::int[], $10::boolean[])
         ON CONFLICT (tenant, project_id, task_id, n) DO UPDATE SET (at, before, state, user_id, generation, accepted_again)
@@ -31,7 +31,7 @@ static class TaskStateRows
             WHERE task_moves.* IS DISTINCT FROM excluded.*
         """;
 
-    const string AddOutcomes = """
+    const string UpsertOutcomesSql = """
         INSERT INTO task_outcomes (tenant, project_id, task_id, n, at, user_id, tool, outcome, judged_at, judged_by, judged_tool, submission_id, generation)
         SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::int[], $5::timestamptz[], $6::text[], $7::text[], $8::smallint[], $9::timestamptz[], $10::text[], $11::text[], $12::text[], $13::int[])
         ON CONFLICT (tenant, project_id, task_id, n) DO UPDATE SET (at, user_id, tool, outcome, judged_at, judged_by, judged_tool, submission_id, generation)
@@ -40,7 +40,7 @@ static class TaskStateRows
         """;
 
     /// <summary>Recomputes the total times of the given tasks from <c>task_times</c>.</summary>
-    public const string AddTimes = """
+    public const string UpdateTotalsSql = """
         UPDATE task_states s SET (annotated_s, reviewed_s) = (
             SELECT coalesce(sum(t.annotated_s), 0)::int, coalesce(sum(t.reviewed_s), 0)::int FROM task_times t
             WHERE (t.tenant, t.project_id, t.task_id, t.generation) = (s.tenant, s.project_id, s.task_id, s.generation))
@@ -52,42 +52,44 @@ static class TaskStateRows
     public static async Task<HashSet<AnnotationTaskKey>> ReplaceAsync(
         NpgsqlConnection session,
         IReadOnlyCollection<AnnotationTaskKey> tasks,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         if (tasks.Count == 0)
             return [];
-        var found = await TaskStepRows.ReadAsync(session, tasks, stop);
+        var generations = await TaskStepRows.ReadAsync(session, tasks, cancellationToken);
         foreach (
-            var (table, n, rows) in ((string, string, Func<TaskHistory, int>)[])
+            var (table, indexColumn, countRows) in ((string, string, Func<TaskHistory, int>)[])
                 [
                     ("task_states", "generation", _ => 1),
-                    ("task_moves", "n", h => h.Moves.Count),
-                    ("task_outcomes", "n", h => h.Ends.Count),
+                    ("task_moves", "n", h => h.Transitions.Count),
+                    ("task_outcomes", "n", h => h.Attempts.Count),
                 ]
         )
         {
             await using var delete = session.Command(
-                $"DELETE FROM {table} o USING unnest($1::text[], $2::text[], $3::text[], $4::int[]) AS k (tenant, project_id, task_id, rows) WHERE (o.tenant, o.project_id, o.task_id) = (k.tenant, k.project_id, k.task_id) AND {n} >= rows",
+                $"DELETE FROM {table} o USING unnest($1::text[], $2::text[], $3::text[], $4::int[]) AS k (tenant, project_id, task_id, rows) WHERE (o.tenant, o.project_id, o.task_id) = (k.tenant, k.project_id, k.task_id) AND {indexColumn} >= rows",
                 [
-                    .. TaskStepRows.Keys(tasks),
-                    TaskStepRows.Integers(tasks.Select(t => found.GetValueOrDefault(t)?.Histories.Sum(rows) ?? 0)),
+                    .. TaskStepRows.KeyArrays(tasks),
+                    TaskStepRows.IntArray(
+                        tasks.Select(t => generations.GetValueOrDefault(t)?.Histories.Sum(countRows) ?? 0)
+                    ),
                 ]
             );
-            await delete.ExecuteNonQueryAsync(stop);
+            await delete.ExecuteNonQueryAsync(cancellationToken);
         }
-        if (found.Count == 0)
+        if (generations.Count == 0)
             return [];
-        await AddStatesAsync(session, Rows<TaskHistory>(found, h => [h]), stop);
-        await AddMovesAsync(session, Rows(found, h => h.Moves), stop);
-        await AddOutcomesAsync(session, Rows(found, h => h.Ends), stop);
-        return [.. found.Where(t => t.Value.CanChangeEarlierTimes).Select(t => t.Key)];
+        await UpsertStatesAsync(session, ToRows<TaskHistory>(generations, h => [h]), cancellationToken);
+        await UpsertTransitionsAsync(session, ToRows(generations, h => h.Transitions), cancellationToken);
+        await UpsertOutcomesAsync(session, ToRows(generations, h => h.Attempts), cancellationToken);
+        return [.. generations.Where(t => t.Value.CanChangeEarlierTimes).Select(t => t.Key)];
     }
 
-    /// <param name="N">The row's position among the rows of all generations of the task.</param>
-    readonly record struct Row<T>(AnnotationTaskKey Key, int Generation, int N, T Value);
+    /// <param name="Index">The row's position among the rows of all generations of the task.</param>
+    readonly record struct Row<T>(AnnotationTaskKey Key, int Generation, int Index, T Value);
 
-    static List<Row<T>> Rows<T>(
+    static List<Row<T>> ToRows<T>(
         Dictionary<AnnotationTaskKey, TaskGenerations> tasks,
         Func<TaskHistory, IEnumerable<T>> values
     ) =>
@@ -98,64 +100,76 @@ static class TaskStateRows
             ),
         ];
 
-    static async Task AddStatesAsync(NpgsqlConnection session, List<Row<TaskHistory>> histories, CancellationToken stop)
+    static async Task UpsertStatesAsync(
+        NpgsqlConnection session,
+        List<Row<TaskHistory>> histories,
+        CancellationToken cancellationToken
+    )
     {
-        await using var add = session.Command(
-            AddStates,
+        await using var command = session.Command(
+            UpsertStatesSql,
             [
-                .. TaskStepRows.Keys(histories.Select(h => h.Key)),
-                TaskStepRows.Integers(histories.Select(h => h.Generation)),
-                Numbers(histories.Select(h => (short?)h.Value.Moves[^1].State)),
-                TaskStepRows.Times(histories.Select(h => h.Value.Moves[^1].AtUs)),
-                TaskStepRows.Texts(histories.Select(h => h.Value.Moves[^1].UserId)),
-                TaskStepRows.Texts(histories.Select(h => h.Value.Assignee)),
-                TaskStepRows.Times(histories.Select(h => h.Value.FirstSubmission?.AtUs)),
-                TaskStepRows.Texts(histories.Select(h => h.Value.FirstSubmission?.Person.UserId)),
-                TaskStepRows.Texts(histories.Select(h => h.Value.FirstSubmission?.Tool)),
+                .. TaskStepRows.KeyArrays(histories.Select(h => h.Key)),
+                TaskStepRows.IntArray(histories.Select(h => h.Generation)),
+                SmallIntArray(histories.Select(h => (short?)h.Value.Transitions[^1].State)),
+                TaskStepRows.TimestampArray(histories.Select(h => h.Value.Transitions[^1].AtUs)),
+                TaskStepRows.TextArray(histories.Select(h => h.Value.Transitions[^1].UserId)),
+                TaskStepRows.TextArray(histories.Select(h => h.Value.Assignee)),
+                TaskStepRows.TimestampArray(histories.Select(h => h.Value.FirstSubmission?.AtUs)),
+                TaskStepRows.TextArray(histories.Select(h => h.Value.FirstSubmission?.Person.UserId)),
+                TaskStepRows.TextArray(histories.Select(h => h.Value.FirstSubmission?.Tool)),
             ]
         );
-        await add.ExecuteNonQueryAsync(stop);
+        await command.ExecuteNonQueryAsync(cancellationToken);
     }
 
-    static async Task AddMovesAsync(NpgsqlConnection session, List<Row<TaskMove>> moves, CancellationToken stop)
+    static async Task UpsertTransitionsAsync(
+        NpgsqlConnection session,
+        List<Row<TaskTransition>> transitions,
+        CancellationToken cancellationToken
+    )
     {
-        await using var add = session.Command(
-            AddMoves,
+        await using var command = session.Command(
+            UpsertTransitionsSql,
             [
-                .. TaskStepRows.Keys(moves.Select(m => m.Key)),
-                TaskStepRows.Integers(moves.Select(m => m.N)),
-                TaskStepRows.Times(moves.Select(m => m.Value.AtUs)),
-                Numbers(moves.Select(m => (short?)m.Value.Before)),
-                Numbers(moves.Select(m => (short?)m.Value.State)),
-                TaskStepRows.Texts(moves.Select(m => m.Value.UserId)),
-                TaskStepRows.Integers(moves.Select(m => m.Generation)),
-                (moves.Select(m => m.Value.IsAcceptedAgain).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Boolean),
+                .. TaskStepRows.KeyArrays(transitions.Select(t => t.Key)),
+                TaskStepRows.IntArray(transitions.Select(t => t.Index)),
+                TaskStepRows.TimestampArray(transitions.Select(t => t.Value.AtUs)),
+                SmallIntArray(transitions.Select(t => (short?)t.Value.Before)),
+                SmallIntArray(transitions.Select(t => (short?)t.Value.State)),
+                TaskStepRows.TextArray(transitions.Select(t => t.Value.UserId)),
+                TaskStepRows.IntArray(transitions.Select(t => t.Generation)),
+                (transitions.Select(t => t.Value.IsAcceptedAgain).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Boolean),
             ]
         );
-        await add.ExecuteNonQueryAsync(stop);
+        await command.ExecuteNonQueryAsync(cancellationToken);
     }
 
-    static async Task AddOutcomesAsync(NpgsqlConnection session, List<Row<TaskEnd>> ends, CancellationToken stop)
+    static async Task UpsertOutcomesAsync(
+        NpgsqlConnection session,
+        List<Row<TaskAttempt>> attempts,
+        CancellationToken cancellationToken
+    )
     {
-        await using var add = session.Command(
-            AddOutcomes,
+        await using var command = session.Command(
+            UpsertOutcomesSql,
             [
-                .. TaskStepRows.Keys(ends.Select(e => e.Key)),
-                TaskStepRows.Integers(ends.Select(e => e.N)),
-                TaskStepRows.Times(ends.Select(e => e.Value.Step.AtUs)),
-                TaskStepRows.Texts(ends.Select(e => e.Value.Step.Person.UserId)),
-                TaskStepRows.Texts(ends.Select(e => e.Value.Step.Tool)),
-                Numbers(ends.Select(e => (short?)e.Value.Outcome)),
-                TaskStepRows.Times(ends.Select(e => e.Value.Verdict?.AtUs)),
-                TaskStepRows.Texts(ends.Select(e => e.Value.Verdict?.Person.UserId)),
-                TaskStepRows.Texts(ends.Select(e => e.Value.Verdict?.Tool)),
-                TaskStepRows.Texts(ends.Select(e => e.Value.Step.SubmissionId)),
-                TaskStepRows.Integers(ends.Select(e => e.Generation)),
+                .. TaskStepRows.KeyArrays(attempts.Select(a => a.Key)),
+                TaskStepRows.IntArray(attempts.Select(a => a.Index)),
+                TaskStepRows.TimestampArray(attempts.Select(a => a.Value.Step.AtUs)),
+                TaskStepRows.TextArray(attempts.Select(a => a.Value.Step.Person.UserId)),
+                TaskStepRows.TextArray(attempts.Select(a => a.Value.Step.Tool)),
+                SmallIntArray(attempts.Select(a => (short?)a.Value.Outcome)),
+                TaskStepRows.TimestampArray(attempts.Select(a => a.Value.Verdict?.AtUs)),
+                TaskStepRows.TextArray(attempts.Select(a => a.Value.Verdict?.Person.UserId)),
+                TaskStepRows.TextArray(attempts.Select(a => a.Value.Verdict?.Tool)),
+                TaskStepRows.TextArray(attempts.Select(a => a.Value.Step.SubmissionId)),
+                TaskStepRows.IntArray(attempts.Select(a => a.Generation)),
             ]
         );
-        await add.ExecuteNonQueryAsync(stop);
+        await command.ExecuteNonQueryAsync(cancellationToken);
     }
 
-    static (object, NpgsqlDbType) Numbers(IEnumerable<short?> numbers) =>
+    static (object, NpgsqlDbType) SmallIntArray(IEnumerable<short?> numbers) =>
         (numbers.ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Smallint);
 }

@@ -10,7 +10,7 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 readonly record struct TaskPerson(string? UserId, string Key)
 {
     /// <summary>An erased person's key starts with a control character, so it can't collide with a user id.</summary>
-    public static TaskPerson Of(string? userId, Guid? who) => new(userId, userId ?? $"\u0001{who}");
+    public static TaskPerson Create(string? userId, Guid? pseudonym) => new(userId, userId ?? $"\u0001{pseudonym}");
 }
 
 /// <summary>One action on an annotation task, from a task_status event.</summary>
@@ -40,11 +40,11 @@ sealed record TaskStep(long AtUs, Guid EventId, TaskAction Action, TaskPerson Pe
     /// <summary>The order in which steps are applied.</summary>
     public static int Compare(TaskStep a, TaskStep b)
     {
-        var times = (a.AtUs, a.Rank).CompareTo((b.AtUs, b.Rank));
-        if (times != 0)
-            return times;
-        var people = Utf8Order.Compare(a.Person.Key, b.Person.Key);
-        return people != 0 ? people : a.EventId.CompareTo(b.EventId);
+        var timeOrder = (a.AtUs, a.Rank).CompareTo((b.AtUs, b.Rank));
+        if (timeOrder != 0)
+            return timeOrder;
+        var personOrder = Utf8Order.Compare(a.Person.Key, b.Person.Key);
+        return personOrder != 0 ? personOrder : a.EventId.CompareTo(b.EventId);
     }
 }
 
@@ -53,10 +53,16 @@ sealed record TaskStep(long AtUs, Guid EventId, TaskAction Action, TaskPerson Pe
 /// <param name="IsAcceptedAgain">
 /// Whether a task with submission ids becomes accepted once more. Project progress counts only the first time.
 /// </param>
-readonly record struct TaskMove(long AtUs, TaskPhase? Before, TaskPhase State, string? UserId, bool IsAcceptedAgain);
+readonly record struct TaskTransition(
+    long AtUs,
+    TaskPhase? Before,
+    TaskPhase State,
+    string? UserId,
+    bool IsAcceptedAgain
+);
 
 /// <summary>One attempt at a task: either a submission with its latest verdict, or a skip.</summary>
-sealed class TaskEnd(TaskStep step, TaskEnd? corrects)
+sealed class TaskAttempt(TaskStep step, TaskAttempt? corrects)
 {
     public TaskStep Step { get; } = step;
 
@@ -64,7 +70,7 @@ sealed class TaskEnd(TaskStep step, TaskEnd? corrects)
     /// Another person's submission that this one corrects. A verdict by the correcting person applies to that
     /// submission.
     /// </summary>
-    public TaskEnd? Corrects { get; } = corrects;
+    public TaskAttempt? Corrects { get; } = corrects;
 
     /// <summary>Whether a reviewer has reported a correction.</summary>
     public bool IsFixed { get; internal set; }

@@ -26,22 +26,22 @@ static class ChangedDays
         row => new(new(row.GetString(0), row.GetString(1), row.GetString(2)), row.GetDateTime(3))
     );
 
-    /// <param name="notedBefore">The end of the closed days, read from <c>days_state</c> after the fence check.</param>
+    /// <param name="closedBefore">The end of the closed days, read from <c>days_state</c> after the fence check.</param>
     /// <returns>Null if no bucket is in a closed day, which is the usual case.</returns>
-    public static NpgsqlBatchCommand? Record(ActivityBuckets buckets, DateTime notedBefore)
+    public static NpgsqlBatchCommand? Record(ActivityBuckets buckets, DateTime closedBefore)
     {
-        var beforeUs = (notedBefore - DateTime.UnixEpoch).Ticks / 10;
+        var beforeUs = (closedBefore - DateTime.UnixEpoch).Ticks / 10;
         return Record([
             .. buckets
                 .Keys.Where(k => k.BucketUs < beforeUs)
                 .Select(k => new PersonDay(
                     new(k.Tenant, k.UserId, k.ProjectId),
-                    EventStatements.Time(ActivityBuckets.FloorTo(k.BucketUs, DayUs))
+                    EventStatements.ToDateTime(ActivityBuckets.FloorTo(k.BucketUs, DayUs))
                 ))
                 .Distinct(),
         ]);
     }
 
     public static NpgsqlBatchCommand? Record(IReadOnlyCollection<PersonDay> days) =>
-        days.Count == 0 ? null : SqlCommands.InBatch(Insert, PersonDay.ToArrays(days));
+        days.Count == 0 ? null : SqlCommands.BatchCommand(Insert, PersonDay.ToArrays(days));
 }

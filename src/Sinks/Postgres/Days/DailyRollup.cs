@@ -8,7 +8,7 @@ namespace Pipeline.Sinks.Postgres.Days;
 /// <summary>
 /// The points in a pass at which a test can crash or pause the process. Each is just before a commit.
 /// </summary>
-enum DaysPoint
+enum RollupFailpoint
 {
     InsideMove,
     InsideDays,
@@ -27,12 +27,16 @@ readonly record struct RollupPass(string Revision, DateTime? ClosedBefore, int D
 /// don't use yet or that are recorded as changed, and the next pass continues from there.
 /// </summary>
 /// <param name="session">An unpooled connection. Any number of processes can run passes at the same time.</param>
-/// <param name="armed">Called at each failpoint. Null in production.</param>
-/// <param name="keysAtOnce">Pairs of user and project per transaction. The first pass covers all their days.</param>
-sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = null, int keysAtOnce = 50)
+/// <param name="onFailpoint">Called at each failpoint. Null in production.</param>
+/// <param name="keysPerTransaction">Pairs of user and project per transaction. The first pass covers all their days.</param>
+sealed class DailyRollup(
+    NpgsqlConnection session,
+    Action<RollupFailpoint>? onFailpoint = null,
+    int keysPerTransaction = 50
+)
 {
-    /// <summary>The most <see cref="RecountedObjects"/> transactions in one pass.</summary>
-    const int RecountsMax = 100;
+    /// <summary>The most <see cref="ObjectRecounter"/> transactions in one pass.</summary>
+    const int MaxRecountsPerPass = 100;
 
     /// <summary>How long closing a day waits for running batches. New batches are blocked during that time.</summary>
     const int LockTimeoutMs = 1000;
@@ -40,7 +44,7 @@ sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = nu
     /// <summary>
     /// A day is closed some hours after midnight UTC, because events for it keep arriving until then.
     /// </summary>
-    static readonly TimeSpan Lateness = TimeSpan.FromHours(6);
+    static readonly TimeSpan GracePeriod = TimeSpan.FromHours(6);
 
     /// <summary>Held by the one process that closes days and recounts objects.</summary>
     const string ClosingLock = "hashtextextended('pipeline.closing_days', 0)";
@@ -80,34 +84,37 @@ sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = nu
         FROM days_state
         """;
 
-    readonly RecountedObjects _objects = new(session);
+    readonly ObjectRecounter _recounter = new(session);
 
     /// <param name="NotedBefore">Earlier days are closed, so batches must record their changes to them.</param>
     /// <param name="AddedUpBefore">Earlier days are rolled up, so queries can use their rollups.</param>
     sealed record State(DateTime NotedBefore, DateTime AddedUpBefore, DateTime Now);
 
     /// <summary>Opens the session for a pass. Returns null while a process of an earlier release runs one.</summary>
-    public static Task<NpgsqlConnection?> TryJoinAsync(WorkSessions sessions, CancellationToken cancellationToken) =>
-        sessions.TryJoinAsync(
+    public static Task<NpgsqlConnection?> TryOpenSessionAsync(
+        WorkSessions sessions,
+        CancellationToken cancellationToken
+    ) =>
+        sessions.TryLockSharedAsync(
             "closed_days",
             $"{BackgroundTransaction.SessionSettings}SET idle_session_timeout = '30s'; ",
             cancellationToken
         );
 
     /// <param name="replay">A revision that is about to be promoted, or null for the live revision.</param>
-    public async Task<RollupPass> PassAsync(DateTime now, CancellationToken cancellationToken, string? replay = null)
+    public async Task<RollupPass> RunPassAsync(DateTime now, CancellationToken cancellationToken, string? replay = null)
     {
         var revision = await UseRevisionAsync(replay, cancellationToken);
         DateTime? closedBefore = null;
-        var isCloser = await session
+        var hasClosingLock = await session
             .Command($"SELECT pg_try_advisory_lock({ClosingLock})")
             .SingleAsync<bool>(cancellationToken);
-        if (isCloser)
+        if (hasClosingLock)
         {
             // 1. Close the finished days and queue them. After a crash, readers don't use them yet.
             closedBefore = await CloseAsync(now, cancellationToken);
             // 2. Recount objects that were counted by earlier rules. After a crash, the same pages are repeated.
-            for (var i = 0; i < RecountsMax && await RecountAsync(cancellationToken); i++)
+            for (var i = 0; i < MaxRecountsPerPass && await RecountAsync(cancellationToken); i++)
             {
                 // Each call is its own transaction.
             }
@@ -119,14 +126,14 @@ sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = nu
         // 4. Let readers use the days of step 1. After a crash before this, those days are queued again.
         if (closedBefore is not null)
             await session.Command("UPDATE days_state SET added_up_before = noted_before").RunAsync(cancellationToken);
-        if (isCloser)
+        if (hasClosingLock)
             await session.Command($"SELECT pg_advisory_unlock({ClosingLock})").RunAsync(cancellationToken);
         return new RollupPass(revision, closedBefore, rolledUp);
 
         async Task RollUpAsync(List<PersonDay> page)
         {
             await RollupRows.ReplaceAsync(session, [.. page], cancellationToken);
-            armed?.Invoke(DaysPoint.InsideChanged);
+            onFailpoint?.Invoke(RollupFailpoint.InsideChanged);
         }
     }
 
@@ -134,7 +141,7 @@ sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = nu
     async Task<DateTime?> CloseAsync(DateTime now, CancellationToken cancellationToken)
     {
         var state = await session.Command(ReadState, now).SingleAsync<State>(cancellationToken);
-        var (closedBefore, finished) = (state.NotedBefore, (state.Now - Lateness).Date);
+        var (closedBefore, finished) = (state.NotedBefore, (state.Now - GracePeriod).Date);
         // Days that were closed before a crash are queued first.
         if (state.AddedUpBefore == closedBefore)
         {
@@ -177,7 +184,7 @@ sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = nu
                 .Command($"SET LOCAL lock_timeout = {LockTimeoutMs}; LOCK TABLE offsets IN EXCLUSIVE MODE")
                 .RunAsync(cancellationToken);
             await session.Command("UPDATE days_state SET noted_before = $1", before).RunAsync(cancellationToken);
-            armed?.Invoke(DaysPoint.InsideMove);
+            onFailpoint?.Invoke(RollupFailpoint.InsideMove);
             await transaction.CommitAsync(cancellationToken);
             return true;
         }
@@ -198,7 +205,7 @@ sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = nu
     )
     {
         var keys = await session
-            .Command(NextKeys, after.Tenant, after.UserId, after.ProjectId, keysAtOnce)
+            .Command(NextKeys, after.Tenant, after.UserId, after.ProjectId, keysPerTransaction)
             .ToListAsync<PersonKey>(cancellationToken);
         await session
             .Command(
@@ -210,8 +217,8 @@ sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = nu
                 to
             )
             .RunAsync(cancellationToken);
-        armed?.Invoke(DaysPoint.InsideDays);
-        return keys.Count < keysAtOnce ? null : keys[^1];
+        onFailpoint?.Invoke(RollupFailpoint.InsideDays);
+        return keys.Count < keysPerTransaction ? null : keys[^1];
     }
 
     Task<bool> RecountAsync(CancellationToken cancellationToken) =>
@@ -219,8 +226,8 @@ sealed class DailyRollup(NpgsqlConnection session, Action<DaysPoint>? armed = nu
             session,
             async () =>
             {
-                var hasMore = await _objects.StepAsync(cancellationToken);
-                armed?.Invoke(DaysPoint.InsideRecount);
+                var hasMore = await _recounter.RecountNextPagesAsync(cancellationToken);
+                onFailpoint?.Invoke(RollupFailpoint.InsideRecount);
                 return hasMore;
             },
             cancellationToken

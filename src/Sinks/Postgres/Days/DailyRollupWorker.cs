@@ -10,15 +10,15 @@ namespace Pipeline.Sinks.Postgres.Days;
 /// </summary>
 sealed partial class DailyRollupWorker(
     TimeSpan interval,
-    [FromKeyedServices(DailyRollupWorker.Sessions)] WorkSessions sessions,
-    ReadReplayRevisions replays,
-    LiveWork live,
+    [FromKeyedServices(DailyRollupWorker.SessionsKey)] WorkSessions sessions,
+    ReadReplayRevisions readReplays,
+    LiveLoad live,
     Failpoints failpoints,
     TimeProvider clock,
     ILogger<DailyRollupWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
 {
-    public const string Sessions = "closed-days";
+    public const string SessionsKey = "closed-days";
 
     /// <summary>
     /// Seconds of pause per second of work during a backlog. The backlog has priority, and would change the same days
@@ -29,9 +29,9 @@ sealed partial class DailyRollupWorker(
     /// <summary>
     /// Replays that lag by more offsets than this are skipped, because their days would be rolled up many times.
     /// </summary>
-    const int ReplayLagMax = 20_000;
+    const int MaxReplayLag = 20_000;
 
-    TimeSpan _lastPassTook;
+    TimeSpan _lastPassDuration;
 
     protected override TimeSpan Interval => interval;
 
@@ -42,19 +42,19 @@ sealed partial class DailyRollupWorker(
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        await live.YieldToBacklogAsync((_lastPassTook * PauseFactor) - Interval, cancellationToken);
+        await live.YieldToBacklogAsync((_lastPassDuration * PauseFactor) - Interval, cancellationToken);
         var started = Clock.GetTimestamp();
-        await using var session = await DailyRollup.TryJoinAsync(sessions, cancellationToken);
+        await using var session = await DailyRollup.TryOpenSessionAsync(sessions, cancellationToken);
         if (session is null)
             return;
-        var rollup = new DailyRollup(session, failpoints.Of<DaysPoint>());
-        foreach (var revision in (string?[])[null, .. await replays(session, ReplayLagMax, cancellationToken)])
+        var rollup = new DailyRollup(session, failpoints.Of<RollupFailpoint>());
+        foreach (var revision in (string?[])[null, .. await readReplays(session, MaxReplayLag, cancellationToken)])
             if (
-                await rollup.PassAsync(Clock.GetUtcNow().UtcDateTime, cancellationToken, revision) is
+                await rollup.RunPassAsync(Clock.GetUtcNow().UtcDateTime, cancellationToken, revision) is
                 { ClosedBefore: { } before } pass
             )
                 LogRolledUp(Logger, pass.Revision, before);
-        _lastPassTook = Clock.GetElapsedTime(started);
+        _lastPassDuration = Clock.GetElapsedTime(started);
     }
 
     [LoggerMessage(58, LogLevel.Information, "{Revision}: rolled up the days before {Before:u}")]
@@ -65,7 +65,7 @@ static class DailyRollupServices
 {
     public static void AddDailyRollup(this IServiceCollection services, Func<IServiceProvider, TimeSpan> interval)
     {
-        services.AddSessions(DailyRollupWorker.Sessions, commandTimeout: 300);
+        services.AddSessions(DailyRollupWorker.SessionsKey, commandTimeout: 300);
         services.AddHostedService(p => ActivatorUtilities.CreateInstance<DailyRollupWorker>(p, interval(p)));
     }
 }

@@ -22,7 +22,7 @@ static class RollupRows
             SELECT {RollupColumns.Sums}, {SlotEntries("work")}, {SlotEntries("other")} FROM (
                 SELECT bucket, {RollupColumns.Sums}, bit_or(slots) FILTER (WHERE event_type <= 4) AS work,
                     bit_or(slots) FILTER (WHERE event_type > 4) AS other
-                FROM (SELECT bucket, event_type, slots, {RollupColumns.OfActivity} FROM activity a
+                FROM (SELECT bucket, event_type, slots, {RollupColumns.FromActivity} FROM activity a
                     WHERE a.tenant = k.tenant AND a.user_id = k.user_id AND a.project_id = k.project_id
                         AND {InDay} OFFSET 0) AS rows
                 GROUP BY bucket) AS q
@@ -40,7 +40,7 @@ static class RollupRows
             await session.Command(sql, PersonDay.ToArrays(days)).RunAsync(cancellationToken);
     }
 
-    /// <summary>Builds the entries that <see cref="SlotUnion.UniteDay"/> reads.</summary>
+    /// <summary>Builds the entries that <see cref="SlotUnion.AddDay"/> reads.</summary>
     static string SlotEntries(string slots) =>
         $"""
             string_agg(substring(int2send((extract(epoch FROM q.bucket)::bigint / 900 % 96)::int2) FROM 2)

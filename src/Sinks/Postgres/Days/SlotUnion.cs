@@ -20,15 +20,15 @@ sealed class SlotUnion
     readonly Dictionary<long, ulong[]> _pages = [];
     readonly Stack<ulong[]> _emptyPages = [];
     readonly List<long> _slots = [];
-    bool _isListed;
+    bool _isSlotListCurrent;
 
     /// <summary>Distinct and in ascending order.</summary>
     public IReadOnlyList<long> Slots
     {
         get
         {
-            if (!_isListed)
-                List();
+            if (!_isSlotListCurrent)
+                RebuildSlotList();
             return _slots;
         }
     }
@@ -37,17 +37,17 @@ sealed class SlotUnion
     /// Returns the same result as <see cref="ActiveTime.Runs"/> for <see cref="Slots"/>, but iterates over ranges of
     /// occupied slots instead of single slots.
     /// </summary>
-    public List<(long First, long Last)> Runs(int gapSeconds)
+    public List<(long First, long Last)> GetRuns(int gapSeconds)
     {
         var gap = gapSeconds / ActiveTime.SlotSeconds;
         List<(long, long)> runs = [];
         // Start with a sentinel run. The first slot always ends it, and it is removed below.
         long first = 0,
             last = int.MinValue;
-        foreach (var (number, page) in _pages.OrderBy(p => p.Key))
+        foreach (var (pageNumber, page) in _pages.OrderBy(p => p.Key))
             for (var i = 0; i < PageWords; i++)
             {
-                var slot = ((number * PageWords) + i) * WordBits;
+                var slot = ((pageNumber * PageWords) + i) * WordBits;
                 for (var bits = page[i]; bits != 0; )
                 {
                     var free = BitOperations.LeadingZeroCount(bits);
@@ -72,7 +72,7 @@ sealed class SlotUnion
 
     /// <param name="bucket">The start of the row's bucket.</param>
     /// <param name="row">The row's slot bitmap, starting with the earliest slot.</param>
-    public void Unite(DateTime bucket, ReadOnlySpan<byte> row)
+    public void Add(DateTime bucket, ReadOnlySpan<byte> row)
     {
         Span<byte> padded = stackalloc byte[(SlotBits.Bytes + 7) / 8 * 8];
         padded.Clear();
@@ -80,54 +80,54 @@ sealed class SlotUnion
         var first = SlotOf(bucket) - SlotBits.SlotsBefore;
         for (var i = 0; i < padded.Length; i += 8)
             if (BinaryPrimitives.ReadUInt64BigEndian(padded[i..]) is not 0 and var bits)
-                Unite(first + (i * 8), bits);
+                Add(first + (i * 8), bits);
     }
 
     /// <param name="entries">
     /// The slots of a rolled-up day. Each entry is the number of a bucket, followed by its bits.
     /// </param>
-    public void UniteDay(DateTime day, ReadOnlySpan<byte> entries)
+    public void AddDay(DateTime day, ReadOnlySpan<byte> entries)
     {
         for (; entries.Length >= EntryBytes; entries = entries[EntryBytes..])
-            Unite(day + (entries[0] * Bucket), entries[1..]);
+            Add(day + (entries[0] * Bucket), entries[1..]);
     }
 
     /// <param name="first">The slot of the highest bit.</param>
-    void Unite(long first, ulong bits)
+    void Add(long first, ulong bits)
     {
-        _isListed = false;
+        _isSlotListCurrent = false;
         var shift = (int)(first & (WordBits - 1));
-        UniteWord(first >> 6, bits >> shift);
+        AddWord(first >> 6, bits >> shift);
         if (shift > 0)
-            UniteWord((first >> 6) + 1, bits << (WordBits - shift));
+            AddWord((first >> 6) + 1, bits << (WordBits - shift));
     }
 
-    void UniteWord(long word, ulong bits)
+    void AddWord(long word, ulong bits)
     {
         if (bits == 0)
             return;
-        var (number, within) = Math.DivRem(word, PageWords);
+        var (pageNumber, wordIndex) = Math.DivRem(word, PageWords);
         ref var page = ref System.Runtime.InteropServices.CollectionsMarshal.GetValueRefOrAddDefault(
             _pages,
-            number,
+            pageNumber,
             out _
         );
-        page ??= _emptyPages.TryPop(out var used) ? used : new ulong[PageWords];
-        page[within] |= bits;
+        page ??= _emptyPages.TryPop(out var recycled) ? recycled : new ulong[PageWords];
+        page[wordIndex] |= bits;
     }
 
-    void List()
+    void RebuildSlotList()
     {
         _slots.Clear();
-        foreach (var (number, page) in _pages.OrderBy(p => p.Key))
+        foreach (var (pageNumber, page) in _pages.OrderBy(p => p.Key))
             for (var i = 0; i < PageWords; i++)
             for (var bits = page[i]; bits != 0; )
             {
                 var bit = BitOperations.LeadingZeroCount(bits);
                 bits &= ~(1UL << (WordBits - 1 - bit));
-                _slots.Add((((number * PageWords) + i) * WordBits) + bit);
+                _slots.Add((((pageNumber * PageWords) + i) * WordBits) + bit);
             }
-        _isListed = true;
+        _isSlotListCurrent = true;
     }
 
     public void Clear()
@@ -139,6 +139,6 @@ sealed class SlotUnion
         }
         _pages.Clear();
         _slots.Clear();
-        _isListed = true;
+        _isSlotListCurrent = true;
     }
 }

@@ -8,14 +8,14 @@ namespace Pipeline.Sinks.Postgres.Events;
 sealed class BatchTables
 {
     /// <summary>Until a vacuum, each deleted row leaves a 4-byte line pointer that every batch has to scan.</summary>
-    const int RowsMax = 10_000;
+    const int MaxRowsBeforeVacuum = 10_000;
 
     /// <summary>Creates the tables, which exist until the session ends.</summary>
-    public static readonly string Make = $"""
+    public static readonly string CreateSql = $"""
         CREATE TEMPORARY TABLE batch_ids (
             event_id uuid NOT NULL, "offset" bigint NOT NULL, logged_at timestamptz NOT NULL, log_id int NOT NULL, tenant text COLLATE "C" NOT NULL, digest bytea NOT NULL
         );
-        {Like("activity")}; {Like("objects")}; {Like("tasks")}
+        {CreateLikeSql("activity")}; {CreateLikeSql("objects")}; {CreateLikeSql("tasks")}
         """;
 
     /// <summary>
@@ -23,20 +23,20 @@ sealed class BatchTables
     /// tables, so their session must. Otherwise, PostgreSQL would vacuum continuously after 200 million transactions,
     /// and reject writes after 2 billion.
     /// </summary>
-    public const string Renew =
+    public const string VacuumSql =
         "VACUUM (FREEZE) pg_temp.batch_ids, pg_temp.batch_activity, pg_temp.batch_objects, pg_temp.batch_tasks";
 
-    int _rows;
+    int _rowsSinceVacuum;
 
-    public bool AreLong => _rows >= RowsMax;
+    public bool NeedsVacuum => _rowsSinceVacuum >= MaxRowsBeforeVacuum;
 
-    public void Note(int rows) => _rows += rows;
+    public void CountStagedRows(int rows) => _rowsSinceVacuum += rows;
 
-    public void Renewed() => _rows = 0;
+    public void MarkVacuumed() => _rowsSinceVacuum = 0;
 
     /// <summary>Returns a statement for a <c>WITH</c> clause that deletes and returns a table's staged rows.</summary>
-    public static string Take(string table) => $"DELETE FROM pg_temp.batch_{table} RETURNING *";
+    public static string DrainSql(string table) => $"DELETE FROM pg_temp.batch_{table} RETURNING *";
 
-    static string Like(string table) =>
+    static string CreateLikeSql(string table) =>
         $"CREATE TEMPORARY TABLE batch_{table} AS SELECT * FROM pipeline.{table} WITH NO DATA";
 }

@@ -15,7 +15,7 @@ sealed class CopyBuffer
     const int FlushBytes = 48 * 1024;
 
     /// <summary>2000-01-01, from which PostgreSQL counts microseconds.</summary>
-    const long EpochUs = 946_684_800_000_000;
+    const long PostgresEpochUs = 946_684_800_000_000;
 
     static readonly byte[] Signature = [.. "PGCOPY\n"u8, 0xFF, (byte)'\r', (byte)'\n', 0, 0, 0, 0, 0, 0, 0, 0, 0];
 
@@ -24,23 +24,23 @@ sealed class CopyBuffer
     NpgsqlRawCopyStream? _stream;
 
     /// <param name="sql">A <c>COPY … FROM STDIN (FORMAT binary)</c> statement with the rows' columns.</param>
-    public async Task StartAsync(NpgsqlConnection session, string sql, CancellationToken stop)
+    public async Task StartAsync(NpgsqlConnection session, string sql, CancellationToken cancellationToken)
     {
         _length = 0;
-        Signature.CopyTo(Take(Signature.Length));
-        _stream = await session.BeginRawBinaryCopyAsync(sql, stop);
+        Signature.CopyTo(Allocate(Signature.Length));
+        _stream = await session.BeginRawBinaryCopyAsync(sql, cancellationToken);
     }
 
     /// <summary>Sends the buffer if it is full. Call it after each row.</summary>
-    public ValueTask EndRowAsync(CancellationToken stop) =>
-        _length < FlushBytes ? ValueTask.CompletedTask : WriteAsync(stop);
+    public ValueTask EndRowAsync(CancellationToken cancellationToken) =>
+        _length < FlushBytes ? ValueTask.CompletedTask : SendAsync(cancellationToken);
 
     /// <summary>Sends the remaining rows and completes the COPY.</summary>
-    public async Task CompleteAsync(CancellationToken stop)
+    public async Task CompleteAsync(CancellationToken cancellationToken)
     {
         // The file trailer: a row of -1 columns.
-        Row(-1);
-        await WriteAsync(stop);
+        BeginRow(-1);
+        await SendAsync(cancellationToken);
         await _stream!.DisposeAsync();
         _stream = null;
         // Shrink the buffer if a very large event made it grow.
@@ -49,140 +49,140 @@ sealed class CopyBuffer
     }
 
     /// <summary>Sends all buffered data to the server.</summary>
-    public async Task FlushAsync(CancellationToken stop)
+    public async Task FlushAsync(CancellationToken cancellationToken)
     {
-        await WriteAsync(stop);
-        await _stream!.FlushAsync(stop);
+        await SendAsync(cancellationToken);
+        await _stream!.FlushAsync(cancellationToken);
     }
 
-    async ValueTask WriteAsync(CancellationToken stop)
+    async ValueTask SendAsync(CancellationToken cancellationToken)
     {
-        await _stream!.WriteAsync(_bytes.AsMemory(0, _length), stop);
+        await _stream!.WriteAsync(_bytes.AsMemory(0, _length), cancellationToken);
         _length = 0;
     }
 
-    public void Row(short columns) => BinaryPrimitives.WriteInt16BigEndian(Take(2), columns);
+    public void BeginRow(short columns) => BinaryPrimitives.WriteInt16BigEndian(Allocate(2), columns);
 
-    public void Null() => BinaryPrimitives.WriteInt32BigEndian(Take(4), -1);
+    public void WriteNull() => BinaryPrimitives.WriteInt32BigEndian(Allocate(4), -1);
 
-    public void SmallInt(short value) => BinaryPrimitives.WriteInt16BigEndian(Value(2), value);
+    public void WriteSmallInt(short value) => BinaryPrimitives.WriteInt16BigEndian(AllocateValue(2), value);
 
-    public void Int(int value) => BinaryPrimitives.WriteInt32BigEndian(Value(4), value);
+    public void WriteInt(int value) => BinaryPrimitives.WriteInt32BigEndian(AllocateValue(4), value);
 
-    public void BigInt(long value) => BinaryPrimitives.WriteInt64BigEndian(Value(8), value);
+    public void WriteBigInt(long value) => BinaryPrimitives.WriteInt64BigEndian(AllocateValue(8), value);
 
-    public void BigInt(long? value)
+    public void WriteBigInt(long? value)
     {
         if (value is { } number)
-            BigInt(number);
+            WriteBigInt(number);
         else
-            Null();
+            WriteNull();
     }
 
-    public void Boolean(bool? value)
+    public void WriteBoolean(bool? value)
     {
-        if (value is { } truth)
-            Value(1)[0] = truth ? (byte)1 : (byte)0;
+        if (value is { } flag)
+            AllocateValue(1)[0] = flag ? (byte)1 : (byte)0;
         else
-            Null();
+            WriteNull();
     }
 
     /// <summary>Writes Unix microseconds as a timestamptz.</summary>
-    public void Time(long unixUs) => BigInt(unixUs - EpochUs);
+    public void WriteTimestamp(long unixUs) => WriteBigInt(unixUs - PostgresEpochUs);
 
-    public void Uuid(Guid value) => value.TryWriteBytes(Value(16), bigEndian: true, out _);
+    public void WriteUuid(Guid value) => value.TryWriteBytes(AllocateValue(16), bigEndian: true, out _);
 
     /// <summary>Writes a bit(270) value: the number of bits, followed by the bits.</summary>
-    public void Bits(in Pipeline.Metrics.SlotBits value)
+    public void WriteBits(in Pipeline.Metrics.SlotBits value)
     {
-        BinaryPrimitives.WriteInt32BigEndian(Take(4), 4 + Pipeline.Metrics.SlotBits.Bytes);
-        BinaryPrimitives.WriteInt32BigEndian(Take(4), Pipeline.Metrics.SlotBits.Count);
-        value.Write(Take(Pipeline.Metrics.SlotBits.Bytes));
+        BinaryPrimitives.WriteInt32BigEndian(Allocate(4), 4 + Pipeline.Metrics.SlotBits.Bytes);
+        BinaryPrimitives.WriteInt32BigEndian(Allocate(4), Pipeline.Metrics.SlotBits.Count);
+        value.Write(Allocate(Pipeline.Metrics.SlotBits.Bytes));
     }
 
     /// <summary>
-    /// Begins a value of a composite type. Call <see cref="Field"/> before writing each of its fields.
+    /// Begins a value of a composite type. Call <see cref="BeginField"/> before writing each of its fields.
     /// </summary>
     /// <returns>The start position to pass to <see cref="EndComposite"/>.</returns>
     public int BeginComposite(int fields)
     {
         var start = _length;
-        Take(4);
-        BinaryPrimitives.WriteInt32BigEndian(Take(4), fields);
+        Allocate(4);
+        BinaryPrimitives.WriteInt32BigEndian(Allocate(4), fields);
         return start;
     }
 
-    /// <param name="type">The OID of the field's type, from pg_type.dat. Built-in OIDs never change.</param>
-    public void Field(int type) => BinaryPrimitives.WriteInt32BigEndian(Take(4), type);
+    /// <param name="typeOid">The OID of the field's type, from pg_type.dat. Built-in OIDs never change.</param>
+    public void BeginField(int typeOid) => BinaryPrimitives.WriteInt32BigEndian(Allocate(4), typeOid);
 
     public void EndComposite(int start) =>
         BinaryPrimitives.WriteInt32BigEndian(_bytes.AsSpan(start), _length - start - 4);
 
     /// <summary>Writes an integer, or NULL if the value is 0.</summary>
-    public void IntOrNull(long value)
+    public void WriteIntOrNull(long value)
     {
         if (value == 0)
-            Null();
+            WriteNull();
         else
-            Int((int)value);
+            WriteInt((int)value);
     }
 
     /// <summary>Writes a bigint, or NULL if the value is 0.</summary>
-    public void BigIntOrNull(long value)
+    public void WriteBigIntOrNull(long value)
     {
         if (value == 0)
-            Null();
+            WriteNull();
         else
-            BigInt(value);
+            WriteBigInt(value);
     }
 
-    public void TimeOrNull(long? unixUs)
+    public void WriteTimestampOrNull(long? unixUs)
     {
         if (unixUs is { } us)
-            Time(us);
+            WriteTimestamp(us);
         else
-            Null();
+            WriteNull();
     }
 
-    public void Bytea(byte[]? value)
+    public void WriteBytesOrNull(byte[]? value)
     {
         if (value is null)
-            Null();
+            WriteNull();
         else
-            Bytes(value);
+            WriteBytes(value);
     }
 
     /// <summary>Writes a bytea, or text that is already encoded as UTF-8.</summary>
-    public void Bytes(ReadOnlySpan<byte> value) => value.CopyTo(Value(value.Length));
+    public void WriteBytes(ReadOnlySpan<byte> value) => value.CopyTo(AllocateValue(value.Length));
 
-    public void Text(string? value)
+    public void WriteText(string? value)
     {
         if (value is null)
         {
-            Null();
+            WriteNull();
             return;
         }
         // A UTF-16 character takes at most three bytes.
-        Reserve(4 + (3 * value.Length));
+        EnsureCapacity(4 + (3 * value.Length));
         Utf8.FromUtf16(value, _bytes.AsSpan(_length + 4), out _, out var written);
         BinaryPrimitives.WriteInt32BigEndian(_bytes.AsSpan(_length), written);
         _length += 4 + written;
     }
 
-    Span<byte> Value(int length)
+    Span<byte> AllocateValue(int length)
     {
-        BinaryPrimitives.WriteInt32BigEndian(Take(4), length);
-        return Take(length);
+        BinaryPrimitives.WriteInt32BigEndian(Allocate(4), length);
+        return Allocate(length);
     }
 
-    Span<byte> Take(int length)
+    Span<byte> Allocate(int length)
     {
-        Reserve(length);
+        EnsureCapacity(length);
         _length += length;
         return _bytes.AsSpan(_length - length, length);
     }
 
-    void Reserve(int length)
+    void EnsureCapacity(int length)
     {
         if (_bytes.Length - _length < length)
             Array.Resize(ref _bytes, Math.Max(_bytes.Length * 2, _length + length));

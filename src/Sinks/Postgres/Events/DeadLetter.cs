@@ -22,7 +22,7 @@ sealed record DeadLetter
     /// The dead letter that this record was redriven from. If that dead letter is open or discarded, its attempt count
     /// is incremented and no new row is inserted.
     /// </summary>
-    public RedriveHeader? Redriven { get; init; }
+    public RedriveHeader? RedrivenFrom { get; init; }
 
     /// <summary>The record's Kafka timestamp or, for a redriven event, the time when it was first received.</summary>
     public required long LoggedAtUs { get; set; }

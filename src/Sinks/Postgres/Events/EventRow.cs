@@ -39,18 +39,18 @@ sealed class EventRow
     public long? TotalUs { get; init; }
 
     /// <summary>The increase of <see cref="TotalUs"/> over the previous total. It is used as the duration.</summary>
-    public long? GrownUs { get; private set; }
+    public long? IncreaseUs { get; private set; }
 
     /// <summary>
     /// Whether the increase comes from a stored row. It isn't recomputed, because earlier events may have been erased.
     /// </summary>
-    public bool IsGrown { get; set; }
+    public bool HasStoredIncrease { get; set; }
 
     /// <summary>
     /// Whether the duration excludes idle time. The start of such an event is unknown, so it occupies only the time
     /// slot in which it ends.
     /// </summary>
-    public bool IsWithoutIdle { get; init; }
+    public bool ExcludesIdleTime { get; init; }
 
     public TimeKind TimeKind { get; init; }
 
@@ -91,7 +91,7 @@ sealed class EventRow
     public long? SentAtUs { get; set; }
 
     /// <summary>Whether <see cref="OccurredAtUs"/> was corrected for the sender's clock skew.</summary>
-    public bool Corrected { get; set; }
+    public bool IsTimeCorrected { get; set; }
 
     /// <summary>The value of the <c>attempt-sent-at</c> header.</summary>
     public long? AttemptSentAtMs { get; set; }
@@ -109,7 +109,7 @@ sealed class EventRow
     public IReadOnlyList<KeyValuePair<string, byte[]?>> OtherHeaders { get; set; } = [];
 
     /// <summary>The dead letter that this event was redriven from, if any.</summary>
-    public RedriveHeader? Redriven { get; set; }
+    public RedriveHeader? RedrivenFrom { get; set; }
 
     /// <summary>The parser's notes on fields that it normalized or didn't recognize, if any.</summary>
     public IReadOnlyList<ReadingNote>? Notes { get; set; }
@@ -132,10 +132,10 @@ sealed class EventRow
     /// <summary>
     /// Whether the event counts as active time. Creating or assigning a task doesn't, nor do events of system users.
     /// </summary>
-    public bool TakesTime => Action != EventAction.Prepare && !SourceIds.IsNobody(UserId);
+    public bool CountsAsActiveTime => Action != EventAction.Prepare && !SourceIds.IsNobody(UserId);
 
     /// <summary>Whether the event added, changed or deleted an object.</summary>
-    public bool IsChange =>
+    public bool ChangesObject =>
         Type == EventType.Annotation
         && Action
             is EventAction.Create
@@ -147,13 +147,13 @@ sealed class EventRow
     /// <summary>
     /// Uses the increase of the running total as the duration. Zero means that the duration is unknown.
     /// </summary>
-    public void Grow(long us) => (GrownUs, DurationMs) = (us, us > 0 ? us / 1000.0 : double.NaN);
+    public void SetIncrease(long us) => (IncreaseUs, DurationMs) = (us, us > 0 ? us / 1000.0 : double.NaN);
 
     /// <summary>Restores the increase that was computed when the event was first stored.</summary>
-    public void KeepGrowth(long us)
+    public void RestoreIncrease(long us)
     {
-        Grow(us);
-        IsGrown = true;
+        SetIncrease(us);
+        HasStoredIncrease = true;
     }
 
     /// <summary>Whether an erasure covers the event. If so, only its id is stored, with an empty digest.</summary>
@@ -194,8 +194,8 @@ sealed class EventRow
                 : OtherHeaders.Any(h => h.Key == Topics.IngestHeaderName) ? false
                 : null,
             Value = IsRedacted || WrappedValue is null ? Value.AsArray() : WrappedValue,
-            Redriven = Redriven,
-            LoggedAtUs = Redriven is null ? LoggedAtUs : ReceivedAtUs,
+            RedrivenFrom = RedrivenFrom,
+            LoggedAtUs = RedrivenFrom is null ? LoggedAtUs : ReceivedAtUs,
         };
 
     [InlineArray(EventIdentity.DigestBytes)]
@@ -214,18 +214,18 @@ readonly record struct LedgerKey(Guid EventId, string Tenant)
 }
 
 /// <summary>
-/// A contiguous range of offsets in one partition. Every offset from <see cref="From"/> up to <see cref="Next"/> is a
+/// A contiguous range of offsets in one partition. Every offset from <see cref="FirstOffset"/> up to <see cref="NextOffset"/> is a
 /// valid event, a dead letter, dropped by a traffic rule, or absent.
 /// </summary>
-sealed class EventBatch(long from, string topicTenant)
+sealed class EventBatch(long firstOffset, string topicTenant)
 {
     /// <summary>The tenant under which offsets without a record are counted.</summary>
     public string TopicTenant { get; } = topicTenant;
 
-    public long From { get; } = from;
+    public long FirstOffset { get; } = firstOffset;
 
     /// <summary>The offset after the last one in the batch.</summary>
-    public long Next { get; set; } = from;
+    public long NextOffset { get; set; } = firstOffset;
 
     public List<EventRow> Events { get; } = [];
     public List<DeadLetter> DeadLetters { get; } = [];
@@ -245,36 +245,36 @@ sealed class EventBatch(long from, string topicTenant)
     /// <summary>
     /// The number of offsets without a visible record: transaction markers, and aborted or compacted records.
     /// </summary>
-    public long Absent => Next - From - Events.Count - DeadLetters.Count - Dropped.Count;
+    public long Absent => NextOffset - FirstOffset - Events.Count - DeadLetters.Count - Dropped.Count;
 
     /// <summary>Splits the batch at its middle offset. Returns false if it has only one offset.</summary>
     public bool TrySplit(out EventBatch first, out EventBatch second)
     {
-        var middle = From + ((Next - From) / 2);
-        first = Part(From, middle);
-        second = Part(middle, Next);
-        return middle > From;
+        var middle = FirstOffset + ((NextOffset - FirstOffset) / 2);
+        first = Slice(FirstOffset, middle);
+        second = Slice(middle, NextOffset);
+        return middle > FirstOffset;
     }
 
     /// <summary>Returns a copy of this single-event batch in which the event is a dead letter.</summary>
-    public EventBatch Refused(EventFault fault, string message)
+    public EventBatch WithEventDeadLettered(EventFault fault, string message)
     {
         var row = Events.Single();
-        var refused = new EventBatch(From, TopicTenant) { Next = Next };
-        refused.DeadLetters.Add(row.ToDeadLetter(fault, message));
-        refused.Dropped.AddRange(Dropped);
-        refused.Rules = Rules;
-        return refused;
+        var batch = new EventBatch(FirstOffset, TopicTenant) { NextOffset = NextOffset };
+        batch.DeadLetters.Add(row.ToDeadLetter(fault, message));
+        batch.Dropped.AddRange(Dropped);
+        batch.Rules = Rules;
+        return batch;
     }
 
-    EventBatch Part(long from, long next)
+    EventBatch Slice(long firstOffset, long nextOffset)
     {
-        var part = new EventBatch(from, TopicTenant) { Next = next };
-        part.Events.AddRange(Events.Where(e => e.Offset >= from && e.Offset < next));
-        part.DeadLetters.AddRange(DeadLetters.Where(d => d.Offset >= from && d.Offset < next));
-        part.Dropped.AddRange(Dropped.Where(d => d.Offset >= from && d.Offset < next));
-        part.Rules = [.. Rules.Select(s => s.Within(from, next)).Where(s => s.From < s.To)];
-        return part;
+        var slice = new EventBatch(firstOffset, TopicTenant) { NextOffset = nextOffset };
+        slice.Events.AddRange(Events.Where(e => e.Offset >= firstOffset && e.Offset < nextOffset));
+        slice.DeadLetters.AddRange(DeadLetters.Where(d => d.Offset >= firstOffset && d.Offset < nextOffset));
+        slice.Dropped.AddRange(Dropped.Where(d => d.Offset >= firstOffset && d.Offset < nextOffset));
+        slice.Rules = [.. Rules.Select(r => r.Intersect(firstOffset, nextOffset)).Where(r => r.From < r.To)];
+        return slice;
     }
 }
 

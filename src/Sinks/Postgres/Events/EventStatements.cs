@@ -22,47 +22,47 @@ static class EventStatements
     /// </summary>
     public static readonly string SetUpSession = $"""
         SET idle_in_transaction_session_timeout = '5s'; SET client_min_messages = warning; SET random_page_cost = 1.1;
-        {BatchTables.Make}
+        {BatchTables.CreateSql}
         """;
 
-    public static DateTime Time(long unixUs) => DateTime.UnixEpoch.AddTicks(unixUs * 10);
+    public static DateTime ToDateTime(long unixUs) => DateTime.UnixEpoch.AddTicks(unixUs * 10);
 
     /// <summary>Advances the partition's stored offset. Throws if the fence's epoch or offset is stale.</summary>
     /// <returns>
     /// The tombstone version, the time before which days are closed for rollup, the counting rules, and whether events
     /// may be packed. All are read after the fence check.
     /// </returns>
-    public static async Task<(long Tombstones, DateTime NotedBefore, CountingRules Rules, bool MayPack)> AdvanceAsync(
-        NpgsqlConnection session,
-        Fence fence,
-        long next,
-        CancellationToken stop
-    )
+    public static async Task<(
+        long TombstoneVersion,
+        DateTime DaysClosedBefore,
+        CountingRules Rules,
+        bool MayPack
+    )> AdvanceOffsetAsync(NpgsqlConnection session, Fence fence, long nextOffset, CancellationToken cancellationToken)
     {
         await using var commands = new NpgsqlBatch(session)
         {
             BatchCommands =
             {
-                SqlCommands.InBatch(
-                    $"SELECT *, {EventTable.MayPack} FROM advance_partition($1, $2, $3, $4)",
+                SqlCommands.BatchCommand(
+                    $"SELECT *, {EventTable.MayPackSql} FROM advance_partition($1, $2, $3, $4)",
                     fence.LogId,
                     fence.Epoch,
                     fence.NextOffset,
-                    next
+                    nextOffset
                 ),
                 new NpgsqlBatchCommand(Tombstones.ReadVersion),
             },
         };
-        await using var reader = await commands.ExecuteReaderAsync(stop);
-        await reader.ReadAsync(stop);
-        var (notedBefore, rules, mayPack) = (
+        await using var reader = await commands.ExecuteReaderAsync(cancellationToken);
+        await reader.ReadAsync(cancellationToken);
+        var (daysClosedBefore, rules, mayPack) = (
             reader.GetDateTime(0),
             new CountingRules(reader.GetInt32(1)),
             reader.GetBoolean(2)
         );
-        await reader.NextResultAsync(stop);
-        await reader.ReadAsync(stop);
-        return (reader.GetInt64(0), notedBefore, rules, mayPack);
+        await reader.NextResultAsync(cancellationToken);
+        await reader.ReadAsync(cancellationToken);
+        return (reader.GetInt64(0), daysClosedBefore, rules, mayPack);
     }
 
     /// <summary>
@@ -70,23 +70,23 @@ static class EventStatements
     /// counts.
     /// </summary>
     /// <exception cref="FencedException">A row that should be updated no longer exists.</exception>
-    public static async Task UpsertAsync(
+    public static async Task FinishBatchAsync(
         NpgsqlConnection session,
         Fence fence,
         EventBatch batch,
         ResolvedEvents resolved,
         CountingRules rules,
-        List<Merge> merges,
-        IEnumerable<NpgsqlBatchCommand> notes,
-        DeadLetterCipher seal,
-        CancellationToken stop
+        List<PendingUpdate> updates,
+        IEnumerable<NpgsqlBatchCommand> inserts,
+        DeadLetterCipher cipher,
+        CancellationToken cancellationToken
     )
     {
         await using var commands = new NpgsqlBatch(session);
-        foreach (var merge in merges)
-            commands.BatchCommands.Add(merge.Command);
-        foreach (var note in notes)
-            commands.BatchCommands.Add(note);
+        foreach (var update in updates)
+            commands.BatchCommands.Add(update.Command);
+        foreach (var insert in inserts)
+            commands.BatchCommands.Add(insert);
         var deadLetters = batch
             .DeadLetters.Where(l => !l.IsErased)
             .Concat(
@@ -97,19 +97,19 @@ static class EventStatements
             // A record and its redriven copy can be in the same batch, and the original must be written first.
             .OrderBy(l => l.Offset)
             .ToList();
-        foreach (var command in DeadLetterStatement.Insert(fence.Log, deadLetters, seal))
+        foreach (var command in DeadLetterStatement.Insert(fence.Source, deadLetters, cipher))
             commands.BatchCommands.Add(command);
-        if (RedriveStatement.Settle(fence.Log.Consumer, resolved) is { } settled)
-            commands.BatchCommands.Add(settled);
+        if (RedriveStatement.CloseDeadLetters(fence.Source.Consumer, resolved) is { } closeRedriven)
+            commands.BatchCommands.Add(closeRedriven);
         if (QualityStatement.Upsert(fence, resolved, deadLetters, rules) is { } quality)
             commands.BatchCommands.Add(quality);
-        if (TrafficRuleStatement.Record(fence, batch) is { } switched)
-            commands.BatchCommands.Add(switched);
-        commands.BatchCommands.Add(OutcomeStatement.Upsert(fence.Log, batch, resolved, deadLetters));
-        await commands.ExecuteNonQueryAsync(stop);
-        if (merges.Find(m => m.Command.RecordsAffected != m.Rows) is { } torn)
+        if (TrafficRuleStatement.Record(fence, batch) is { } trafficRules)
+            commands.BatchCommands.Add(trafficRules);
+        commands.BatchCommands.Add(OutcomeStatement.Upsert(fence.Source, batch, resolved, deadLetters));
+        await commands.ExecuteNonQueryAsync(cancellationToken);
+        if (updates.Find(u => u.Command.RecordsAffected != u.ExpectedRows) is { } incomplete)
             throw new FencedException(
-                $"expected to update {torn.Rows} rows but updated {torn.Command.RecordsAffected}; the batch will be retried"
+                $"expected to update {incomplete.ExpectedRows} rows but updated {incomplete.Command.RecordsAffected}; the batch will be retried"
             );
     }
 }

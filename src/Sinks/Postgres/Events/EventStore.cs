@@ -9,7 +9,7 @@ namespace Pipeline.Sinks.Postgres.Events;
 /// </summary>
 interface IEventStore
 {
-    Task<IEventSession> OpenAsync(CancellationToken stop);
+    Task<IEventSession> OpenAsync(CancellationToken cancellationToken);
 }
 
 /// <summary>
@@ -24,32 +24,32 @@ interface IEventSession : IAsyncDisposable
     /// Increments the partition's epoch so that previous owners can no longer write, and returns its stored position.
     /// </summary>
     /// <inheritdoc cref="PartitionOwnership.AcquireAsync"/>
-    Task<Fence> AcquireAsync(ConsumerPartition log, PartitionExtent extent, CancellationToken stop);
+    Task<Fence> AcquireAsync(ConsumerPartition partition, PartitionExtent extent, CancellationToken cancellationToken);
 
     /// <summary>
     /// Commits a marker that the record at <paramref name="offset"/> is about to be processed on its own. If the
     /// process then crashes, the next owner knows which record to suspect.
     /// </summary>
     /// <exception cref="FencedException">The partition has another owner.</exception>
-    Task MarkTryingAsync(Fence fence, long offset, CancellationToken stop);
+    Task MarkTryingAsync(Fence fence, long offset, CancellationToken cancellationToken);
 
     /// <summary>Commits a marker that the records before an offset are about to be processed together.</summary>
-    /// <inheritdoc cref="CrashMarks.MarkTryingBeforeAsync"/>
-    Task MarkTryingBeforeAsync(Fence fence, long before, int tries, CancellationToken stop);
+    /// <inheritdoc cref="CrashMarks.MarkRangeAsync"/>
+    Task MarkTryingBeforeAsync(Fence fence, long endOffset, int tries, CancellationToken cancellationToken);
 
     /// <summary>
     /// Creates any missing weekly partitions of table <c>events</c> for these Kafka timestamps (Unix microseconds).
     /// Call it outside a batch's transaction.
     /// </summary>
-    Task MakeRoomAsync(IEnumerable<long> loggedAtUs, CancellationToken stop);
+    Task EnsureWeeklyTablesAsync(IEnumerable<long> loggedAtUs, CancellationToken cancellationToken);
 
-    Task<IEventTransaction> BeginAsync(CancellationToken stop);
+    Task<IEventTransaction> BeginAsync(CancellationToken cancellationToken);
 
     /// <summary>
     /// Vacuums the session's temporary tables. Call it every few hours, outside a batch's transaction, even if no
     /// batches arrive.
     /// </summary>
-    Task TendAsync(CancellationToken stop);
+    Task VacuumAsync(CancellationToken cancellationToken);
 
     /// <inheritdoc cref="PartitionOwnership.CheckAsync"/>
     Task CheckAsync(Fence fence, CancellationToken cancellationToken);
@@ -57,7 +57,7 @@ interface IEventSession : IAsyncDisposable
     /// <summary>
     /// Releases the partition, so that the next owner doesn't assume a crash. Does nothing if the epoch is stale.
     /// </summary>
-    Task ReleaseAsync(Fence fence, CancellationToken stop);
+    Task ReleaseAsync(Fence fence, CancellationToken cancellationToken);
 }
 
 /// <summary>The transaction of one batch. Disposing it without a commit rolls it back.</summary>
@@ -66,32 +66,37 @@ interface IEventTransaction : IAsyncDisposable
     /// <summary>
     /// Advances the stored offset. Throws if the stored epoch or offset differs from <paramref name="fence"/>.
     /// </summary>
-    Task AdvanceAsync(Fence fence, long next, CancellationToken stop);
+    Task AdvanceOffsetAsync(Fence fence, long nextOffset, CancellationToken cancellationToken);
 
     /// <summary>Marks the events and dead letters that a tombstone covers, and removes erased assignees.</summary>
-    Task IsolateAsync(EventBatch batch, CancellationToken stop);
+    Task ApplyTombstonesAsync(EventBatch batch, CancellationToken cancellationToken);
 
-    /// <summary>Inserts new ids into the ledger, and reports the known ids to <paramref name="ids"/>.</summary>
-    Task EnterIdsAsync(Fence fence, Duplicates ids, CancellationToken stop);
+    /// <summary>Inserts new ids into the ledger, and reports the known ids to <paramref name="duplicates"/>.</summary>
+    Task InsertIdsAsync(Fence fence, DuplicateDetector duplicates, CancellationToken cancellationToken);
 
     /// <summary>Sets the duration of each event that reports a running total to the increase of that total.</summary>
-    Task GrowAsync(ResolvedEvents resolved, CancellationToken stop);
+    Task ApplyRunningTotalsAsync(ResolvedEvents resolved, CancellationToken cancellationToken);
 
-    Task AddRowsAsync(Fence fence, List<EventRow> rows, CancellationToken stop);
+    Task InsertEventsAsync(Fence fence, List<EventRow> rows, CancellationToken cancellationToken);
 
-    Task AddActivityAsync(Fence fence, List<EventRow> rows, CancellationToken stop);
+    Task UpdateAggregatesAsync(Fence fence, List<EventRow> rows, CancellationToken cancellationToken);
 
     /// <summary>Writes the dead letters, and counts the outcome of every offset in the batch.</summary>
-    Task AddOutcomesAsync(Fence fence, EventBatch batch, ResolvedEvents resolved, CancellationToken stop);
+    Task RecordOutcomesAsync(
+        Fence fence,
+        EventBatch batch,
+        ResolvedEvents resolved,
+        CancellationToken cancellationToken
+    );
 
     /// <exception cref="FencedException">
     /// The commit's outcome is unknown. Acquire the partition again and check its stored offset.
     /// </exception>
-    Task CommitAsync(CancellationToken stop);
+    Task CommitAsync(CancellationToken cancellationToken);
 }
 
 /// <summary>A batch's valid events, classified by comparing them with the ledger of event ids.</summary>
-sealed record ResolvedEvents(List<EventRow> New, List<EventRow> Repeated, List<EventRow> Conflicting)
+sealed record ResolvedEvents(List<EventRow> New, List<EventRow> Duplicates, List<EventRow> Conflicting)
 {
     /// <summary>The events that an erasure or an undo covers.</summary>
     public List<EventRow> Dropped { get; init; } = [];

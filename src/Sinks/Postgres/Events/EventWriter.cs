@@ -13,28 +13,33 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
     IEventSession? _session;
     Fence? _fence;
 
-    public long NextOffset => Owned.NextOffset;
+    public long NextOffset => CurrentFence.NextOffset;
 
     /// <summary>The partition's id in table <c>offsets</c>.</summary>
-    public int LogId => Owned.LogId;
+    public int LogId => CurrentFence.LogId;
 
-    Fence Owned => _fence ?? throw new InvalidOperationException("the partition has not been acquired");
+    Fence CurrentFence => _fence ?? throw new InvalidOperationException("the partition has not been acquired");
 
     /// <summary>Opens a new session and acquires the partition, which fences out all previous owners.</summary>
     /// <returns>The new epoch, the next offset to store, and the crash count of the previous owners.</returns>
-    public async Task<Fence> AcquireAsync(ConsumerPartition log, PartitionExtent extent, CancellationToken stop)
+    public async Task<Fence> AcquireAsync(
+        ConsumerPartition partition,
+        PartitionExtent extent,
+        CancellationToken cancellationToken
+    )
     {
         await CloseAsync();
-        _session = await store.OpenAsync(stop);
-        return _fence = await _session.AcquireAsync(log, extent, stop);
+        _session = await store.OpenAsync(cancellationToken);
+        return _fence = await _session.AcquireAsync(partition, extent, cancellationToken);
     }
 
     /// <inheritdoc cref="IEventSession.MarkTryingAsync"/>
-    public Task MarkTryingAsync(long offset, CancellationToken stop) => _session!.MarkTryingAsync(Owned, offset, stop);
+    public Task MarkTryingAsync(long offset, CancellationToken cancellationToken) =>
+        _session!.MarkTryingAsync(CurrentFence, offset, cancellationToken);
 
     /// <inheritdoc cref="IEventSession.MarkTryingBeforeAsync"/>
-    public Task MarkTryingBeforeAsync(long before, int tries, CancellationToken stop) =>
-        _session!.MarkTryingBeforeAsync(Owned, before, tries, stop);
+    public Task MarkTryingBeforeAsync(long endOffset, int tries, CancellationToken cancellationToken) =>
+        _session!.MarkTryingBeforeAsync(CurrentFence, endOffset, tries, cancellationToken);
 
     /// <summary>
     /// Stores the batch exactly once. If this method throws, nothing was stored, unless the connection was lost during
@@ -44,65 +49,66 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
     /// The partition has another owner, the batch conflicted with a concurrent change, or the commit's outcome is
     /// unknown. The caller must acquire the partition again.
     /// </exception>
-    public async Task<BatchOutcome> WriteAsync(EventBatch batch, CancellationToken stop)
+    public async Task<BatchOutcome> WriteAsync(EventBatch batch, CancellationToken cancellationToken)
     {
-        var fence = Owned;
-        if (batch.From != fence.NextOffset)
+        var fence = CurrentFence;
+        if (batch.FirstOffset != fence.NextOffset)
             throw new FencedException(
-                $"the batch starts at offset {batch.From}, but the partition is stored up to {fence.NextOffset}"
+                $"the batch starts at offset {batch.FirstOffset}, but the partition is stored up to {fence.NextOffset}"
             );
         if (batch.Absent < 0)
             throw new InvalidOperationException(
-                $"offsets {batch.From} to {batch.Next} contain more records than offsets"
+                $"offsets {batch.FirstOffset} to {batch.NextOffset} contain more records than offsets"
             );
-        await _session!.MakeRoomAsync(batch.Events.Select(e => e.LoggedAtUs), stop);
+        await _session!.EnsureWeeklyTablesAsync(batch.Events.Select(e => e.LoggedAtUs), cancellationToken);
 
-        await using var transaction = await _session.BeginAsync(stop);
+        await using var transaction = await _session.BeginAsync(cancellationToken);
         // 1. Fence: advance the stored offset, which throws if this writer's epoch or offset is stale. It also locks
         // the partition's row, so a new owner must wait or terminate this session. A crash before the commit loses only
         // this transaction, and the next owner reads the same offsets again.
-        await transaction.AdvanceAsync(fence, batch.Next, stop);
+        await transaction.AdvanceOffsetAsync(fence, batch.NextOffset, cancellationToken);
         // 2. Drop the events that an erasure or an undo covers. An erasure that starts later waits for this
         // transaction, and then deletes the user's rows.
-        await transaction.IsolateAsync(batch, stop);
+        await transaction.ApplyTombstonesAsync(batch, cancellationToken);
         // 3. Insert the event ids into the ledger, and find out which of them were already known.
-        var ids = new Duplicates(batch.Events);
-        await transaction.EnterIdsAsync(fence, ids, stop);
+        var duplicates = new DuplicateDetector(batch.Events);
+        await transaction.InsertIdsAsync(fence, duplicates, cancellationToken);
         // 4. A known id with the same content is a duplicate. With different content, it is a conflict and becomes a
         // dead letter. This also applies to ids that repeat within the batch.
-        var resolved = ids.Resolve();
+        var resolved = duplicates.Resolve();
         // 5. Some tools report the total time spent on an object. Use the increase as the event's duration.
-        await transaction.GrowAsync(resolved, stop);
+        await transaction.ApplyRunningTotalsAsync(resolved, cancellationToken);
         // 6. Copy the new events straight into their table. A temporary table would write every byte twice.
-        await transaction.AddRowsAsync(fence, resolved.New, stop);
+        await transaction.InsertEventsAsync(fence, resolved.New, cancellationToken);
         // 7. Add the new events to the aggregates, then write the dead letters and the outcome counts.
-        await transaction.AddActivityAsync(fence, resolved.New, stop);
-        await transaction.AddOutcomesAsync(fence, batch, resolved, stop);
+        await transaction.UpdateAggregatesAsync(fence, resolved.New, cancellationToken);
+        await transaction.RecordOutcomesAsync(fence, batch, resolved, cancellationToken);
         // 8. Commit. If the connection is lost here, the outcome is unknown until the partition is acquired again.
-        await transaction.CommitAsync(stop);
-        fence.NextOffset = batch.Next;
+        await transaction.CommitAsync(cancellationToken);
+        fence.NextOffset = batch.NextOffset;
         batch.Conflicting = resolved.Conflicting;
-        var erased = batch.DeadLetters.Count(l => l.IsErased);
+        var erasedDeadLetters = batch.DeadLetters.Count(letter => letter.IsErased);
         return new BatchOutcome(
             resolved.New.Count,
-            resolved.Repeated.Count,
-            batch.DeadLetters.Count - erased + resolved.Conflicting.Count,
-            resolved.Dropped.Count + erased + batch.Dropped.Count,
+            resolved.Duplicates.Count,
+            batch.DeadLetters.Count - erasedDeadLetters + resolved.Conflicting.Count,
+            resolved.Dropped.Count + erasedDeadLetters + batch.Dropped.Count,
             batch.Absent
         );
     }
 
-    /// <inheritdoc cref="IEventSession.TendAsync"/>
-    public Task TendAsync(CancellationToken stop) => _session!.TendAsync(stop);
+    /// <inheritdoc cref="IEventSession.VacuumAsync"/>
+    public Task VacuumAsync(CancellationToken cancellationToken) => _session!.VacuumAsync(cancellationToken);
 
     /// <inheritdoc cref="PartitionOwnership.CheckAsync"/>
-    public Task CheckAsync(CancellationToken cancellationToken) => _session!.CheckAsync(Owned, cancellationToken);
+    public Task CheckAsync(CancellationToken cancellationToken) =>
+        _session!.CheckAsync(CurrentFence, cancellationToken);
 
     /// <summary>Releases the partition if this writer still owns it.</summary>
-    public async Task ReleaseAsync(CancellationToken stop)
+    public async Task ReleaseAsync(CancellationToken cancellationToken)
     {
         if (_fence is not null && _session is { IsOpen: true })
-            await _session.ReleaseAsync(_fence, stop);
+            await _session.ReleaseAsync(_fence, cancellationToken);
         _fence = null;
     }
 

@@ -14,7 +14,7 @@ using Pipeline.Sinks.Undo;
 namespace Pipeline.Sinks.Postgres.Events;
 
 /// <summary>The points in a batch's transaction at which a test can crash or pause the process.</summary>
-enum ArmedPoint
+enum WriteFailpoint
 {
     AfterLedger,
     InsideCopy,
@@ -28,20 +28,20 @@ enum ArmedPoint
 /// and must not be reused by another.
 /// </summary>
 sealed class PostgresEventStore(
-    NpgsqlDataSource sessions,
+    NpgsqlDataSource dataSource,
     PartitionOwnership ownership,
-    Action<ArmedPoint>? armed = null,
-    DeadLetterCipher? seal = null
+    Action<WriteFailpoint>? onFailpoint = null,
+    DeadLetterCipher? cipher = null
 ) : IEventStore
 {
-    public async Task<IEventSession> OpenAsync(CancellationToken stop)
+    public async Task<IEventSession> OpenAsync(CancellationToken cancellationToken)
     {
-        var connection = await sessions.OpenConnectionAsync(stop);
+        var connection = await dataSource.OpenConnectionAsync(cancellationToken);
         try
         {
             await using var setUp = connection.Command(EventStatements.SetUpSession);
-            await setUp.ExecuteNonQueryAsync(stop);
-            return new Session(connection, ownership, seal ?? DeadLetterCipher.None, armed);
+            await setUp.ExecuteNonQueryAsync(cancellationToken);
+            return new Session(connection, ownership, cipher ?? DeadLetterCipher.None, onFailpoint);
         }
         catch
         {
@@ -55,7 +55,7 @@ sealed class PostgresEventStore(
     /// revision may have been promoted and the old one dropped. Acquiring the partition again selects the live
     /// revision.
     /// </summary>
-    static async Task OfRevisionAsync(Task statement)
+    static async Task FenceIfRevisionDroppedAsync(Task statement)
     {
         try
         {
@@ -71,11 +71,11 @@ sealed class PostgresEventStore(
     sealed class Session(
         NpgsqlConnection connection,
         PartitionOwnership ownership,
-        DeadLetterCipher seal,
-        Action<ArmedPoint>? armed
+        DeadLetterCipher cipher,
+        Action<WriteFailpoint>? onFailpoint
     ) : IEventSession
     {
-        readonly HashSet<long> _weeks = [];
+        readonly HashSet<long> _existingWeeks = [];
         readonly CopyBuffer _buffer = new();
         readonly EventLedger _ledger = new();
         readonly SubjectWriter<ObjectState> _objects = new(ObjectTable.Instance);
@@ -87,65 +87,75 @@ sealed class PostgresEventStore(
 
         public bool IsOpen => connection.State == System.Data.ConnectionState.Open;
 
-        public Task<Fence> AcquireAsync(ConsumerPartition log, PartitionExtent extent, CancellationToken stop) =>
-            ownership.AcquireAsync(connection, log, extent, stop);
+        public Task<Fence> AcquireAsync(
+            ConsumerPartition partition,
+            PartitionExtent extent,
+            CancellationToken cancellationToken
+        ) => ownership.AcquireAsync(connection, partition, extent, cancellationToken);
 
-        public Task MarkTryingAsync(Fence fence, long offset, CancellationToken stop) =>
-            OfRevisionAsync(CrashMarks.MarkTryingAsync(connection, fence, offset, stop));
+        public Task MarkTryingAsync(Fence fence, long offset, CancellationToken cancellationToken) =>
+            FenceIfRevisionDroppedAsync(CrashMarks.MarkRecordAsync(connection, fence, offset, cancellationToken));
 
-        public Task MarkTryingBeforeAsync(Fence fence, long before, int tries, CancellationToken stop) =>
-            OfRevisionAsync(CrashMarks.MarkTryingBeforeAsync(connection, fence, before, tries, stop));
+        public Task MarkTryingBeforeAsync(
+            Fence fence,
+            long endOffset,
+            int tries,
+            CancellationToken cancellationToken
+        ) =>
+            FenceIfRevisionDroppedAsync(
+                CrashMarks.MarkRangeAsync(connection, fence, endOffset, tries, cancellationToken)
+            );
 
         public Task CheckAsync(Fence fence, CancellationToken cancellationToken) =>
-            OfRevisionAsync(PartitionOwnership.CheckAsync(connection, fence, cancellationToken));
+            FenceIfRevisionDroppedAsync(PartitionOwnership.CheckAsync(connection, fence, cancellationToken));
 
-        public Task ReleaseAsync(Fence fence, CancellationToken stop) =>
-            PartitionOwnership.ReleaseAsync(connection, fence, stop);
+        public Task ReleaseAsync(Fence fence, CancellationToken cancellationToken) =>
+            PartitionOwnership.ReleaseAsync(connection, fence, cancellationToken);
 
         /// <summary>Creates each weekly table in its own transaction, so that the lock is held only briefly.</summary>
-        public async Task MakeRoomAsync(IEnumerable<long> loggedAtUs, CancellationToken stop)
+        public async Task EnsureWeeklyTablesAsync(IEnumerable<long> loggedAtUs, CancellationToken cancellationToken)
         {
             const long weekUs = 7L * 24 * 3600 * 1_000_000;
             foreach (var time in loggedAtUs)
             {
                 // 1970-01-01 was a Thursday; weeks start on Monday.
                 var week = Math.DivRem(time + (3L * 24 * 3600 * 1_000_000), weekUs, out _);
-                if (_weeks.Contains(week))
+                if (_existingWeeks.Contains(week))
                     continue;
                 await using var command = new NpgsqlCommand("SELECT ensure_week($1)", connection)
                 {
-                    Parameters = { new() { Value = EventStatements.Time(time) } },
+                    Parameters = { new() { Value = EventStatements.ToDateTime(time) } },
                 };
-                await OfRevisionAsync(command.ExecuteNonQueryAsync(stop));
-                _weeks.Add(week);
+                await FenceIfRevisionDroppedAsync(command.ExecuteNonQueryAsync(cancellationToken));
+                _existingWeeks.Add(week);
             }
         }
 
-        public async Task<IEventTransaction> BeginAsync(CancellationToken stop)
+        public async Task<IEventTransaction> BeginAsync(CancellationToken cancellationToken)
         {
-            if (_tables.AreLong)
-                await TendAsync(stop);
-            _members.Begin();
-            _activity.Begin();
+            if (_tables.NeedsVacuum)
+                await VacuumAsync(cancellationToken);
+            _members.OnTransactionStarted();
+            _activity.OnTransactionStarted();
             return new Transaction(
-                await connection.BeginTransactionAsync(stop),
-                new Writers(_buffer, _ledger, _objects, _tasks, _activity, _members, _tombstones, _tables, seal),
-                armed
+                await connection.BeginTransactionAsync(cancellationToken),
+                new SessionState(_buffer, _ledger, _objects, _tasks, _activity, _members, _tombstones, _tables, cipher),
+                onFailpoint
             );
         }
 
-        public async Task TendAsync(CancellationToken stop)
+        public async Task VacuumAsync(CancellationToken cancellationToken)
         {
-            await using var command = connection.Command(BatchTables.Renew);
-            await command.ExecuteNonQueryAsync(stop);
-            _tables.Renewed();
+            await using var command = connection.Command(BatchTables.VacuumSql);
+            await command.ExecuteNonQueryAsync(cancellationToken);
+            _tables.MarkVacuumed();
         }
 
         public ValueTask DisposeAsync() => connection.DisposeAsync();
     }
 
     /// <summary>The buffers, caches and writers that a session reuses across transactions.</summary>
-    sealed record Writers(
+    sealed record SessionState(
         CopyBuffer Buffer,
         EventLedger Ledger,
         SubjectWriter<ObjectState> Objects,
@@ -154,79 +164,86 @@ sealed class PostgresEventStore(
         MemberStatement Members,
         Tombstones Tombstones,
         BatchTables Tables,
-        DeadLetterCipher Seal
+        DeadLetterCipher Cipher
     );
 
-    sealed class Transaction(NpgsqlTransaction transaction, Writers writers, Action<ArmedPoint>? armed)
+    sealed class Transaction(NpgsqlTransaction transaction, SessionState state, Action<WriteFailpoint>? onFailpoint)
         : IEventTransaction
     {
         readonly NpgsqlConnection _connection = transaction.Connection!;
 
-        readonly List<Merge> _merges = [];
+        readonly List<PendingUpdate> _pendingUpdates = [];
 
         /// <summary>
         /// Inserts that are sent together with the outcome counts, such as new members and changed days.
         /// </summary>
-        readonly List<NpgsqlBatchCommand> _notes = [];
+        readonly List<NpgsqlBatchCommand> _pendingInserts = [];
 
-        long _tombstones;
+        long _tombstoneVersion;
 
-        DateTime _notedBefore;
+        DateTime _daysClosedBefore;
 
         CountingRules _rules;
 
         bool _mayPack;
 
-        public async Task AdvanceAsync(Fence fence, long next, CancellationToken stop)
+        public async Task AdvanceOffsetAsync(Fence fence, long nextOffset, CancellationToken cancellationToken)
         {
-            var advanced = EventStatements.AdvanceAsync(_connection, fence, next, stop);
-            await OfRevisionAsync(advanced);
-            (_tombstones, _notedBefore, _rules, _mayPack) = await advanced;
+            var advanceTask = EventStatements.AdvanceOffsetAsync(_connection, fence, nextOffset, cancellationToken);
+            await FenceIfRevisionDroppedAsync(advanceTask);
+            (_tombstoneVersion, _daysClosedBefore, _rules, _mayPack) = await advanceTask;
         }
 
-        public async Task IsolateAsync(EventBatch batch, CancellationToken stop)
+        public async Task ApplyTombstonesAsync(EventBatch batch, CancellationToken cancellationToken)
         {
-            if (await writers.Tombstones.RefreshAsync(_connection, _tombstones, stop))
+            if (await state.Tombstones.RefreshAsync(_connection, _tombstoneVersion, cancellationToken))
             {
                 // An erasure may have deleted rows of members and activity, so the caches of those rows are stale.
-                writers.Members.Forget();
-                writers.Activity.Forget();
+                state.Members.ClearCache();
+                state.Activity.ClearCache();
             }
             foreach (var deadLetter in batch.DeadLetters)
             {
-                deadLetter.IsErased |= writers.Tombstones.Covers(deadLetter);
-                writers.Tombstones.Redact(deadLetter);
+                deadLetter.IsErased |= state.Tombstones.Covers(deadLetter);
+                state.Tombstones.Redact(deadLetter);
             }
             foreach (var row in batch.Events)
             {
-                row.IsErased = writers.Tombstones.Covers(row.Tenant, row.UserId, row.ReceivedAtUs, row.OccurredAtUs);
-                writers.Tombstones.Redact(row);
+                row.IsErased = state.Tombstones.Covers(row.Tenant, row.UserId, row.ReceivedAtUs, row.OccurredAtUs);
+                state.Tombstones.Redact(row);
             }
-            await UndoneEvents.MarkAsync(_connection, batch.Events, writers.Tombstones, stop);
+            await UndoneEvents.MarkAsync(_connection, batch.Events, state.Tombstones, cancellationToken);
         }
 
-        public async Task EnterIdsAsync(Fence fence, Duplicates ids, CancellationToken stop)
+        public async Task InsertIdsAsync(Fence fence, DuplicateDetector duplicates, CancellationToken cancellationToken)
         {
-            await writers.Ledger.EnterAsync(transaction, writers.Buffer, writers.Tables, fence, ids, stop);
-            armed?.Invoke(ArmedPoint.AfterLedger);
+            await state.Ledger.InsertAsync(
+                transaction,
+                state.Buffer,
+                state.Tables,
+                fence,
+                duplicates,
+                cancellationToken
+            );
+            onFailpoint?.Invoke(WriteFailpoint.AfterLedger);
         }
 
-        public Task GrowAsync(ResolvedEvents resolved, CancellationToken stop) =>
-            RunningTotals.GrowAsync(_connection, resolved, stop);
+        public Task ApplyRunningTotalsAsync(ResolvedEvents resolved, CancellationToken cancellationToken) =>
+            RunningTotals.ApplyAsync(_connection, resolved, cancellationToken);
 
-        public async Task AddRowsAsync(Fence fence, List<EventRow> rows, CancellationToken stop)
+        public async Task InsertEventsAsync(Fence fence, List<EventRow> rows, CancellationToken cancellationToken)
         {
             try
             {
                 await EventTable.CopyAsync(
                     _connection,
-                    writers.Buffer,
+                    state.Buffer,
                     fence.LogId,
                     rows,
                     _rules,
                     _mayPack,
-                    armed is null ? null : () => armed(ArmedPoint.InsideCopy),
-                    stop
+                    onFailpoint is null ? null : () => onFailpoint(WriteFailpoint.InsideCopy),
+                    cancellationToken
                 );
             }
             catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.CheckViolation)
@@ -234,20 +251,20 @@ sealed class PostgresEventStore(
                 // Retention dropped the weekly table after this session checked for it. The next session recreates it.
                 throw new FencedException("retention just dropped a week of events; the batch will be retried", e);
             }
-            armed?.Invoke(ArmedPoint.AfterCopy);
+            onFailpoint?.Invoke(WriteFailpoint.AfterCopy);
         }
 
         /// <summary>
         /// Updates objects and tasks before table <c>activity</c>, because their states affect its sums.
         /// </summary>
-        public async Task AddActivityAsync(Fence fence, List<EventRow> rows, CancellationToken stop)
+        public async Task UpdateAggregatesAsync(Fence fence, List<EventRow> rows, CancellationToken cancellationToken)
         {
-            _notes.AddRange(ReadingStatements.Add(fence, rows));
+            _pendingInserts.AddRange(ParserNoteStatements.Upsert(fence, rows));
             if (RedactedEvents.Record(rows) is { } redacted)
-                _notes.Add(redacted);
+                _pendingInserts.Add(redacted);
             if (rows.Exists(row => row.IsLabel))
             {
-                _notes.Add(LabelStatement.Insert(fence.LogId, rows.FindAll(row => row.IsLabel)));
+                _pendingInserts.Add(LabelStatement.Insert(fence.LogId, rows.FindAll(row => row.IsLabel)));
                 rows = rows.FindAll(row => !row.IsLabel);
             }
             if (rows.Count == 0)
@@ -255,49 +272,57 @@ sealed class PostgresEventStore(
             var buckets = new ActivityBuckets();
             foreach (var row in rows)
                 buckets.Add(row, _rules);
-            if (await writers.Objects.ApplyAsync(transaction, writers.Buffer, rows, buckets, stop) is { } objects)
-                _merges.Add(objects);
-            if (await writers.Tasks.ApplyAsync(transaction, writers.Buffer, rows, buckets, stop) is { } tasks)
-                _merges.Add(tasks);
+            if (
+                await state.Objects.ApplyAsync(transaction, state.Buffer, rows, buckets, cancellationToken) is
+                { } objects
+            )
+                _pendingUpdates.Add(objects);
+            if (await state.Tasks.ApplyAsync(transaction, state.Buffer, rows, buckets, cancellationToken) is { } tasks)
+                _pendingUpdates.Add(tasks);
             if (
                 await ActivityStatement.WriteAsync(
                     _connection,
-                    writers.Buffer,
+                    state.Buffer,
                     fence.LogId,
                     fence.NextOffset,
                     buckets,
-                    writers.Activity,
-                    stop
+                    state.Activity,
+                    cancellationToken
                 ) is
                 { } activity
             )
-                _merges.Add(activity);
-            writers.Tables.Note(_merges.Sum(m => m.Rows));
-            if (writers.Members.Insert(rows) is { } members)
-                _notes.Add(members);
-            if (ChangedDays.Record(buckets, _notedBefore) is { } days)
-                _notes.Add(days);
+                _pendingUpdates.Add(activity);
+            state.Tables.CountStagedRows(_pendingUpdates.Sum(update => update.ExpectedRows));
+            if (state.Members.Insert(rows) is { } members)
+                _pendingInserts.Add(members);
+            if (ChangedDays.Record(buckets, _daysClosedBefore) is { } days)
+                _pendingInserts.Add(days);
         }
 
-        public Task AddOutcomesAsync(Fence fence, EventBatch batch, ResolvedEvents resolved, CancellationToken stop) =>
-            EventStatements.UpsertAsync(
+        public Task RecordOutcomesAsync(
+            Fence fence,
+            EventBatch batch,
+            ResolvedEvents resolved,
+            CancellationToken cancellationToken
+        ) =>
+            EventStatements.FinishBatchAsync(
                 _connection,
                 fence,
                 batch,
                 resolved,
                 _rules,
-                _merges,
-                _notes,
-                writers.Seal,
-                stop
+                _pendingUpdates,
+                _pendingInserts,
+                state.Cipher,
+                cancellationToken
             );
 
-        public async Task CommitAsync(CancellationToken stop)
+        public async Task CommitAsync(CancellationToken cancellationToken)
         {
-            armed?.Invoke(ArmedPoint.BeforeCommit);
+            onFailpoint?.Invoke(WriteFailpoint.BeforeCommit);
             try
             {
-                await transaction.CommitAsync(stop);
+                await transaction.CommitAsync(cancellationToken);
             }
             catch (Exception e) when (e is not PostgresException)
             {
@@ -306,9 +331,9 @@ sealed class PostgresEventStore(
                     e
                 );
             }
-            writers.Members.Committed();
-            writers.Activity.Committed();
-            armed?.Invoke(ArmedPoint.AfterCommit);
+            state.Members.OnCommitted();
+            state.Activity.OnCommitted();
+            onFailpoint?.Invoke(WriteFailpoint.AfterCommit);
         }
 
         public ValueTask DisposeAsync() => transaction.DisposeAsync();

@@ -24,14 +24,14 @@ static class BackgroundTransaction
     /// An SQL condition that claims a piece of work in the current revision until the transaction ends. It is false if
     /// another transaction has the claim. Only later statements are sure to see what the previous holder wrote.
     /// </summary>
-    /// <param name="owner">SQL expressions that identify the work, separated by commas.</param>
-    public static string TryClaim(string owner) => $"pg_try_advisory_xact_lock({LockOf(owner)})";
+    /// <param name="workKey">SQL expressions that identify the work, separated by commas.</param>
+    public static string TryClaim(string workKey) => $"pg_try_advisory_xact_lock({LockIdSql(workKey)})";
 
     /// <summary>Like <see cref="TryClaim"/>, but it waits for the other transaction, and is always true.</summary>
-    public static string Claim(string owner) => $"pg_advisory_xact_lock({LockOf(owner)}) IS NOT NULL";
+    public static string Claim(string workKey) => $"pg_advisory_xact_lock({LockIdSql(workKey)}) IS NOT NULL";
 
-    static string LockOf(string owner) =>
-        $"hashtextextended(concat_ws(chr(1), 'pipeline', current_schema(), {owner}), 0)";
+    static string LockIdSql(string workKey) =>
+        $"hashtextextended(concat_ws(chr(1), 'pipeline', current_schema(), {workKey}), 0)";
 
     public static async Task<T> RunAsync<T>(
         NpgsqlConnection session,

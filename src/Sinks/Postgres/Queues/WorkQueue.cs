@@ -3,25 +3,31 @@ using Npgsql;
 namespace Pipeline.Sinks.Postgres.Queues;
 
 /// <summary>A table of pending work that any number of processes share. See docs/background-work.md.</summary>
-/// <param name="Key">
+/// <param name="KeyColumns">
 /// The columns of an index. The first two, such as tenant and project, identify the rows' owner. A process claims an
 /// owner before it works on the rows.
 /// </param>
-/// <param name="Claim">The name of the lock. Queues that share it never process the same owner concurrently.</param>
+/// <param name="ClaimName">The name of the lock. Queues that share it never process the same owner concurrently.</param>
 /// <param name="PageRows">Rows per transaction. Rows with the same key are never split.</param>
-/// <param name="Read">Reads the key's columns, followed by <see cref="Values"/>.</param>
-sealed record WorkQueue<T>(string Table, string[] Key, string Claim, int PageRows, Func<NpgsqlDataReader, T> Read)
+/// <param name="Read">Reads the key's columns, followed by <see cref="ValueColumns"/>.</param>
+sealed record WorkQueue<T>(
+    string Table,
+    string[] KeyColumns,
+    string ClaimName,
+    int PageRows,
+    Func<NpgsqlDataReader, T> Read
+)
 {
     /// <summary>Owners per transaction. Each takes an entry in PostgreSQL's lock table, which has a fixed size.</summary>
-    const int OwnersMax = 32;
+    const int MaxOwnersPerPage = 32;
 
-    public string[] Values { get; init; } = [];
+    public string[] ValueColumns { get; init; } = [];
 
     /// <summary>An SQL condition for the rows that are due.</summary>
     public string Filter { get; init; } = "true";
 
     /// <summary>Whether a sweep waits for the owners that other processes are working on, instead of skipping them.</summary>
-    public bool Waits { get; init; }
+    public bool WaitsForClaims { get; init; }
 
     /// <summary>Goes through the queue once, in key order.</summary>
     /// <param name="process">Runs in the transaction that deletes the rows.</param>
@@ -68,9 +74,9 @@ sealed record WorkQueue<T>(string Table, string[] Key, string Claim, int PageRow
         CancellationToken cancellationToken
     )
     {
-        await using var command = session.Command(PageSql(Key[..afterKey.Length]), afterKey);
+        await using var command = session.Command(PageSql(KeyColumns[..afterKey.Length]), afterKey);
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
-        var (rows, lastKey) = (new List<T>(), new object[reader.HasRows ? Key.Length : 0]);
+        var (rows, lastKey) = (new List<T>(), new object[reader.HasRows ? KeyColumns.Length : 0]);
         var isClaimed = true;
         while (await reader.ReadAsync(cancellationToken))
         {
@@ -86,12 +92,12 @@ sealed record WorkQueue<T>(string Table, string[] Key, string Claim, int PageRow
     /// <summary>A locked row stays in the queue, because its writer is about to commit another change.</summary>
     string PageSql(string[] afterColumns)
     {
-        var (key, owner) = (string.Join(", ", Key), $"{Key[0]}, {Key[1]}");
-        var columns = string.Join(", ", [.. Key, .. Values]);
+        var (key, owner) = (string.Join(", ", KeyColumns), $"{KeyColumns[0]}, {KeyColumns[1]}");
+        var columns = string.Join(", ", [.. KeyColumns, .. ValueColumns]);
         var parameters = string.Join(", ", afterColumns.Select((_, i) => $"${i + 1}"));
         var after = afterColumns is [] ? "true" : $"({string.Join(", ", afterColumns)}) > ({parameters})";
-        var work = $"'{Claim}', {owner}";
-        var claim = Waits ? BackgroundTransaction.Claim(work) : BackgroundTransaction.TryClaim(work);
+        var work = $"'{ClaimName}', {owner}";
+        var claim = WaitsForClaims ? BackgroundTransaction.Claim(work) : BackgroundTransaction.TryClaim(work);
         return $"""
             WITH next AS MATERIALIZED (
                 SELECT ctid AS row_id, {columns} FROM {Table} WHERE {after} AND {Filter}
@@ -99,7 +105,7 @@ sealed record WorkQueue<T>(string Table, string[] Key, string Claim, int PageRow
             page AS MATERIALIZED (
                 SELECT *, {claim} AS is_claimed
                 FROM (SELECT *, dense_rank() OVER (ORDER BY {owner}) AS owners FROM next) AS ranked
-                WHERE owners <= {OwnersMax}),
+                WHERE owners <= {MaxOwnersPerPage}),
             deleted AS (
                 DELETE FROM {Table} WHERE ctid = ANY (ARRAY(
                     SELECT ctid FROM {Table} WHERE ctid = ANY (ARRAY(SELECT row_id FROM page WHERE is_claimed))

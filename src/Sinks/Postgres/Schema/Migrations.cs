@@ -28,7 +28,7 @@ sealed partial class Migrations(
     /// Later attempts wait up to three times as long, so they succeed between slow queries. Each attempt is followed by
     /// a pause of nine times its timeout.
     /// </summary>
-    const int TimeoutFactorMax = 3,
+    const int MaxTimeoutFactor = 3,
         PauseFactor = 9;
 
     /// <summary>Describes the oldest transaction that holds a lock in the pipeline's schemas.</summary>
@@ -45,7 +45,7 @@ sealed partial class Migrations(
     /// <summary>
     /// Makes the first revision live. It is skipped during a restore, which makes its own revision live at the end.
     /// </summary>
-    const string AddFirst = $"""
+    const string InsertFirstRevision = $"""
         INSERT INTO control.live (revision) SELECT '{FirstRevision}'
         WHERE NOT EXISTS (SELECT FROM control.migrations WHERE schema ~ '^rev_') ON CONFLICT DO NOTHING
         """;
@@ -75,7 +75,7 @@ sealed partial class Migrations(
     {
         for (var attempt = 1; ; attempt++)
         {
-            var timeout = (lockTimeout ?? TimeSpan.FromSeconds(1)) * Math.Min(attempt, TimeoutFactorMax);
+            var timeout = (lockTimeout ?? TimeSpan.FromSeconds(1)) * Math.Min(attempt, MaxTimeoutFactor);
             try
             {
                 return await ApplyAsync(timeout, cancellationToken);
@@ -113,7 +113,7 @@ sealed partial class Migrations(
         var privileges = await ViewPrivileges.ReadAsync(connection, cancellationToken);
         var applied = new List<string>();
         await ApplyFilesAsync(connection, "control", "Control", isLive: true, applied, cancellationToken);
-        await RunAsync(connection, AddFirst, cancellationToken);
+        await RunAsync(connection, InsertFirstRevision, cancellationToken);
         var live = RestoredRevision
             ?? await connection
                 .Command("SELECT revision FROM control.live")
@@ -123,10 +123,10 @@ sealed partial class Migrations(
         // Queries lock a view before its table. If the views were locked last, a query that waits for an altered table
         // would cause a deadlock, and the migration would have to build its indexes again.
         var versions = await ReadAppliedAsync(connection, live, cancellationToken);
-        if (Files("Revision").Any(file => !versions.ContainsKey(file.Version)))
+        if (ReadFiles("Revision").Any(file => !versions.ContainsKey(file.Version)))
             await RevisionViews.DropAsync(connection, live, cancellationToken);
         await ApplyFilesAsync(connection, live, "Revision", isLive: true, applied, cancellationToken);
-        if (await RevisionViews.RemakeAsync(connection, live, isChanged: applied.Count > 0, cancellationToken))
+        if (await RevisionViews.RecreateAsync(connection, live, isChanged: applied.Count > 0, cancellationToken))
         {
             applied.Add("pipeline/Views.sql");
             await privileges.RestoreAsync(connection, cancellationToken);
@@ -182,7 +182,7 @@ sealed partial class Migrations(
     )
     {
         var checksums = await ReadAppliedAsync(connection, schema, cancellationToken);
-        foreach (var (version, name, sql) in Files(folder))
+        foreach (var (version, name, sql) in ReadFiles(folder))
         {
             if (checksums.Remove(version, out var sha256))
             {
@@ -194,7 +194,7 @@ sealed partial class Migrations(
                 continue;
             }
             await RunAsync(connection, $"SET LOCAL search_path = {schema}, pg_catalog", cancellationToken);
-            await RunAsync(connection, isLive ? sql : DropOfViews().Replace(sql, ""), cancellationToken);
+            await RunAsync(connection, isLive ? sql : DropViewStatement().Replace(sql, ""), cancellationToken);
             await RecordAsync(connection, schema, version, name, Sha256(sql), cancellationToken);
             applied.Add($"{schema}/{name}");
         }
@@ -207,7 +207,7 @@ sealed partial class Migrations(
 
     /// <summary>Views depend only on the live revision, so migrating another revision must not drop them.</summary>
     [GeneratedRegex(@"^DROP VIEW IF EXISTS pipeline\.[^;]*;", RegexOptions.Multiline)]
-    private static partial Regex DropOfViews();
+    private static partial Regex DropViewStatement();
 
     internal static async Task<Dictionary<int, string>> ReadAppliedAsync(
         NpgsqlConnection connection,
@@ -238,7 +238,7 @@ sealed partial class Migrations(
             )
             .RunAsync(cancellationToken);
 
-    static IEnumerable<(int Version, string Name, string Sql)> Files(string folder)
+    static IEnumerable<(int Version, string Name, string Sql)> ReadFiles(string folder)
     {
         var prefix = $"Pipeline.Sinks.Postgres.Schema.{folder}.";
         foreach (
@@ -252,12 +252,12 @@ sealed partial class Migrations(
             yield return (
                 int.Parse(name.AsSpan(0, 4), System.Globalization.CultureInfo.InvariantCulture),
                 name,
-                Read(resource)
+                ReadResource(resource)
             );
         }
     }
 
-    internal static string Read(string resource)
+    internal static string ReadResource(string resource)
     {
         using var reader = new StreamReader(typeof(Migrations).Assembly.GetManifestResourceStream(resource)!);
         return reader.ReadToEnd();

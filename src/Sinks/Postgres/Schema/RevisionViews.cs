@@ -11,16 +11,16 @@ static partial class RevisionViews
     /// Recreates the views if the revision or their definition has changed. Only their privileges are lost.
     /// </summary>
     /// <returns>Whether the views were recreated.</returns>
-    public static async Task<bool> RemakeAsync(
+    public static async Task<bool> RecreateAsync(
         NpgsqlConnection connection,
         string live,
         bool isChanged,
         CancellationToken cancellationToken
     )
     {
-        var sql = Text(live);
-        var known = await Migrations.ReadAppliedAsync(connection, "pipeline", cancellationToken);
-        if (!isChanged && known.TryGetValue(0, out var sha256) && sha256 == Migrations.Sha256(sql))
+        var sql = BuildSql(live);
+        var checksums = await Migrations.ReadAppliedAsync(connection, "pipeline", cancellationToken);
+        if (!isChanged && checksums.TryGetValue(0, out var sha256) && sha256 == Migrations.Sha256(sql))
             return false;
         await DropAsync(connection, live, cancellationToken);
         await Migrations.RunAsync(connection, sql, cancellationToken);
@@ -33,7 +33,7 @@ static partial class RevisionViews
     {
         // Drop only our own views, without CASCADE. This keeps the schema's privileges, and a user's view that depends
         // on ours causes an error instead of being dropped.
-        var names = ViewName().Matches(Text(live)).Select(m => m.Groups[1].Value).Reverse();
+        var names = ViewName().Matches(BuildSql(live)).Select(m => m.Groups[1].Value).Reverse();
         await Migrations.RunAsync(
             connection,
             $"CREATE SCHEMA IF NOT EXISTS pipeline; SET LOCAL search_path = pipeline, pg_catalog; DROP VIEW IF EXISTS {string.Join(", ", names)}",
@@ -45,27 +45,29 @@ static partial class RevisionViews
     /// Points the views at another revision with the same schema. Their privileges and any dependent objects stay. The
     /// caller must grant access to the new revision.
     /// </summary>
-    public static async Task ShowAsync(
+    public static async Task SwitchToRevisionAsync(
         NpgsqlConnection connection,
         string revision,
         CancellationToken cancellationToken
     )
     {
-        var panels = Fill("Panels.sql", revision);
+        var panels = RenderTemplate("Panels.sql", revision);
         // Skip the start of the file, which drops the old functions. Other objects may depend on them.
-        var sql = Fill("Views.sql", revision) + panels[panels.IndexOf("CREATE FUNCTION", StringComparison.Ordinal)..];
+        var sql =
+            RenderTemplate("Views.sql", revision)
+            + panels[panels.IndexOf("CREATE FUNCTION", StringComparison.Ordinal)..];
         // These functions were already checked against the other revision, and live writes are waiting.
         await Migrations.RunAsync(
             connection,
             $"SET LOCAL search_path = pipeline, pg_catalog; SET LOCAL check_function_bodies = off; {CreateStatement().Replace(sql, "CREATE OR REPLACE $1 ")}",
             cancellationToken
         );
-        await RecordAsync(connection, Text(revision), cancellationToken);
+        await RecordAsync(connection, BuildSql(revision), cancellationToken);
     }
 
     /// <summary>Grants the dashboards their access.</summary>
     public static Task GrantAsync(NpgsqlConnection connection, string live, CancellationToken cancellationToken) =>
-        Migrations.RunAsync(connection, Fill("PanelRights.sql", live), cancellationToken);
+        Migrations.RunAsync(connection, RenderTemplate("PanelRights.sql", live), cancellationToken);
 
     static async Task RecordAsync(NpgsqlConnection connection, string sql, CancellationToken cancellationToken)
     {
@@ -77,7 +79,8 @@ static partial class RevisionViews
         await Migrations.RecordAsync(connection, "pipeline", 0, "Views.sql", Migrations.Sha256(sql), cancellationToken);
     }
 
-    static string Text(string revision) => Fill("Views.sql", revision) + Fill("Panels.sql", revision);
+    static string BuildSql(string revision) =>
+        RenderTemplate("Views.sql", revision) + RenderTemplate("Panels.sql", revision);
 
     /// <summary>
     /// An SQL condition that limits a tenant's role to that tenant's rows. Other roles see all rows. PostgreSQL
@@ -86,9 +89,9 @@ static partial class RevisionViews
     const string IsOwnTenant =
         "(tenant = (SELECT tenant FROM control.panel_roles WHERE role = session_user)) IS NOT FALSE";
 
-    static string Fill(string name, string revision) =>
+    static string RenderTemplate(string name, string revision) =>
         Migrations
-            .Read($"Pipeline.Sinks.Postgres.Schema.{name}")
+            .ReadResource($"Pipeline.Sinks.Postgres.Schema.{name}")
             .Replace("{revision}", revision, StringComparison.Ordinal)
             .Replace("{own}", IsOwnTenant, StringComparison.Ordinal)
             .Replace("{zones}", ZoneNames.ReadText(), StringComparison.Ordinal);

@@ -19,12 +19,12 @@ sealed class SchemaInitializer(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        while (!await TryAsync(stoppingToken))
+        while (!await TryUpdateAsync(stoppingToken))
             await Task.Delay(RetryDelay, clock, stoppingToken);
     }
 
     /// <returns>False if the update must be retried.</returns>
-    async Task<bool> TryAsync(CancellationToken cancellationToken)
+    async Task<bool> TryUpdateAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -33,7 +33,7 @@ sealed class SchemaInitializer(
         }
         catch (Exception e) when (PostgresFaults.Classify(e) == StoreFault.Transient)
         {
-            log.MigrationWaits(PostgresErrors.Describe(e) ?? Reason.Of(e));
+            log.MigrationWaiting(PostgresErrors.Describe(e) ?? Reason.Of(e));
             return false;
         }
         catch (Exception e) when (e is not OperationCanceledException)

@@ -6,7 +6,7 @@ sealed class SchemaReady
     readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>An instance for a database that is already migrated.</summary>
-    public static SchemaReady Now
+    public static SchemaReady Completed
     {
         get
         {

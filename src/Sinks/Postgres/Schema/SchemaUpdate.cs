@@ -3,24 +3,24 @@ using Npgsql;
 
 namespace Pipeline.Sinks.Postgres.Schema;
 
-/// <param name="Sessions">Whether the host relies on session state: locks, settings and temporary tables.</param>
-sealed record SchemaNeeds(bool Sessions);
+/// <param name="NeedsSessionState">Whether the host relies on session state: locks, settings and temporary tables.</param>
+sealed record SchemaRequirements(bool NeedsSessionState);
 
 /// <summary>Checks the server, and applies migrations if the host is configured to.</summary>
 sealed class SchemaUpdate(
     NpgsqlDataSource database,
     PostgresOptions options,
-    SchemaNeeds needs,
+    SchemaRequirements requirements,
     ILogger<SchemaUpdate> log
 )
 {
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        if (needs.Sessions)
+        if (requirements.NeedsSessionState)
             await ServerCheck.AssertSessionsAsync(database, cancellationToken);
         if (!options.MigrateAtStart)
             return;
-        var applied = await new Migrations(database, log.MigrationHeld).ApplyAsync(cancellationToken);
+        var applied = await new Migrations(database, log.MigrationBlocked).ApplyAsync(cancellationToken);
         if (applied.Count > 0)
             log.Migrated(string.Join(", ", applied));
     }

@@ -6,13 +6,13 @@ namespace Pipeline.Sinks.Postgres.Schema;
 static class ServerCheck
 {
     /// <summary>The first version with <c>date_bin</c>, <c>SEARCH</c> and <c>idle_session_timeout</c>.</summary>
-    public static readonly Version VersionMin = new(14, 0);
+    public static readonly Version MinVersion = new(14, 0);
 
     /// <summary>
     /// The most extra connections that the check opens. A pooler hands out the most recently used session, so the first
     /// one is nearly always enough.
     /// </summary>
-    const int OthersMax = 3;
+    const int MaxExtraConnections = 3;
 
     const string TransactionPoolingError =
         "The connection string points to a pooler in transaction mode. Processors need a direct connection "
@@ -21,9 +21,9 @@ static class ServerCheck
     /// <exception cref="InvalidOperationException">The server is too old.</exception>
     public static void AssertVersion(Version version)
     {
-        if (version < VersionMin)
+        if (version < MinVersion)
             throw new InvalidOperationException(
-                $"PostgreSQL {VersionMin.Major} or later is required, but this server is {version}."
+                $"PostgreSQL {MinVersion.Major} or later is required, but this server is {version}."
             );
     }
 
@@ -38,14 +38,14 @@ static class ServerCheck
     {
         await using var first = await database.OpenConnectionAsync(cancellationToken);
         AssertVersion(first.PostgreSqlVersion);
-        var session = await BackendPidAsync(first, cancellationToken);
+        var backendPid = await GetBackendPidAsync(first, cancellationToken);
         // On connect, PostgreSQL reports the session's process id, but a pooler reports one of its own.
-        if (session == first.ProcessID)
+        if (backendPid == first.ProcessID)
             return;
         var others = new List<NpgsqlConnection>();
         try
         {
-            while (others.Count < OthersMax)
+            while (others.Count < MaxExtraConnections)
             {
                 if (await TryOpenAsync(database, cancellationToken) is not { } another)
                     return;
@@ -53,8 +53,8 @@ static class ServerCheck
                 // The open transaction keeps this session occupied.
                 await others[^1].BeginTransactionAsync(cancellationToken);
                 if (
-                    await BackendPidAsync(others[^1], cancellationToken) == session
-                    || await BackendPidAsync(first, cancellationToken) != session
+                    await GetBackendPidAsync(others[^1], cancellationToken) == backendPid
+                    || await GetBackendPidAsync(first, cancellationToken) != backendPid
                 )
                     throw new InvalidOperationException(TransactionPoolingError);
             }
@@ -79,6 +79,6 @@ static class ServerCheck
         }
     }
 
-    static Task<int> BackendPidAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+    static Task<int> GetBackendPidAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
         connection.Command("SELECT pg_backend_pid()").SingleAsync<int>(cancellationToken);
 }

@@ -181,7 +181,7 @@ public sealed class AlertWorkerTests
                 SnapshotInterval = TimeSpan.FromSeconds(intervalS),
             };
             var log = new CollectingLog<AlertWorker>();
-            var worker = new AlertWorker(store.Pool, options, SchemaReady.Now, TimeProvider.System, log);
+            var worker = new AlertWorker(store.Pool, options, SchemaReady.Completed, TimeProvider.System, log);
             await worker.StartAsync(default);
             return new Sender(worker, log);
         }

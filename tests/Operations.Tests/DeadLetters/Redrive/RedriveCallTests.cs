@@ -51,7 +51,7 @@ public sealed class RedriveCallTests
         await Until.TrueAsync("the schema is there", TimeSpan.FromSeconds(60), host.Database!.HasSchemaAsync);
         await Until.TrueAsync("the retention size is known", TimeSpan.FromSeconds(60), async () =>
             (await host.GetAsync("/health")).Json.GetProperty("backlog") is { ValueKind: JsonValueKind.Object } backlog
-            && backlog.GetProperty("kept_bytes").GetInt64() == LogBound.Embedded.Bytes
+            && backlog.GetProperty("kept_bytes").GetInt64() == RetentionLimits.Embedded.Bytes
         );
         await host.Database.RowsAsync(
             $"""
@@ -79,7 +79,7 @@ public sealed class RedriveCallTests
         ];
         Assert.All(produced, o => Assert.Equal("produced", o.GetProperty("outcome").GetString()));
         // Three quarters of the topic's retention size.
-        Assert.Equal(LogBound.Embedded.Bytes / 4 * 3 / valueBytes, produced.Count);
+        Assert.Equal(RetentionLimits.Embedded.Bytes / 4 * 3 / valueBytes, produced.Count);
         var cursor = second.Json.GetProperty("next_cursor").GetString();
         (await PostAsync(host, $"redrive?cursor={cursor}", "{}", "application/json")).IsProblem(503, "backlog_full");
         var rest = await PostAsync(host, $"redrive?cursor={cursor}", """{"dry_run":true}""", "application/json");

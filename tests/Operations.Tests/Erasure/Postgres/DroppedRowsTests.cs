@@ -100,7 +100,7 @@ public sealed class DroppedRowsTests
             .ToList();
         var left = Task(there.Where(r => r.UserId != "u"));
         DroppedRows.Keep(left, Task(rows), Task(there), f => f.UserId == "u");
-        Assert.Equal((by, submits), (left.Submitted?.UserId, left.Submits));
+        Assert.Equal((by, submits), (left.Submitted?.UserId, left.SubmitCount));
 
         static TaskSubjectState Task(IEnumerable<EventRow> of)
         {
@@ -132,7 +132,7 @@ public sealed class DroppedRowsTests
             ),
             Stop
         );
-        await WeekRetentionTests.DropAsync(store, EventStatements.Time(Monday + weekUs));
+        await WeekRetentionTests.DropAsync(store, EventStatements.ToDateTime(Monday + weekUs));
         Assert.Equal(2, await store.CountAsync("pipeline.events"));
         var others = await OthersAsync(store);
 
@@ -191,7 +191,7 @@ public sealed class DroppedRowsTests
         const long weekUs = 7 * 24 * HourUs;
         await writer.WriteAsync(Batch(0, 2, Work(0, "u", "a"), Work(1, "u", "b", at: Monday + (2 * weekUs))), Stop);
         var requests = new ErasureRequests(store.Pool);
-        var (monday, third) = (EventStatements.Time(Monday), EventStatements.Time(Monday + (2 * weekUs)));
+        var (monday, third) = (EventStatements.ToDateTime(Monday), EventStatements.ToDateTime(Monday + (2 * weekUs)));
         var id = await requests.CreateAsync("default", "u", monday.AddHours(5), monday.AddHours(6), Stop);
         await using (var session = await store.Sessions.OpenConnectionAsync(Stop))
         {
@@ -239,11 +239,11 @@ public sealed class DroppedRowsTests
         const long weekUs = 7 * 24 * HourUs;
         await writer.WriteAsync(Batch(0, 2, Work(0, "u", "a"), Work(1, "u", "b", at: Monday + weekUs)), Stop);
         var reader = new TombstoneReader(store.Pool);
-        var (monday, later) = (EventStatements.Time(Monday), EventStatements.Time(Monday + (2 * weekUs)));
+        var (monday, later) = (EventStatements.ToDateTime(Monday), EventStatements.ToDateTime(Monday + (2 * weekUs)));
         Task<IReadOnlySet<Guid>> FindAsync(DateTime at) =>
             reader.FindErasedAsync("default", [(Id(0), at), (Id(1), at), (Id(2), at)], Stop);
         Assert.Empty(await FindAsync(later));
-        await WeekRetentionTests.DropAsync(store, EventStatements.Time(Monday + weekUs));
+        await WeekRetentionTests.DropAsync(store, EventStatements.ToDateTime(Monday + weekUs));
         Assert.Equal([Id(0)], await FindAsync(later));
         // The same record, read again.
         Assert.Empty(await FindAsync(monday));
@@ -289,7 +289,7 @@ public sealed class DroppedRowsTests
     {
         var about = subject is null ? "" : $",\"objectId\":\"{subject}\"";
         var value = $$$"""
-            {"event_type":"annotation","timestamp":"{{{EventStatements.Time(
+            {"event_type":"annotation","timestamp":"{{{EventStatements.ToDateTime(
                 at
             ):yyyy-MM-ddTHH:mm:ssZ}}}","user_id":"{{{user}}}","project_id":"p","data":{"type":"{{{action.ToString().ToLowerInvariant()}}}","annotationType":"box","duration":1000,"success":true{{{about}}}}}
             """;

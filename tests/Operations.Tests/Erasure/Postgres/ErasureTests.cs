@@ -21,7 +21,7 @@ public sealed class ErasureTests
     [InlineData("killed_processor", "key")]
     [InlineData("processor_failed", "key")]
     public void A_dead_letter_whose_record_crashed_its_reader_is_not_parsed_again(string reason, string user) =>
-        Assert.Equal(user, DeadLetterUser.Of(reason, "key"u8.ToArray(), Event, []).UserId);
+        Assert.Equal(user, DeadLetterUser.From(reason, "key"u8.ToArray(), Event, []).UserId);
 
     [Theory]
     [InlineData("{", "key")]
@@ -30,7 +30,7 @@ public sealed class ErasureTests
     public void A_value_without_a_user_belongs_to_the_user_in_its_key(string value, string user) =>
         Assert.Equal(
             user,
-            DeadLetterUser.Of("malformed_json", "key"u8.ToArray(), Encoding.UTF8.GetBytes(value), []).UserId
+            DeadLetterUser.From("malformed_json", "key"u8.ToArray(), Encoding.UTF8.GetBytes(value), []).UserId
         );
 
     [Fact]
@@ -40,13 +40,13 @@ public sealed class ErasureTests
         var requests = new ErasureRequests(store.Pool);
         var writer = await store.OwnerAsync();
         await requests.CreateAsync("default", "ué", null, new DateTime(2024, 5, 1, 0, 15, 0, DateTimeKind.Utc), Stop);
-        var batch = new EventBatch(0, "default") { Next = 3 };
+        var batch = new EventBatch(0, "default") { NextOffset = 3 };
         batch.DeadLetters.Add(DeadLetter(0, Event, "key"));
         batch.DeadLetters.Add(DeadLetter(1, "{"u8.ToArray(), "ué"));
         batch.DeadLetters.Add(DeadLetter(2, Event, "key", FaultReason.KilledProcessor));
         Assert.Equal(new BatchOutcome(0, 0, 2, 1, 0), await writer.WriteAsync(batch, Stop));
         await requests.CreateAsync("default", "ué", null, null, Stop);
-        var later = new EventBatch(3, "default") { Next = 4 };
+        var later = new EventBatch(3, "default") { NextOffset = 4 };
         later.DeadLetters.Add(DeadLetter(3, "{"u8.ToArray(), "ué"));
         Assert.Equal(new BatchOutcome(0, 0, 0, 1, 0), await writer.WriteAsync(later, Stop));
         await store.AssertConservedAsync();
@@ -56,7 +56,7 @@ public sealed class ErasureTests
     public async Task A_dead_letter_without_an_owner_is_deleted_if_it_contains_the_id()
     {
         await using var store = await Store.MigratedAsync();
-        var batch = new EventBatch(0, "default") { Next = 2 };
+        var batch = new EventBatch(0, "default") { NextOffset = 2 };
         batch.DeadLetters.Add(DeadLetter(0, """{"who":"7"}"""u8.ToArray(), ""));
         batch.DeadLetters.Add(DeadLetter(1, """{"who":"77"}"""u8.ToArray(), ""));
         await (await store.OwnerAsync()).WriteAsync(batch, Stop);
@@ -185,9 +185,9 @@ public sealed class ErasureTests
             Pipeline.Support.Samples.Rows.Row(1, Pipeline.Support.Samples.Rows.Id(1), "b")
         );
         first.IsErased = true;
-        var resolved = new Duplicates([first, second]).Resolve();
+        var resolved = new DuplicateDetector([first, second]).Resolve();
         Assert.Same(first, Assert.Single(resolved.Dropped));
-        Assert.Same(second, Assert.Single(resolved.Repeated));
+        Assert.Same(second, Assert.Single(resolved.Duplicates));
         Assert.Empty(resolved.Conflicting);
     }
 

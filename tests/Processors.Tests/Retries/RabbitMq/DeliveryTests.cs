@@ -15,7 +15,7 @@ public sealed class DeliveryTests
         var headers = new Dictionary<string, object?> { [header] = count, ["pipeline-attempt"] = 2 };
         var delivery = new Delivery("queue", new BasicProperties { Headers = headers }, [], default);
 
-        Assert.Equal(isRepeated, delivery.IsRepeated);
-        Assert.Equal(["pipeline-attempt"], delivery.AsNew().Headers!.Keys);
+        Assert.Equal(isRepeated, delivery.IsRedelivered);
+        Assert.Equal(["pipeline-attempt"], delivery.CopyPropertiesForRepublish().Headers!.Keys);
     }
 }

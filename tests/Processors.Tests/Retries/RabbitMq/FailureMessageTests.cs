@@ -51,7 +51,7 @@ public sealed class FailureMessageTests
             },
             plain with
             {
-                Trace = Sampled,
+                TraceParent = Sampled,
             },
             plain with
             {
@@ -91,7 +91,11 @@ public sealed class FailureMessageTests
         await rabbit
             .Publisher()
             .PublishAsync(
-                [.. records.Select((r, i) => FailureMessage.Write(r, rabbit.Names.DeadLetters, dead: i % 2 == 0))],
+                [
+                    .. records.Select(
+                        (r, i) => FailureMessage.Write(r, rabbit.Names.DeadLetters, isDeadLetter: i % 2 == 0)
+                    ),
+                ],
                 Rabbit.Stop
             );
         for (var i = 0; i < records.Length; i++)
@@ -112,7 +116,7 @@ public sealed class FailureMessageTests
                 JsonSerializer.Serialize(read)
             );
         }
-        Assert.Equal(plain.Value, FailureMessage.Write(plain, "", dead: false).Body.ToArray());
+        Assert.Equal(plain.Value, FailureMessage.Write(plain, "", isDeadLetter: false).Body.ToArray());
     }
 
     [Theory]
@@ -125,19 +129,19 @@ public sealed class FailureMessageTests
         var text = string.Concat(Enumerable.Repeat("語😀", 50_000));
         var record = Plain with
         {
-            Log = Plain.Log with { Topic = new string('t', 249) },
+            Source = Plain.Source with { Topic = new string('t', 249) },
             Tenant = new string('語', 256),
             Key = null,
             Headers = [.. Enumerable.Repeat(new KeyValuePair<string, byte[]?>("", []), frameBytes / 64)],
             Cause = Plain.Cause with { Message = text, Fingerprint = text },
             Algorithm = text,
             AlgorithmVersion = text,
-            Trace = Sampled,
+            TraceParent = Sampled,
         };
         var sent = FailureMessage.Write(
             record,
-            rabbit.Names.Retry(rabbit.Options.RetryDelays[0]),
-            dead: false,
+            rabbit.Names.RetryQueue(rabbit.Options.RetryDelays[0]),
+            isDeadLetter: false,
             frameBytes
         );
 
@@ -170,7 +174,7 @@ public sealed class FailureMessageTests
     [Fact]
     public void A_message_with_a_very_long_tenant_can_be_read()
     {
-        var message = FailureMessage.Write(Plain with { Tenant = new string('t', 1500) }, "", dead: true);
+        var message = FailureMessage.Write(Plain with { Tenant = new string('t', 1500) }, "", isDeadLetter: true);
 
         Assert.True(FailureMessage.TryRead(message.Properties, message.Body.ToArray(), out var read, out _));
         Assert.Equal(new string('t', 1023) + "…", read!.Tenant);
@@ -180,20 +184,22 @@ public sealed class FailureMessageTests
     public void Only_a_record_that_is_sampled_takes_its_trace_along()
     {
         static object? Trace(FailedRecord record) =>
-            FailureMessage.Write(record, "", dead: false).Properties.Headers!.TryGetValue("traceparent", out var trace)
+            FailureMessage
+                .Write(record, "", isDeadLetter: false)
+                .Properties.Headers!.TryGetValue("traceparent", out var trace)
                 ? trace
                 : null;
         Assert.Null(Trace(Plain));
         Assert.Equal(Sampled, Trace(Plain with { Headers = [new("traceparent", Sampled)] }));
-        Assert.Null(Trace(Plain with { Trace = [.. Sampled[..^1], (byte)'0'] }));
-        Assert.Null(Trace(Plain with { Trace = "nonsense"u8.ToArray() }));
+        Assert.Null(Trace(Plain with { TraceParent = [.. Sampled[..^1], (byte)'0'] }));
+        Assert.Null(Trace(Plain with { TraceParent = "nonsense"u8.ToArray() }));
     }
 
     [Fact]
     public void A_message_of_a_stranger_is_none_of_ours_whatever_it_holds()
     {
         Assert.False(FailureMessage.TryRead(new BasicProperties(), [], out _, out _));
-        var ours = FailureMessage.Write(Record(), "", dead: false);
+        var ours = FailureMessage.Write(Record(), "", isDeadLetter: false);
         foreach (var name in ours.Properties.Headers!.Keys.Except(["pipeline-key", "pipeline-headers"]))
         foreach (var other in (object?[])[null, "x", -1L, new List<object?> { 1 }, new byte[] { 0xFF }, long.MaxValue])
         {
@@ -230,12 +236,12 @@ public sealed class FailureMessageTests
         {
             Headers = new Dictionary<string, object?> { ["text"] = "t"u8.ToArray(), ["number"] = 5 },
         };
-        var deadLetter = DeadMessages.Read("some-queue", properties, "garbage"u8.ToArray(), At);
+        var deadLetter = DeadLetterMessageReader.Read("some-queue", properties, "garbage"u8.ToArray(), At);
         Assert.Equal(
             ("failures", "some-queue", 0, 0L),
-            (deadLetter.Log.Consumer, deadLetter.Log.Topic, deadLetter.Log.Partition, deadLetter.Offset)
+            (deadLetter.Source.Consumer, deadLetter.Source.Topic, deadLetter.Source.Partition, deadLetter.Offset)
         );
-        Assert.Matches("^[0-9a-f]{64}$", deadLetter.Log.TopicId);
+        Assert.Matches("^[0-9a-f]{64}$", deadLetter.Source.TopicId);
         Assert.Equal(
             ("garbage", FaultReason.UnreadableMessage, "invalid"),
             (Encoding.UTF8.GetString(deadLetter.Value!), deadLetter.Cause.Reason, deadLetter.Cause.Kind)
@@ -251,9 +257,9 @@ public sealed class FailureMessageTests
     {
         // As of a later version of ours, whose place stands in the headers.
         static string Place(params (string, object?)[] headers) =>
-            DeadMessages
+            DeadLetterMessageReader
                 .Read("q", new BasicProperties { Headers = headers.ToDictionary(h => h.Item1, h => h.Item2) }, [], At)
-                .Log.TopicId;
+                .Source.TopicId;
         Assert.Equal(
             4,
             new[]
@@ -267,9 +273,9 @@ public sealed class FailureMessageTests
                 .Count()
         );
         Assert.Equal(Place(("a", 1L), ("b", 2L)), Place(("b", 2L), ("a", 1L), ("x-delivery-count", 3L)));
-        var later = FailureMessage.Write(Record(), "", dead: false);
+        var later = FailureMessage.Write(Record(), "", isDeadLetter: false);
         later.Properties.Headers!["pipeline-version"] = 2;
-        var deadLetter = DeadMessages.Read("q", later.Properties, later.Body.ToArray(), At);
+        var deadLetter = DeadLetterMessageReader.Read("q", later.Properties, later.Body.ToArray(), At);
         Assert.Equal("7", Encoding.UTF8.GetString(deadLetter.Headers.Single(h => h.Key == "pipeline-offset").Value!));
     }
 }

@@ -33,11 +33,11 @@ sealed class FailuresUnderTest : IAsyncDisposable
             new RetrySchedule(rabbit.Options.Delays, rabbit.Options.AttemptsMax),
             rabbit.Metrics
         );
-        Work = new FailureWork(
+        Work = new FailureWorkerSupervisor(
             rabbit.Metrics,
             new StopTokens(default, default),
             TimeProvider.System,
-            NullLogger<FailureWork>.Instance
+            NullLogger<FailureWorkerSupervisor>.Instance
         );
     }
 
@@ -46,7 +46,7 @@ sealed class FailuresUnderTest : IAsyncDisposable
     public NpgsqlDataSource Pool { get; }
     public RabbitMqPublisher Publisher { get; }
     public RetryQueues Retries { get; }
-    public FailureWork Work { get; }
+    public FailureWorkerSupervisor Work { get; }
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -73,7 +73,7 @@ sealed class FailuresUnderTest : IAsyncDisposable
                 new DeadLetterStore(
                     new DeadLetterWriter(postgres is null ? Pool : Source(postgres, pooling: true, patienceS: 3)),
                     TestBreaker.New(Dependencies.Postgres),
-                    SchemaReady.Now,
+                    SchemaReady.Completed,
                     Rabbit.Metrics,
                     new ProcessorMetrics(Meters, TimeProvider.System)
                 ),
@@ -87,7 +87,7 @@ sealed class FailuresUnderTest : IAsyncDisposable
     public Task<IHostedService> StartOutboxAsync(RabbitMqPublisher? publisher = null)
     {
         var deadLetters = new UnpublishedDeadLetters(
-            new WorkSessions(Source(Database.Uri, pooling: false), SchemaReady.Now)
+            new WorkSessions(Source(Database.Uri, pooling: false), SchemaReady.Completed)
         );
         _deadLetters.Add(deadLetters);
         return StartAsync(
@@ -111,10 +111,10 @@ sealed class FailuresUnderTest : IAsyncDisposable
     ) =>
         StartAsync(
             new RetryReceiver(
-                new RetriedConsumer(consumer, handle),
+                new ConsumerRetryHandlers(consumer, handle),
                 Retries,
                 Receiver(over),
-                new MessageHandling(Retries, Work, NullLogger<MessageHandling>.Instance),
+                new RecordMessageHandler(Retries, Work, NullLogger<RecordMessageHandler>.Instance),
                 clock ?? TimeProvider.System
             )
         );

@@ -23,7 +23,7 @@ sealed class Rabbit : IAsyncDisposable
     Rabbit(RabbitMqOptions options, IConnection connection, string[] consumers)
     {
         (Options, _connection, _consumers) = (options, connection, consumers);
-        Topology = new RabbitMqTopology(options, consumers.Select(c => new RetriedQueue(c)), []);
+        Topology = new RabbitMqTopology(options, consumers.Select(c => new RetryQueueRegistration(c)), []);
         Connector = new RabbitMqConnector(options, TimeProvider.System);
     }
 
@@ -125,13 +125,13 @@ sealed class Rabbit : IAsyncDisposable
             string[] queues =
             [
                 Names.DeadLetters,
-                .. Options.Delays.Select(Names.Retry),
+                .. Options.Delays.Select(Names.RetryQueue),
                 .. _consumers.Select(Names.WorkQueue),
-                .. _consumers.Select(Names.AloneQueue),
+                .. _consumers.Select(Names.IsolationQueue),
             ];
             foreach (var queue in queues)
                 await channel.QueueDeleteAsync(queue);
-            foreach (var exchange in (string[])[Names.Work, .. queues])
+            foreach (var exchange in (string[])[Names.WorkExchange, .. queues])
                 await channel.ExchangeDeleteAsync(exchange);
         }
         await _connection.DisposeAsync();

@@ -18,7 +18,7 @@ public sealed class RabbitMqPublisherTests
             [
                 .. Enumerable
                     .Range(0, count)
-                    .Select(i => FailureMessage.Write(Record(i), rabbit.Names.DeadLetters, dead: true)),
+                    .Select(i => FailureMessage.Write(Record(i), rabbit.Names.DeadLetters, isDeadLetter: true)),
             ],
             Rabbit.Stop
         );
@@ -36,7 +36,7 @@ public sealed class RabbitMqPublisherTests
     {
         await using var rabbit = await Rabbit.StartAsync();
         var publisher = rabbit.Publisher();
-        var deadLetter = FailureMessage.Write(Record(), rabbit.Names.DeadLetters, dead: true);
+        var deadLetter = FailureMessage.Write(Record(), rabbit.Names.DeadLetters, isDeadLetter: true);
         await publisher.PublishAsync([deadLetter], Rabbit.Stop);
         await rabbit.DoAsync(c => c.QueueDeleteAsync(rabbit.Names.DeadLetters, cancellationToken: Rabbit.Stop));
         await Assert.ThrowsAsync<MessageReturnedException>(() => publisher.PublishAsync([deadLetter], Rabbit.Stop));
@@ -62,7 +62,7 @@ public sealed class RabbitMqPublisherTests
             PublishTimeout = TimeSpan.FromSeconds(30),
         };
         var publisher = rabbit.Publisher(new RabbitMqConnector(options, TimeProvider.System));
-        var deadLetter = FailureMessage.Write(Record(), rabbit.Names.DeadLetters, dead: true);
+        var deadLetter = FailureMessage.Write(Record(), rabbit.Names.DeadLetters, isDeadLetter: true);
         await publisher.PublishAsync([deadLetter], Rabbit.Stop);
         var usual = options.PublishTimeout;
         options.PublishTimeout = TimeSpan.FromSeconds(1);
@@ -144,7 +144,7 @@ public sealed class RabbitMqPublisherTests
         relay.GoOn();
         await rabbit
             .Publisher(connector)
-            .PublishAsync([FailureMessage.Write(Record(), rabbit.Names.DeadLetters, dead: true)], Rabbit.Stop);
+            .PublishAsync([FailureMessage.Write(Record(), rabbit.Names.DeadLetters, isDeadLetter: true)], Rabbit.Stop);
         await rabbit.HoldsAsync(rabbit.Names.DeadLetters, 1);
         foreach (var connection in connections)
             connector.Drop(connection);
@@ -157,7 +157,7 @@ public sealed class RabbitMqPublisherTests
         var nobody = new RabbitMqOptions { Uri = "amqp://127.0.0.1:1", PublishTimeout = TimeSpan.FromSeconds(1) };
         var publisher = rabbit.Publisher(new RabbitMqConnector(nobody, TimeProvider.System));
         await Assert.ThrowsAsync<RabbitMqUnavailableException>(() =>
-            publisher.PublishAsync([FailureMessage.Write(Record(), "", dead: true)], Rabbit.Stop)
+            publisher.PublishAsync([FailureMessage.Write(Record(), "", isDeadLetter: true)], Rabbit.Stop)
         );
         await Assert.ThrowsAsync<RabbitMqUnavailableException>(() => publisher.PingAsync(Rabbit.Stop));
     }

@@ -24,7 +24,7 @@ public sealed class RabbitMqReceiverTests
             },
             relay.Uri
         );
-        string[] queues = [failures.Rabbit.Names.WorkQueue(Consumer), failures.Rabbit.Names.AloneQueue(Consumer)];
+        string[] queues = [failures.Rabbit.Names.WorkQueue(Consumer), failures.Rabbit.Names.IsolationQueue(Consumer)];
         for (var cuts = 0; cuts <= 3; cuts++)
         {
             if (cuts > 0)

@@ -13,8 +13,12 @@ public sealed class RabbitMqTopologyTests
         await rabbit.DeclareAsync();
         rabbit.Options.RetryDelays = [.. rabbit.Options.RetryDelays, TimeSpan.FromSeconds(2)];
         await rabbit.DeclareAsync();
-        await rabbit.HoldsAsync(rabbit.Names.Retry(TimeSpan.FromSeconds(2)), 0);
-        Assert.EndsWith("pipeline.retry.2000", rabbit.Names.Retry(TimeSpan.FromSeconds(2)), StringComparison.Ordinal);
+        await rabbit.HoldsAsync(rabbit.Names.RetryQueue(TimeSpan.FromSeconds(2)), 0);
+        Assert.EndsWith(
+            "pipeline.retry.2000",
+            rabbit.Names.RetryQueue(TimeSpan.FromSeconds(2)),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -27,11 +31,11 @@ public sealed class RabbitMqTopologyTests
     public async Task A_queue_of_another_kind_is_named_and_left_as_it_is(string difference)
     {
         await using var rabbit = await Rabbit.StartAsync("one");
-        var name = rabbit.Names.Retry(rabbit.Options.Delays[0]);
+        var name = rabbit.Names.RetryQueue(rabbit.Options.Delays[0]);
         var arguments = new Dictionary<string, object?>
         {
             ["x-queue-type"] = "quorum",
-            ["x-dead-letter-exchange"] = rabbit.Names.Work,
+            ["x-dead-letter-exchange"] = rabbit.Names.WorkExchange,
             ["x-dead-letter-strategy"] = "at-least-once",
             ["x-overflow"] = "reject-publish",
             ["x-delivery-limit"] = rabbit.Options.DeliveryLimit,

@@ -7,7 +7,7 @@ namespace Pipeline.Sinks.Tests.Postgres.AnnotationTasks;
 public sealed class TaskHistoryTests
 {
     static TaskStep Step(long atUs, TaskAction action, string person) =>
-        new(atUs, Guid.NewGuid(), action, TaskPerson.Of(person, null), null, "");
+        new(atUs, Guid.NewGuid(), action, TaskPerson.Create(person, null), null, "");
 
     [Fact]
     public void Who_returns_a_task_and_then_does_it_has_submitted_it()
@@ -22,10 +22,10 @@ public sealed class TaskHistoryTests
         var done = new TaskHistory(steps, [(3, "lea")]);
         Assert.Equal(
             [("ada", TaskOutcome.Returned), ("lea", TaskOutcome.Accepted)],
-            done.Ends.Select(e => (e.Step.Person.Key, e.Outcome!.Value))
+            done.Attempts.Select(e => (e.Step.Person.Key, e.Outcome!.Value))
         );
         // Without a change it only says that the review is over.
-        Assert.Equal("ada", Assert.Single(new TaskHistory(steps, []).Ends).Step.Person.Key);
+        Assert.Equal("ada", Assert.Single(new TaskHistory(steps, []).Attempts).Step.Person.Key);
     }
 
     [Theory]
@@ -37,6 +37,6 @@ public sealed class TaskHistoryTests
             [Step(1, TaskAction.Submit, "ada"), Step(2, last, "lea"), Step(3, TaskAction.Pause, "lea")],
             []
         );
-        Assert.Equal(state, paused.Moves[^1].State);
+        Assert.Equal(state, paused.Transitions[^1].State);
     }
 }

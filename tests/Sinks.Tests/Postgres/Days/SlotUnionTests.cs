@@ -14,10 +14,10 @@ public sealed class SlotUnionTests
         var (bits, row) = (new SlotBits(), new byte[SlotBits.Bytes]);
         bits.Set(0, SlotBits.Count - 1);
         bits.Write(row);
-        slots.Unite(Bucket, row);
+        slots.Add(Bucket, row);
         var before = GC.GetAllocatedBytesForCurrentThread();
         for (var i = 0; i < 20_000; i++)
-            slots.Unite(Bucket, row);
+            slots.Add(Bucket, row);
         // 5.4 million longs would be 43 MB.
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, long.MinValue, 4_000_000);
         Assert.Equal(

@@ -2,7 +2,6 @@ using Pipeline.Contracts.Events;
 using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
-using Pipeline.Sinks.Postgres.Events.Subjects;
 using Pipeline.Support;
 using static Pipeline.Support.Samples.Rows;
 
@@ -12,7 +11,7 @@ public sealed class ActivityBucketsTests
 {
     const long Minute = 60_000_000;
 
-    static readonly CountingRules Rules = new(CountingRules.DurationMsDefault);
+    static readonly CountingRules Rules = new(CountingRules.DefaultLimitMs);
 
     [Fact]
     public void Any_order_and_any_cut_give_the_same_sums()
@@ -55,8 +54,8 @@ public sealed class ActivityBucketsTests
         written.Add(row, rules);
         restored.AddSlots(row, rules, Monday);
         Assert.Equal(
-            written.InKeyOrder().Where(b => b.Key.BucketUs < Monday).Select(b => (b.Key, Bits(b.Value.Slots))),
-            restored.InKeyOrder().Select(b => (b.Key, Bits(b.Value.Slots)))
+            written.ToSortedList().Where(b => b.Key.BucketUs < Monday).Select(b => (b.Key, Bits(b.Value.Slots))),
+            restored.ToSortedList().Select(b => (b.Key, Bits(b.Value.Slots)))
         );
 
         static string Bits(SlotBits slots)
@@ -84,7 +83,7 @@ public sealed class ActivityBucketsTests
     [InlineData(1.5, 1, 1500, 0)]
     public void Durations_count_within_half_an_hour_and_round_half_up(double ms, long durations, long us, long outliers)
     {
-        var sums = Assert.Single(Buckets(Row(1, durationMs: ms)).InKeyOrder()).Value;
+        var sums = Assert.Single(Buckets(Row(1, durationMs: ms)).ToSortedList()).Value;
         Assert.Equal(
             (1, durations, us, outliers),
             (sums.Events, sums.Durations, sums.DurationUs, sums.DurationOutliers)
@@ -101,7 +100,7 @@ public sealed class ActivityBucketsTests
         Assert.Equal(
             Monday + bucket,
             Assert
-                .Single(Buckets(Row(1, occurredAtUs: Monday + occurred, durationMs: double.NaN)).InKeyOrder())
+                .Single(Buckets(Row(1, occurredAtUs: Monday + occurred, durationMs: double.NaN)).ToSortedList())
                 .Key.BucketUs
         );
 
@@ -141,10 +140,10 @@ public sealed class ActivityBucketsTests
                 DurationMs = row.DurationMs,
                 Value = default,
             },
-            new CountingRules(CountingRules.DurationMsGreatest, tasksOccupyDuration)
+            new CountingRules(CountingRules.MaxLimitMs, tasksOccupyDuration)
         );
         var slots = buckets
-            .InKeyOrder()
+            .ToSortedList()
             .ToDictionary(b => (b.Key.BucketUs - Monday) / Minute, b => (b.Value.Events, Slots(b.Value.Slots)));
         Assert.Equal((1, own), slots[0]);
         Assert.Equal(before > 0 ? (0, before) : default, slots.GetValueOrDefault(-45));
@@ -166,7 +165,7 @@ public sealed class ActivityBucketsTests
             Row(2, occurredAtUs: Monday + Minute + 3, success: false),
             Row(3, occurredAtUs: Monday + Minute + 9)
         );
-        var sums = Assert.Single(buckets.InKeyOrder()).Value;
+        var sums = Assert.Single(buckets.ToSortedList()).Value;
         Assert.Equal(
             (3, 2, Monday + Minute + 3, Monday + Minute + 9),
             (sums.Events, sums.Succeeded, sums.FirstUs, sums.LastUs)
@@ -189,7 +188,7 @@ public sealed class ActivityBucketsTests
                 ),
                 Rules
             );
-        var keys = buckets.InKeyOrder().Select(b => (b.Key.Tenant, b.Key.UserId, b.Key.ProjectId)).ToList();
+        var keys = buckets.ToSortedList().Select(b => (b.Key.Tenant, b.Key.UserId, b.Key.ProjectId)).ToList();
         Assert.Equal(keys.Count, keys.Distinct().Count());
         // One order for every writer is what matters; it is not PostgreSQL's where a text leaves the basic plane.
         Assert.Equal(
@@ -214,7 +213,7 @@ public sealed class ActivityBucketsTests
     > Sums(IEnumerable<EventRow> rows)
     {
         var sums = new SortedDictionary<string, (long, long, long, long, long, long, long)>(StringComparer.Ordinal);
-        foreach (var (key, s) in Buckets(rows).InKeyOrder())
+        foreach (var (key, s) in Buckets(rows).ToSortedList())
             sums.Add(
                 key.ToString(),
                 (s.Events, s.Succeeded, s.Durations, s.DurationUs, s.DurationOutliers, s.FirstUs, s.LastUs)

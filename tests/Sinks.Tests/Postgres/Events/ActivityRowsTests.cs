@@ -64,7 +64,7 @@ public sealed class ActivityRowsTests
         var fails = true;
         var writer = await store.OwnerAsync(armed: point =>
         {
-            if (point == ArmedPoint.BeforeCommit && fails)
+            if (point == WriteFailpoint.BeforeCommit && fails)
                 throw new NotSupportedException();
         });
         await Assert.ThrowsAsync<NotSupportedException>(() => writer.WriteAsync(Batch(0, 1, Row(0)), Stop));
@@ -91,30 +91,30 @@ public sealed class ActivityRowsTests
     [Fact]
     public void A_row_is_remembered_while_it_is_among_the_last_ones_and_once_it_is_committed()
     {
-        var rows = new RecentRows(youngMax: 2);
+        var rows = new RecentRows(generationSize: 2);
         Commit(rows, 1, 10);
         Commit(rows, 2, 20);
         Commit(rows, 3, 30);
         Assert.Equal([10L, 20L, 30L], [rows.Find(Key(1)), rows.Find(Key(2)), rows.Find(Key(3))]);
-        rows.Begin();
-        rows.Note(Key(4), 40);
-        rows.Begin();
+        rows.OnTransactionStarted();
+        rows.Add(Key(4), 40);
+        rows.OnTransactionStarted();
         Assert.Null(rows.Find(Key(4)));
         // Looked for, 1 is young again; 2 goes with the old ones.
         Assert.Equal(10, rows.Find(Key(1)));
-        rows.Committed();
+        rows.OnCommitted();
         Commit(rows, 5, 50);
         Assert.Null(rows.Find(Key(2)));
         Assert.Equal([10L, 30L, 50L], [rows.Find(Key(1)), rows.Find(Key(3)), rows.Find(Key(5))]);
-        rows.Forget();
+        rows.ClearCache();
         Assert.Null(rows.Find(Key(1)));
     }
 
     static void Commit(RecentRows rows, int key, long since)
     {
-        rows.Begin();
-        rows.Note(Key(key), since);
-        rows.Committed();
+        rows.OnTransactionStarted();
+        rows.Add(Key(key), since);
+        rows.OnCommitted();
     }
 
     static ActivityBuckets.Key Key(int n) => new("default", "u", "p", n, EventType.Annotation, "", "");

@@ -103,7 +103,7 @@ public sealed class EventWriterTests
         await writer.WriteAsync(Batch(0, 2, Row(0, objectId: "o"), Row(1, taskId: "t")), Stop);
         var now = await store.Database.ValueAsync<string>("SELECT pg_current_xact_id()::text");
         Assert.Equal(8, await store.CountAsync($"{older} age('{now}'::xid)"));
-        await writer.TendAsync(Stop);
+        await writer.VacuumAsync(Stop);
         Assert.Equal(0, await store.CountAsync($"{older} age('{now}'::xid)"));
         await writer.WriteAsync(Batch(2, 4, Row(2, Id(0)), Row(3, objectId: "o")), Stop);
         await store.AssertConservedAsync();
@@ -149,7 +149,7 @@ public sealed class EventWriterTests
         for (var i = 0; i < 2; i++)
         {
             var refused = await Assert.ThrowsAsync<PostgresException>(() => writer.WriteAsync(batch, Stop));
-            Assert.Equal(StoreFault.Refused, PostgresFaults.Classify(refused));
+            Assert.Equal(StoreFault.Rejected, PostgresFaults.Classify(refused));
             Assert.Equal(
                 (0, 0),
                 (await store.CountAsync("pipeline.event_ledger"), await store.CountAsync("pipeline.outcomes"))
@@ -157,11 +157,11 @@ public sealed class EventWriterTests
         }
         // The same session goes on, and the halves end at the one record.
         Assert.True(batch.TrySplit(out var first, out var second));
-        Assert.Equal((0, 1, 1, 3), (first.From, first.Next, second.From, second.Next));
+        Assert.Equal((0, 1, 1, 3), (first.FirstOffset, first.NextOffset, second.FirstOffset, second.NextOffset));
         await writer.WriteAsync(first, Stop);
         Assert.True(second.TrySplit(out var one, out var rest));
         Assert.False(one.TrySplit(out _, out _));
-        await writer.WriteAsync(one.Refused(new EventFault(FaultReason.StoreRefused), "why"), Stop);
+        await writer.WriteAsync(one.WithEventDeadLettered(new EventFault(FaultReason.StoreRefused), "why"), Stop);
         await writer.WriteAsync(rest, Stop);
         Assert.Equal(
             ["store_refused why {ingest,empty}"],
@@ -184,7 +184,7 @@ public sealed class EventWriterTests
         var refused = await Assert.ThrowsAsync<PostgresException>(() =>
             writer.WriteAsync(Batch(0, 1, Row(0, user: Long(), project: Long())), Stop)
         );
-        Assert.Equal(StoreFault.Refused, PostgresFaults.Classify(refused));
+        Assert.Equal(StoreFault.Rejected, PostgresFaults.Classify(refused));
         // Nothing of it is stored, cut or whole, and the log goes on where it was.
         Assert.Equal((0, 0), (await store.CountAsync("pipeline.events"), await store.CountAsync("pipeline.activity")));
         Assert.Equal(0, await store.Database.ValueAsync<long>("SELECT next_offset FROM pipeline.offsets"));
@@ -262,8 +262,12 @@ public sealed class EventWriterTests
     {
         await using var store = await Store.MigratedAsync();
         foreach (
-            var (point, stored) in ((ArmedPoint, bool)[])
-                [(ArmedPoint.AfterLedger, false), (ArmedPoint.BeforeCommit, false), (ArmedPoint.AfterCommit, true)]
+            var (point, stored) in ((WriteFailpoint, bool)[])
+                [
+                    (WriteFailpoint.AfterLedger, false),
+                    (WriteFailpoint.BeforeCommit, false),
+                    (WriteFailpoint.AfterCommit, true),
+                ]
         )
         {
             var cut = true;

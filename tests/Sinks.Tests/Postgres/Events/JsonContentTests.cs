@@ -71,5 +71,5 @@ public sealed class JsonContentTests
     }
 
     static bool Same(string one, string other) =>
-        JsonContent.Same(Encoding.UTF8.GetBytes(one), Encoding.UTF8.GetBytes(other));
+        JsonContent.AreEquivalent(Encoding.UTF8.GetBytes(one), Encoding.UTF8.GetBytes(other));
 }

@@ -18,7 +18,7 @@ public sealed class RedriveTests
     static EventRow Stored(long offset, long was, Guid? id = null, string content = "1")
     {
         var row = Row(offset, id ?? Id((int)was), content);
-        row.Redriven = Of(was);
+        row.RedrivenFrom = Of(was);
         return row;
     }
 
@@ -31,7 +31,7 @@ public sealed class RedriveTests
             Value = [(byte)offset],
             Headers = [],
             LoggedAtUs = Monday,
-            Redriven = was is { } deadLetter ? Of(deadLetter) : null,
+            RedrivenFrom = was is { } deadLetter ? Of(deadLetter) : null,
         };
 
     static EventBatch Dead(long from, params DeadLetter[] deadLetters)

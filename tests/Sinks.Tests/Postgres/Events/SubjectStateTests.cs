@@ -28,7 +28,7 @@ public sealed class SubjectStateTests
         var random = Seeds.Next();
         for (var round = 0; round < Rounds; round++)
         {
-            var rows = Rows(random, OnObjects, EventType.Annotation).Where(ObjectState.Concerns).ToArray();
+            var rows = Rows(random, OnObjects, EventType.Annotation).Where(ObjectState.IsAffectedBy).ToArray();
             var state = State(rows);
             random.Shuffle(rows);
             Assert.Equal(state, State(rows));
@@ -60,7 +60,7 @@ public sealed class SubjectStateTests
         var random = Seeds.Next();
         for (var round = 0; round < Rounds; round++)
         {
-            var rows = Rows(random, OnTasks, EventType.TaskStatus).Where(TaskSubjectState.Concerns).ToArray();
+            var rows = Rows(random, OnTasks, EventType.TaskStatus).Where(TaskSubjectState.IsAffectedBy).ToArray();
             var state = State(rows);
             random.Shuffle(rows);
             Assert.Equal(state, State(rows));
@@ -80,7 +80,7 @@ public sealed class SubjectStateTests
             var state = new TaskSubjectState();
             foreach (var row in rows)
                 state.Add(row);
-            return (state.Submitted, state.Item, state.Submits, state.ModifiedUs);
+            return (state.Submitted, state.Finished, state.SubmitCount, state.ModifiedUs);
         }
     }
 
@@ -90,7 +90,7 @@ public sealed class SubjectStateTests
             .OrderBy(r => r.OccurredAtUs)
             .ThenBy(r => Convert.ToHexString(System.Text.Encoding.UTF8.GetBytes(r.UserId)), StringComparer.Ordinal)
             .ThenBy(r => Convert.ToHexString(r.EventId.ToByteArray(bigEndian: true)), StringComparer.Ordinal)
-            .Select(FirstEvent.Of)
+            .Select(FirstEvent.FromRow)
             .FirstOrDefault();
 
     /// <summary>Few times, users and ids, so that ties are frequent.</summary>

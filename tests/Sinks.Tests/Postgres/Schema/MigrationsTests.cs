@@ -257,7 +257,7 @@ public sealed class MigrationsTests
         await using (var path = new Npgsql.NpgsqlCommand("SET search_path = rev_2, pg_catalog", session))
             await path.ExecuteNonQueryAsync(Stop);
         var known = Assert
-            .Single(await SubjectStatements.ReadAsync(ObjectTable.Instance, session, [subject], Stop))
+            .Single(await SubjectStatements.ReadForUpdateAsync(ObjectTable.Instance, session, [subject], Stop))
             .Value;
         var at = new DateTimeOffset(2024, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds() * 1000;
         Assert.Equal(new FirstEvent(at, "u", id, "tool", "box", (Contracts.Events.ObjectSource)2), known.Completed);
@@ -265,7 +265,9 @@ public sealed class MigrationsTests
             (null, null, null, at + (24L * 3600 * 1_000_000)),
             (known.Created, known.Deleted, known.Saved, known.ChangedUs)
         );
-        var task = Assert.Single(await SubjectStatements.ReadAsync(TaskTable.Instance, session, [subject], Stop)).Value;
-        Assert.Equal((new FirstEvent(at, "u", id, "", ""), 3), (task.Submitted, task.Submits));
+        var task = Assert
+            .Single(await SubjectStatements.ReadForUpdateAsync(TaskTable.Instance, session, [subject], Stop))
+            .Value;
+        Assert.Equal((new FirstEvent(at, "u", id, "", ""), 3), (task.Submitted, task.SubmitCount));
     }
 }

@@ -16,12 +16,12 @@ sealed class ChangedTasks
     public static readonly WorkQueue<(AnnotationTaskKey Task, long? RolesChangedUs)> Queue = new(
         "changed_tasks",
         ["tenant", "project_id", "task_id"],
-        TaskStateRows.Claim,
+        TaskStateRows.ClaimName,
         PageRows: 1000,
-        row => (TaskStepRows.KeyOf(row), row.IsDBNull(3) ? null : TaskStepRows.Us(row.GetDateTime(3)))
+        row => (TaskStepRows.ReadKey(row), row.IsDBNull(3) ? null : TaskStepRows.ToUnixUs(row.GetDateTime(3)))
     )
     {
-        Values = ["roles_changed_at"],
+        ValueColumns = ["roles_changed_at"],
     };
 
     readonly Dictionary<AnnotationTaskKey, long?> _tasks = [];
@@ -48,8 +48,8 @@ sealed class ChangedTasks
             .Command(
                 Insert,
                 [
-                    .. TaskStepRows.Keys(_tasks.Keys),
-                    TaskStepRows.Times(_tasks.Values),
+                    .. TaskStepRows.KeyArrays(_tasks.Keys),
+                    TaskStepRows.TimestampArray(_tasks.Values),
                     (logId, NpgsqlDbType.Integer),
                     (firstOffset, NpgsqlDbType.Bigint),
                     (Guid.NewGuid(), NpgsqlDbType.Uuid),

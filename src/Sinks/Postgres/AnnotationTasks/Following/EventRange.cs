@@ -25,7 +25,7 @@ sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
     /// Selects the events that must be parsed: task_status events, and unpacked rows that may have a task id.
     /// </summary>
     const string UnparsedSql = $"""
-        SELECT {StoredEvents.Attributes}, value FROM unpacked_events e
+        SELECT {StoredEvents.MetadataColumns}, value FROM unpacked_events e
         WHERE {InRange} AND CASE WHEN event_type = 2 THEN true WHEN is_packed THEN false
             ELSE position('task'::bytea IN value) > 0 OR position('\\u'::bytea IN value) > 0 END
         """;
@@ -54,19 +54,19 @@ sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
         {
             // Events without a task also add to the time of the current task.
             var person = new PersonKey(row.GetString(0), row.GetString(3), row.GetString(1));
-            foreach (var day in ChangedTaskDays.AffectedBy(row.GetDateTime(4), row.GetDateTime(5)))
+            foreach (var day in ChangedTaskDays.GetAffectedDays(row.GetDateTime(4), row.GetDateTime(5)))
                 _days.Add(new PersonDay(person, day));
             if (row.IsDBNull(2))
                 continue;
             var task = new AnnotationTaskKey(person.Tenant, person.ProjectId, row.GetString(2));
-            var (begunUs, changedUs) = (Times(6), Times(7));
-            _marks.Add(task, person.UserId, begunUs, changedUs);
+            var (startUs, changedUs) = (ReadTimes(6), ReadTimes(7));
+            _marks.Add(task, person.UserId, startUs, changedUs);
             if (changedUs.Length > 0)
                 _tasks.Add(task, changedUs.Min());
         }
 
-        long[] Times(int column) =>
-            row.IsDBNull(column) ? [] : Array.ConvertAll(row.GetFieldValue<DateTime[]>(column), TaskStepRows.Us);
+        long[] ReadTimes(int column) =>
+            row.IsDBNull(column) ? [] : Array.ConvertAll(row.GetFieldValue<DateTime[]>(column), TaskStepRows.ToUnixUs);
     }
 
     /// <summary>Skips the events that this version can't parse.</summary>
@@ -74,14 +74,14 @@ sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
     {
         var version = await session.Command(Tombstones.ReadVersion).SingleAsync<long>(cancellationToken);
         await tombstones.RefreshAsync(session, version, cancellationToken);
-        var rules = await StoredRules.ReadAsync(session, cancellationToken);
+        var rules = await StoredCountingRules.ReadAsync(session, cancellationToken);
         await using var command = session.Command(UnparsedSql, logId, from, to);
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         while (await reader.ReadAsync(cancellationToken))
         {
             if (
                 StoredEvents.Read(reader, out _) is not { Row: var row } stored
-                || FollowedEvent.Of(stored, rules.Of(stored)) is not { } followed
+                || FollowedEvent.FromStored(stored, rules.GetRules(stored)) is not { } followed
             )
                 continue;
             // The event may assign the task to a user who was erased later.
@@ -93,8 +93,8 @@ sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
             _marks.Add(followed);
             if (followed.Action != TaskAction.None)
                 _steps.Add(followed);
-            if (followed.Action != TaskAction.None || followed.IsChange)
-                _tasks.Add(followed.Task, followed.IsTurn ? followed.OccurredAtUs : null);
+            if (followed.Action != TaskAction.None || followed.ChangesObject)
+                _tasks.Add(followed.Task, followed.CanAffectReview ? followed.OccurredAtUs : null);
         }
     }
 }

@@ -11,12 +11,12 @@ sealed record PendingPartition(int LogId, long End, DateTime ListedAt);
 sealed class FollowerProgress(NpgsqlConnection session)
 {
     const string Partitions = "offsets o LEFT JOIN followed_logs f USING (log_id)",
-        Published = "coalesce(f.next_offset, o.first_offset)";
+        PublishedOffset = "coalesce(f.next_offset, o.first_offset)";
 
     /// <summary>The random order spreads the processes over the partitions, and prevents starvation.</summary>
     const string ListPending = $"""
         SELECT log_id, o.next_offset AS "end", now() AS listed_at FROM {Partitions}
-        WHERE o.next_offset > {Published} ORDER BY random()
+        WHERE o.next_offset > {PublishedOffset} ORDER BY random()
         """;
 
     /// <summary>
@@ -47,7 +47,7 @@ sealed class FollowerProgress(NpgsqlConnection session)
         SELECT min(e.logged_at) FROM {Partitions}
             JOIN unnest($1::int[], $2::bigint[]) AS p (log_id, end_offset) USING (log_id)
             CROSS JOIN LATERAL (SELECT logged_at FROM events
-                WHERE log_id = o.log_id AND "offset" >= {Published} AND "offset" < end_offset
+                WHERE log_id = o.log_id AND "offset" >= {PublishedOffset} AND "offset" < end_offset
                 ORDER BY "offset" LIMIT 1) AS e
         """;
 
@@ -67,7 +67,10 @@ sealed class FollowerProgress(NpgsqlConnection session)
         var claim = $"SELECT {BackgroundTransaction.TryClaim("'followed_partition', $1")}";
         return await session.Command(claim, logId).SingleAsync<bool>(cancellationToken)
             ? await session
-                .Command($"SELECT greatest({Published}, f.read_offset) FROM {Partitions} WHERE log_id = $1", logId)
+                .Command(
+                    $"SELECT greatest({PublishedOffset}, f.read_offset) FROM {Partitions} WHERE log_id = $1",
+                    logId
+                )
                 .FirstOrDefaultAsync<long?>(cancellationToken)
             : null;
     }

@@ -22,11 +22,11 @@ readonly record struct FollowPass(long Offsets, int Tasks, int Days, bool IsCaug
 /// same time. See docs/background-work.md.
 /// </summary>
 /// <param name="session">An unpooled connection.</param>
-/// <param name="armed">Called at each failpoint. Null in production.</param>
-/// <param name="rangeOffsets">
+/// <param name="onFailpoint">Called at each failpoint. Null in production.</param>
+/// <param name="offsetsPerRange">
 /// The number of offsets per transaction. An erasure waits for that transaction, and blocks batches while it waits.
 /// </param>
-sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed = null, int rangeOffsets = 5000)
+sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? onFailpoint = null, int offsetsPerRange = 5000)
 {
     /// <summary>
     /// The most full event ranges, and the most pages of task times, in one pass. A longer pass rebuilds a task less
@@ -41,7 +41,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
         """;
 
     readonly FollowerProgress _progress = new(session);
-    readonly TaskTimeSweep _liveTimes = new(session, armed);
+    readonly TaskTimeSweep _liveTimes = new(session, onFailpoint);
     readonly Tombstones _tombstones = new();
 
     /// <summary>
@@ -50,8 +50,11 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
     /// <remarks>
     /// Plans aren't cached, because a plan made for empty tables would scan them during a large import.
     /// </remarks>
-    public static Task<NpgsqlConnection?> TryJoinAsync(WorkSessions sessions, CancellationToken cancellationToken) =>
-        sessions.TryJoinAsync(
+    public static Task<NpgsqlConnection?> TryOpenSessionAsync(
+        WorkSessions sessions,
+        CancellationToken cancellationToken
+    ) =>
+        sessions.TryLockSharedAsync(
             "followed_tasks",
             $"{BackgroundTransaction.SessionSettings}SET plan_cache_mode = force_custom_plan; ",
             cancellationToken
@@ -59,7 +62,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
 
     /// <param name="timesDelay">How long to defer recomputing a day's task times while events keep arriving.</param>
     /// <param name="replay">A revision that is about to be promoted, or null for the live revision.</param>
-    public async Task<FollowPass> PassAsync(
+    public async Task<FollowPass> RunPassAsync(
         TimeSpan timesDelay,
         CancellationToken cancellationToken,
         string? replay = null
@@ -80,7 +83,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
             await _progress.PublishOffsetsAsync(cancellationToken);
         await _progress.PublishTimeAsync(pending, isBehind, cancellationToken);
         // 4. Recompute task times. After a crash, the days are still queued.
-        var times = replay is null ? _liveTimes : new TaskTimeSweep(session, armed);
+        var times = replay is null ? _liveTimes : new TaskTimeSweep(session, onFailpoint);
         var (days, hasMoreDays) = await times.RunAsync(timesDelay, limit, cancellationToken);
         return new FollowPass(offsets, tasks, days, IsCaughtUp: !isBehind && !hasMoreDays);
     }
@@ -93,7 +96,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
     )
     {
         var (partitions, offsets) = (new Queue<PendingPartition>(pending), 0L);
-        while (offsets < limit * rangeOffsets && partitions.TryDequeue(out var partition))
+        while (offsets < limit * offsetsPerRange && partitions.TryDequeue(out var partition))
         {
             var read = await BackgroundTransaction.RunAsync(
                 session,
@@ -101,9 +104,9 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
                 cancellationToken
             );
             offsets += read;
-            if (read == rangeOffsets)
+            if (read == offsetsPerRange)
                 partitions.Enqueue(partition);
-            if (read >= rangeOffsets / 5)
+            if (read >= offsetsPerRange / 5)
                 await TaskTableStatistics.RefreshAsync(session, cancellationToken);
         }
         return (offsets, partitions.Count > 0);
@@ -114,10 +117,10 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
     {
         if (await _progress.TryClaimAsync(partition.LogId, cancellationToken) is not { } from || from >= partition.End)
             return 0;
-        var to = Math.Min(from + rangeOffsets, partition.End);
+        var to = Math.Min(from + offsetsPerRange, partition.End);
         await new EventRange(session, partition.LogId, from, to).ExtractAsync(_tombstones, cancellationToken);
         await _progress.RecordReadAsync(partition.LogId, from, to, cancellationToken);
-        armed?.Invoke(FollowPoint.InsideEvents);
+        onFailpoint?.Invoke(FollowPoint.InsideEvents);
         return to - from;
     }
 
@@ -125,7 +128,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
     {
         var count = 0;
         // A skipped task would hold back the progress of its partition, so a second sweep waits for busy projects.
-        foreach (var queue in new[] { ChangedTasks.Queue, ChangedTasks.Queue with { Waits = true } })
+        foreach (var queue in new[] { ChangedTasks.Queue, ChangedTasks.Queue with { WaitsForClaims = true } })
         await foreach (var page in queue.SweepAsync(session, RebuildAsync, cancellationToken))
             if (page.Count >= queue.PageRows / 5)
                 await TaskTableStatistics.RefreshAsync(session, cancellationToken);
@@ -137,7 +140,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? armed =
             page.ForEach(row => tasks.Add(row.Task, row.RolesChangedUs));
             await tasks.RebuildAsync(session, cancellationToken);
             count += tasks.Count;
-            armed?.Invoke(FollowPoint.InsideTasks);
+            onFailpoint?.Invoke(FollowPoint.InsideTasks);
         }
     }
 }

@@ -11,20 +11,20 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 /// <param name="timesInterval">How far the time spent on tasks may lag behind.</param>
 sealed partial class TaskFollowerWorker(
     TimeSpan timesInterval,
-    [FromKeyedServices(TaskFollowerWorker.Sessions)] WorkSessions sessions,
-    ReadReplayRevisions replays,
-    LiveWork live,
+    [FromKeyedServices(TaskFollowerWorker.SessionsKey)] WorkSessions sessions,
+    ReadReplayRevisions readReplays,
+    LiveLoad live,
     Failpoints failpoints,
     TimeProvider clock,
     ILogger<TaskFollowerWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
 {
-    public const string Sessions = "followed-tasks";
+    public const string SessionsKey = "followed-tasks";
 
-    static readonly TimeSpan JoinInterval = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan LockRetryInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>How long the follower pauses so that a burst of events is stored at full speed.</summary>
-    static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(20);
+    static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(20);
 
     NpgsqlConnection? _session;
     TaskFollower? _follower;
@@ -37,29 +37,29 @@ sealed partial class TaskFollowerWorker(
         "Updating annotation tasks failed. Their states will be out of date until it succeeds.";
 
     protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) =>
-        _session is null ? JoinInterval
-        : !_isCaughtUp || (_isReplayBehind && !live.IsUnderWay) ? TimeSpan.Zero
+        _session is null ? LockRetryInterval
+        : !_isCaughtUp || (_isReplayBehind && !live.IsActive) ? TimeSpan.Zero
         : Interval;
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         if (_isCaughtUp)
-            await live.YieldToBacklogAsync(PauseMax, cancellationToken);
-        _session ??= await TaskFollower.TryJoinAsync(sessions, cancellationToken);
+            await live.YieldToBacklogAsync(MaxPause, cancellationToken);
+        _session ??= await TaskFollower.TryOpenSessionAsync(sessions, cancellationToken);
         if (_session is null)
             return;
         try
         {
             _follower ??= new TaskFollower(_session, failpoints.Of<FollowPoint>());
             var passes = await Task.WhenAll(
-                _follower.PassAsync(timesInterval, cancellationToken),
-                AssistAsync(cancellationToken)
+                _follower.RunPassAsync(timesInterval, cancellationToken),
+                RunSecondFollowerAsync(cancellationToken)
             );
             var isCaughtUp = passes.All(pass => pass.IsCaughtUp);
             if (isCaughtUp != _isCaughtUp)
                 LogState(Logger, isCaughtUp ? "up to date" : "catching up on older events");
             (_isCaughtUp, _isReplayBehind) = (isCaughtUp, false);
-            foreach (var replay in await replays(_session, long.MaxValue, cancellationToken))
+            foreach (var replay in await readReplays(_session, long.MaxValue, cancellationToken))
                 _isReplayBehind |= await FollowReplayAsync(_follower, replay, cancellationToken);
         }
         catch
@@ -76,7 +76,7 @@ sealed partial class TaskFollowerWorker(
     {
         try
         {
-            return !(await follower.PassAsync(timesInterval, cancellationToken, replay)).IsCaughtUp;
+            return !(await follower.RunPassAsync(timesInterval, cancellationToken, replay)).IsCaughtUp;
         }
         catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.LockNotAvailable)
         {
@@ -89,12 +89,14 @@ sealed partial class TaskFollowerWorker(
     /// Runs a second follower while the first is behind. A single follower can't keep up with a process that stores
     /// several batches concurrently.
     /// </summary>
-    async Task<FollowPass> AssistAsync(CancellationToken cancellationToken)
+    async Task<FollowPass> RunSecondFollowerAsync(CancellationToken cancellationToken)
     {
-        await using var session = _isCaughtUp ? null : await TaskFollower.TryJoinAsync(sessions, cancellationToken);
+        await using var session = _isCaughtUp
+            ? null
+            : await TaskFollower.TryOpenSessionAsync(sessions, cancellationToken);
         return session is null
             ? new FollowPass { IsCaughtUp = true }
-            : await new TaskFollower(session).PassAsync(timesInterval, cancellationToken);
+            : await new TaskFollower(session).RunPassAsync(timesInterval, cancellationToken);
     }
 
     /// <summary>Closing the session releases the lock.</summary>
@@ -115,7 +117,7 @@ static class TaskFollowerServices
 {
     public static void AddTaskFollower(this IServiceCollection services, Func<IServiceProvider, TimeSpan> timesInterval)
     {
-        services.AddSessions(TaskFollowerWorker.Sessions, commandTimeout: 300);
+        services.AddSessions(TaskFollowerWorker.SessionsKey, commandTimeout: 300);
         services.AddHostedService(p => ActivatorUtilities.CreateInstance<TaskFollowerWorker>(p, timesInterval(p)));
     }
 }

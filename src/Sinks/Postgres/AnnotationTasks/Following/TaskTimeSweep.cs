@@ -6,7 +6,7 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 /// <summary>
 /// Recomputes the queued days of one revision. Each run continues where the last one stopped, so no project starves.
 /// </summary>
-sealed class TaskTimeSweep(NpgsqlConnection session, Action<FollowPoint>? armed)
+sealed class TaskTimeSweep(NpgsqlConnection session, Action<FollowPoint>? onFailpoint)
 {
     /// <summary>
     /// The number of days per page adapts to reach about this many tasks, which keeps transactions short.
@@ -24,14 +24,14 @@ sealed class TaskTimeSweep(NpgsqlConnection session, Action<FollowPoint>? armed)
     /// </param>
     public async Task<(int Days, bool HasMore)> RunAsync(
         TimeSpan delay,
-        int pagesMax,
+        int maxPages,
         CancellationToken cancellationToken
     )
     {
         var storedBefore = _storedOffsets;
         _storedOffsets = await session.Command(StoredOffsets).SingleAsync<long>(cancellationToken);
         var (days, isContinued) = (0, _lastKey.Length > 0);
-        for (var pages = 0; pages < pagesMax; pages++)
+        for (var pages = 0; pages < maxPages; pages++)
         {
             var queue = ChangedTaskDays.Queue(_storedOffsets == storedBefore ? TimeSpan.Zero : delay, _daysPerPage);
             (var page, _lastKey) = await queue.ProcessPageAsync(session, _lastKey, ReplaceAsync, cancellationToken);
@@ -46,9 +46,9 @@ sealed class TaskTimeSweep(NpgsqlConnection session, Action<FollowPoint>? armed)
         async Task ReplaceAsync(List<PersonDay> page)
         {
             var tasks = await TaskTimeRows.ReplaceAsync(session, page, cancellationToken);
-            var daysMax = Math.Min(2 * _daysPerPage, TaskTimeCalculator.DaysMax);
-            _daysPerPage = Math.Clamp(page.Count * TasksPerPage / Math.Max(tasks, 1), 1, daysMax);
-            armed?.Invoke(FollowPoint.InsideTimes);
+            var maxDays = Math.Min(2 * _daysPerPage, TaskTimeCalculator.MaxDays);
+            _daysPerPage = Math.Clamp(page.Count * TasksPerPage / Math.Max(tasks, 1), 1, maxDays);
+            onFailpoint?.Invoke(FollowPoint.InsideTimes);
         }
     }
 }

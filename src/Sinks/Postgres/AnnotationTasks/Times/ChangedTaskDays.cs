@@ -13,7 +13,7 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 static class ChangedTaskDays
 {
     /// <summary>A day without marks has no task times.</summary>
-    static readonly string AddDays = Add(
+    static readonly string AddDays = BuildInsertSql(
         """
         SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::timestamptz[]) AS k (tenant, user_id, project_id, day)
         WHERE EXISTS (SELECT FROM task_marks m
@@ -22,7 +22,7 @@ static class ChangedTaskDays
         """
     );
 
-    static readonly string AddDaysOfTasks = Add(
+    static readonly string AddDaysOfTasks = BuildInsertSql(
         """
         SELECT DISTINCT k.tenant, m.user_id, k.project_id, date_bin('24 hours', m.bucket + reach, 'epoch') AS day
         FROM unnest($1::text[], $2::text[], $3::text[], $4::timestamptz[]) AS k (tenant, project_id, task_id, at)
@@ -36,7 +36,7 @@ static class ChangedTaskDays
     /// <summary>The order by day keeps a task's annotator and reviewer on one page, so its history is read once.</summary>
     /// <param name="delay">How long a day waits, so that current work isn't recomputed after each event.</param>
     public static WorkQueue<PersonDay> Queue(TimeSpan delay, int pageDays) =>
-        new("changed_task_days", ["tenant", "project_id", "day", "user_id"], TaskStateRows.Claim, pageDays, row =>
+        new("changed_task_days", ["tenant", "project_id", "day", "user_id"], TaskStateRows.ClaimName, pageDays, row =>
             new(new(row.GetString(0), row.GetString(3), row.GetString(1)), row.GetDateTime(2))
         )
         {
@@ -47,8 +47,8 @@ static class ChangedTaskDays
     /// Returns the days that one day's events can affect: the day on which they may have started, their own day, and
     /// the next day if the person may continue the same task then.
     /// </summary>
-    public static DateTime[] AffectedBy(DateTime first, DateTime last) =>
-        [first.AddMicroseconds(-CountingRules.ReachUs).Date, first.Date, (last + TaskTimeline.Lookback).Date];
+    public static DateTime[] GetAffectedDays(DateTime first, DateTime last) =>
+        [first.AddMicroseconds(-CountingRules.MaxLookbackUs).Date, first.Date, (last + TaskTimeline.Lookback).Date];
 
     public static Task AddAsync(
         NpgsqlConnection session,
@@ -66,8 +66,8 @@ static class ChangedTaskDays
             .Command(
                 AddDaysOfTasks,
                 [
-                    .. TaskStepRows.Keys(fromUs.Keys),
-                    TaskStepRows.Times(fromUs.Values),
+                    .. TaskStepRows.KeyArrays(fromUs.Keys),
+                    TaskStepRows.TimestampArray(fromUs.Values),
                     (TaskTimeline.Lookback, NpgsqlDbType.Interval),
                 ]
             )
@@ -77,7 +77,7 @@ static class ChangedTaskDays
     /// The update changes nothing, but it locks a day that is already queued. Otherwise, another process could take the
     /// day from the queue before this transaction's changes are visible.
     /// </summary>
-    static string Add(string days) =>
+    static string BuildInsertSql(string days) =>
         $"""
             INSERT INTO changed_task_days (tenant, user_id, project_id, day) SELECT * FROM ({days}) AS days
             ORDER BY tenant COLLATE "C", user_id COLLATE "C", project_id COLLATE "C", day

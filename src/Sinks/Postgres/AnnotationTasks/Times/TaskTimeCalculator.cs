@@ -8,7 +8,7 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 static class TaskTimeCalculator
 {
     /// <summary>The most days per call, because their marks and task histories are all held in memory.</summary>
-    public const int DaysMax = 32;
+    public const int MaxDays = 32;
 
     const long SlotUs = ActiveTime.SlotSeconds * 1_000_000L;
 
@@ -41,28 +41,28 @@ static class TaskTimeCalculator
         public List<TaskMark> Marks { get; } = [];
         public SlotUnion Slots { get; } = new();
 
-        public AnnotationTaskKey KeyOf(string taskId) => new(person.Tenant, person.ProjectId, taskId);
+        public AnnotationTaskKey GetTaskKey(string taskId) => new(person.Tenant, person.ProjectId, taskId);
     }
 
-    /// <param name="days">At most <see cref="DaysMax"/> distinct days.</param>
+    /// <param name="days">At most <see cref="MaxDays"/> distinct days.</param>
     public static async Task<List<TaskTime>> CalculateAsync(
         NpgsqlConnection session,
         IEnumerable<PersonDay> days,
         CancellationToken cancellationToken
     )
     {
-        var ranges = RangesOf(days);
+        var ranges = GroupIntoRanges(days);
         var tasks = new HashSet<AnnotationTaskKey>();
         await ReadAsync(MarksSql, (range, row) =>
         {
-            var (bucketUs, taskId) = (TaskStepRows.Us(row.GetDateTime(1)), row.GetString(2));
-            tasks.Add(range.KeyOf(taskId));
+            var (bucketUs, taskId) = (TaskStepRows.ToUnixUs(row.GetDateTime(1)), row.GetString(2));
+            tasks.Add(range.GetTaskKey(taskId));
             foreach (var us in row.GetFieldValue<int[]>(3))
                 range.Marks.Add(new TaskMark(bucketUs + us, taskId));
         });
         if (tasks.Count == 0)
             return [];
-        await ReadAsync(SlotsSql, (range, row) => range.Slots.Unite(row.GetDateTime(1), row.GetFieldValue<byte[]>(2)));
+        await ReadAsync(SlotsSql, (range, row) => range.Slots.Add(row.GetDateTime(1), row.GetFieldValue<byte[]>(2)));
         var histories = await TaskStepRows.ReadAsync(session, tasks, cancellationToken);
         return [.. ranges.SelectMany(range => Sum(range, histories).Values)];
 
@@ -82,10 +82,12 @@ static class TaskTimeCalculator
         }
     }
 
-    static List<DayRange> RangesOf(IEnumerable<PersonDay> days)
+    static List<DayRange> GroupIntoRanges(IEnumerable<PersonDay> days)
     {
         var ranges = new List<DayRange>();
-        foreach (var (person, day) in days.GroupBy(d => d.Person).SelectMany(own => own.OrderBy(d => d.Day)))
+        foreach (
+            var (person, day) in days.GroupBy(d => d.Person).SelectMany(personDays => personDays.OrderBy(d => d.Day))
+        )
         {
             if (ranges.Count == 0 || ranges[^1].Person != person || ranges[^1].To != day)
                 ranges.Add(new DayRange(person, day));
@@ -101,24 +103,24 @@ static class TaskTimeCalculator
     {
         var times = new Dictionary<(string, int, long), TaskTime>();
         var (firstSlot, lastSlot) = (SlotUnion.SlotOf(range.From), SlotUnion.SlotOf(range.To) - 1);
-        var runs = range.Slots.Runs(TimeLimits.GapSecondsDefault);
+        var runs = range.Slots.GetRuns(TimeLimits.GapSecondsDefault);
         foreach (var (first, last, taskId) in TaskTimeline.Of(runs, range.Marks))
         {
             if (taskId is null)
                 continue;
-            var generations = histories.GetValueOrDefault(range.KeyOf(taskId));
+            var generations = histories.GetValueOrDefault(range.GetTaskKey(taskId));
             TaskTime? time = null;
             for (var slot = Math.Max(first, firstSlot); slot <= Math.Min(last, lastSlot); slot++)
             {
-                var (generation, history) = generations?.At(slot * SlotUs) ?? default;
+                var (generation, history) = generations?.GetGenerationAt(slot * SlotUs) ?? default;
                 if (time?.Generation != generation || slot % TaskTime.SlotsPerDay == 0)
-                    time = Find(taskId, generation, slot / TaskTime.SlotsPerDay);
+                    time = GetOrAdd(taskId, generation, slot / TaskTime.SlotsPerDay);
                 time.Add(slot, history?.IsReview(range.Person.UserId, (slot + 1) * SlotUs) == true);
             }
         }
         return times;
 
-        TaskTime Find(string taskId, int generation, long day)
+        TaskTime GetOrAdd(string taskId, int generation, long day)
         {
             var key = (taskId, generation, day);
             if (!times.TryGetValue(key, out var time))

@@ -39,29 +39,29 @@ static class TaskTimeRows
             {
                 var day = new PersonDay(new(row.GetString(1), row.GetString(2), row.GetString(3)), row.GetDateTime(4));
                 var key = (day, TaskId: row.GetString(5), row.GetInt32(6));
-                if (missing.TryGetValue(key, out var time) && HasValues(row, time))
+                if (missing.TryGetValue(key, out var time) && HasSameValues(row, time))
                 {
                     missing.Remove(key);
                     continue;
                 }
                 outdated.Add(row.GetString(0));
-                tasks.Add(TaskOf(day, key.TaskId));
+                tasks.Add(GetTaskKey(day, key.TaskId));
             }
-        tasks.UnionWith(missing.Values.Select(t => TaskOf(t.Day, t.TaskId)));
+        tasks.UnionWith(missing.Values.Select(t => GetTaskKey(t.Day, t.TaskId)));
         if (tasks.Count == 0)
             return times.Count;
         await session
             .Command("DELETE FROM task_times WHERE ctid = ANY ($1::tid[])", (object)outdated.ToArray())
             .RunAsync(cancellationToken);
         await InsertAsync(session, [.. missing.Values], cancellationToken);
-        await session.Command(TaskStateRows.AddTimes, TaskStepRows.Keys(tasks)).RunAsync(cancellationToken);
+        await session.Command(TaskStateRows.UpdateTotalsSql, TaskStepRows.KeyArrays(tasks)).RunAsync(cancellationToken);
         return times.Count;
     }
 
-    static AnnotationTaskKey TaskOf(PersonDay day, string taskId) =>
+    static AnnotationTaskKey GetTaskKey(PersonDay day, string taskId) =>
         new(day.Person.Tenant, day.Person.ProjectId, taskId);
 
-    static bool HasValues(NpgsqlDataReader row, TaskTime time) =>
+    static bool HasSameValues(NpgsqlDataReader row, TaskTime time) =>
         (row.GetInt32(7), row.GetInt32(8)) == (time.AnnotatedSeconds, time.ReviewedSeconds)
         && (row.GetValue(9) as byte[]).AsSpan().SequenceEqual(time.ReviewedBuckets);
 

@@ -13,10 +13,10 @@ namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 sealed class ActivityBuckets
 {
     public const long BucketUs = 15 * 60 * Rfc3339.MicrosecondsPerSecond;
-    const double FpsMax = 1e6;
+    const double MaxFps = 1e6;
 
     /// <summary>The time that a row's slots cover: its own bucket and the two before it.</summary>
-    const long RowUs = BucketUs / SlotBits.SlotsPerBucket * SlotBits.Count;
+    const long RowSpanUs = BucketUs / SlotBits.SlotsPerBucket * SlotBits.Count;
 
     /// <summary>
     /// The earliest slot of any query window. Earlier slots aren't stored, because no query or erasure would find them.
@@ -48,7 +48,7 @@ sealed class ActivityBuckets
     /// <summary>The values of one row. <see cref="ActivitySums"/> declares its sums.</summary>
     internal sealed class Sums : ActivitySums
     {
-        public static readonly (string Column, Func<Sums, Bins> Get)[] Histograms =
+        public static readonly (string Column, Func<Sums, HistogramBins> Get)[] Histograms =
         [
             ("completion_times", s => s.CompletionTimes),
             ("load_times", s => s.LoadTimes),
@@ -73,14 +73,14 @@ sealed class ActivityBuckets
         /// <summary>Whether the row counts an event or holds some of an event's slots.</summary>
         public bool IsOccupied;
 
-        public Bins CompletionTimes,
+        public HistogramBins CompletionTimes,
             LoadTimes,
             FrameSwitchTimes,
             SaveTimes,
             Fps;
 
         /// <summary>Whether the row has events, or a nonzero sum from changes to object and task states.</summary>
-        public bool Exists => IsOccupied || HasAnySum();
+        public bool HasData => IsOccupied || HasAnySum();
 
         bool HasAnySum() => SumColumn.Activity.Any(c => c.Get(this) != 0);
 
@@ -88,7 +88,7 @@ sealed class ActivityBuckets
         /// Sets placeholder first and last times for a row without events of its own. The time of any event in the
         /// bucket takes precedence over them.
         /// </summary>
-        public void TimeWithin(long bucketUs) =>
+        public void EnsureTimeRange(long bucketUs) =>
             (FirstUs, LastUs) = (Math.Min(FirstUs, bucketUs + BucketUs - 1), Math.Max(LastUs, bucketUs));
     }
 
@@ -102,8 +102,8 @@ sealed class ActivityBuckets
     {
         if (row.IsLabel)
             return;
-        var key = KeyOf(row);
-        var sums = Of(key);
+        var key = GetKey(row);
+        var sums = GetOrAdd(key);
         sums.Events++;
         sums.Succeeded += row.Success ? 1 : 0;
         sums.FirstUs = Math.Min(sums.FirstUs, row.OccurredAtUs);
@@ -114,16 +114,16 @@ sealed class ActivityBuckets
             sums.SavesSucceeded += row.Success ? 1 : 0;
         }
         sums.Undos += row.Action == EventAction.Undo ? 1 : 0;
-        if (row.Fps is >= 0 and <= FpsMax)
+        if (row.Fps is >= 0 and <= MaxFps)
             sums.Fps.Add((long)Math.Floor((row.Fps * 1_000_000) + 0.5));
-        CreditWithoutObject(sums, row, 1);
+        CountWithoutObjectId(sums, row, 1);
         AddDuration(sums, row, rules);
-        if ((row.StatedUs > 0 || row.StatedExtraMs > 0) && row.TakesTime)
-            AddStated(sums, row);
-        if (!row.TakesTime)
+        if ((row.StatedUs > 0 || row.StatedExtraMs > 0) && row.CountsAsActiveTime)
+            AddStatedTime(sums, row);
+        if (!row.CountsAsActiveTime)
             sums.IsOccupied = true;
         else
-            Occupy(key, sums, SlotBits.SlotOf(rules.BeginUs(row)), SlotBits.SlotOf(row.OccurredAtUs));
+            OccupySlots(key, sums, SlotBits.SlotOf(rules.GetStartUs(row)), SlotBits.SlotOf(row.OccurredAtUs));
     }
 
     /// <summary>
@@ -132,11 +132,15 @@ sealed class ActivityBuckets
     /// </summary>
     public void AddSlots(EventRow row, CountingRules rules, long untilUs)
     {
-        var (key, first, last) = (KeyOf(row), SlotBits.SlotOf(rules.BeginUs(row)), SlotBits.SlotOf(row.OccurredAtUs));
-        for (; key.BucketUs >= untilUs; key = key with { BucketUs = key.BucketUs - RowUs })
+        var (key, first, last) = (
+            GetKey(row),
+            SlotBits.SlotOf(rules.GetStartUs(row)),
+            SlotBits.SlotOf(row.OccurredAtUs)
+        );
+        for (; key.BucketUs >= untilUs; key = key with { BucketUs = key.BucketUs - RowSpanUs })
             last = SlotBits.SlotOf(key.BucketUs) - SlotBits.SlotsBefore - 1;
-        if (Math.Max(first, FirstSlot) <= last && row.TakesTime)
-            Occupy(key, Of(key), first, last);
+        if (Math.Max(first, FirstSlot) <= last && row.CountsAsActiveTime)
+            OccupySlots(key, GetOrAdd(key), first, last);
     }
 
     /// <summary>
@@ -144,24 +148,24 @@ sealed class ActivityBuckets
     /// before its bucket, so a typical event writes one row. Earlier slots go into the rows of earlier buckets.
     /// </summary>
     /// <param name="key">The key of the row whose bucket contains the last slot.</param>
-    void Occupy(Key key, Sums sums, long first, long last)
+    void OccupySlots(Key key, Sums sums, long first, long last)
     {
         first = Math.Max(first, FirstSlot);
         while (true)
         {
-            var begin = SlotBits.SlotOf(key.BucketUs) - SlotBits.SlotsBefore;
-            sums.Slots.Set((int)(Math.Max(first, begin) - begin), (int)(last - begin));
+            var rowFirstSlot = SlotBits.SlotOf(key.BucketUs) - SlotBits.SlotsBefore;
+            sums.Slots.Set((int)(Math.Max(first, rowFirstSlot) - rowFirstSlot), (int)(last - rowFirstSlot));
             sums.IsOccupied = true;
-            sums.TimeWithin(key.BucketUs);
-            if (first >= begin)
+            sums.EnsureTimeRange(key.BucketUs);
+            if (first >= rowFirstSlot)
                 return;
-            (last, key) = (begin - 1, key with { BucketUs = key.BucketUs - RowUs });
-            sums = Of(key);
+            (last, key) = (rowFirstSlot - 1, key with { BucketUs = key.BucketUs - RowSpanUs });
+            sums = GetOrAdd(key);
         }
     }
 
     /// <summary>Writes only to the event's own row, so that recounting one bucket never affects another.</summary>
-    static void AddStated(Sums sums, EventRow row)
+    static void AddStatedTime(Sums sums, EventRow row)
     {
         var interval = StatedInterval.Ending(row.OccurredAtUs, row.StatedUs, row.StatedExtraMs);
         sums.StatedUs += (interval.LengthMs + interval.ExtraMs) * 1000L;
@@ -169,9 +173,9 @@ sealed class ActivityBuckets
     }
 
     /// <summary>Counts a completion or deletion that has no object id. Each such event counts separately.</summary>
-    static void CreditWithoutObject(Sums sums, EventRow row, int sign)
+    static void CountWithoutObjectId(Sums sums, EventRow row, int sign)
     {
-        if (row.Type != EventType.Annotation || row.ObjectId is not null || !row.Success || !row.TakesTime)
+        if (row.Type != EventType.Annotation || row.ObjectId is not null || !row.Success || !row.CountsAsActiveTime)
             return;
         sums.Completed += row.Action is EventAction.Create or EventAction.Complete ? sign : 0;
         sums.Net +=
@@ -182,23 +186,23 @@ sealed class ActivityBuckets
 
     /// <summary>Subtracts a completion or deletion that was counted without an object id.</summary>
     /// <remarks>The caller must have loaded the stored counts of all time kinds under the default kind.</remarks>
-    public void UncreditWithoutObject(EventRow row) =>
-        CreditWithoutObject(Of(KeyOf(row) with { TimeKind = default }), row, -1);
+    public void SubtractWithoutObjectId(EventRow row) =>
+        CountWithoutObjectId(GetOrAdd(GetKey(row) with { TimeKind = default }), row, -1);
 
-    public void Remove(Func<Key, bool> which)
+    public void Remove(Func<Key, bool> predicate)
     {
-        foreach (var key in _buckets.Keys.Where(which))
+        foreach (var key in _buckets.Keys.Where(predicate))
             _buckets.Remove(key);
     }
 
     /// <summary>Removes the matching rows that have no events under any time kind.</summary>
-    public void RemoveUnoccupied(Func<Key, bool> which)
+    public void RemoveUnoccupied(Func<Key, bool> predicate)
     {
         var occupied = _buckets
             .Where(b => b.Value.IsOccupied)
             .Select(b => b.Key with { TimeKind = default })
             .ToHashSet();
-        foreach (var key in Keys.Where(k => !occupied.Contains(k with { TimeKind = default }) && which(k)).ToList())
+        foreach (var key in Keys.Where(k => !occupied.Contains(k with { TimeKind = default }) && predicate(k)).ToList())
             _buckets.Remove(key);
     }
 
@@ -206,7 +210,7 @@ sealed class ActivityBuckets
     {
         if (double.IsNaN(row.DurationMs))
             return;
-        if (!rules.TryDuration(row.DurationMs, out var us))
+        if (!rules.TryConvertDuration(row.DurationMs, out var us))
         {
             sums.DurationOutliers++;
             return;
@@ -233,29 +237,29 @@ sealed class ActivityBuckets
     }
 
     /// <summary>Returns the row in which an object or task is counted for the given event.</summary>
-    public Sums Of(SubjectKey subject, FirstEvent at, EventType type)
+    public Sums GetOrAdd(SubjectKey subject, FirstEvent firstEvent, EventType type)
     {
-        var sums = Of(
+        var sums = GetOrAdd(
             new Key(
                 subject.Tenant,
-                at.UserId,
+                firstEvent.UserId,
                 subject.ProjectId,
-                FloorTo(at.OccurredAtUs, BucketUs),
+                FloorTo(firstEvent.OccurredAtUs, BucketUs),
                 type,
-                at.Tool,
-                at.AnnotationType
+                firstEvent.Tool,
+                firstEvent.AnnotationType
             )
         );
         // The event is already counted under the same user, project and bucket, so these times don't affect queries.
-        sums.FirstUs = Math.Min(sums.FirstUs, at.OccurredAtUs);
-        sums.LastUs = Math.Max(sums.LastUs, at.OccurredAtUs);
+        sums.FirstUs = Math.Min(sums.FirstUs, firstEvent.OccurredAtUs);
+        sums.LastUs = Math.Max(sums.LastUs, firstEvent.OccurredAtUs);
         return sums;
     }
 
     /// <summary>Returns the start of the bucket that contains the time.</summary>
-    public static long BucketOf(long us) => FloorTo(us, BucketUs);
+    public static long GetBucketStart(long us) => FloorTo(us, BucketUs);
 
-    static Key KeyOf(EventRow row) =>
+    static Key GetKey(EventRow row) =>
         new(
             row.Tenant,
             row.UserId,
@@ -269,7 +273,7 @@ sealed class ActivityBuckets
             TimeKind = row.TimeKind,
         };
 
-    public Sums Of(Key key)
+    public Sums GetOrAdd(Key key)
     {
         ref var sums = ref CollectionsMarshal.GetValueRefOrAddDefault(_buckets, key, out _);
         return sums ??= new Sums();
@@ -278,10 +282,10 @@ sealed class ActivityBuckets
     /// <summary>
     /// Returns the nonempty rows in the order of the table's index, so that adjacent rows are written together.
     /// </summary>
-    public List<KeyValuePair<Key, Sums>> InKeyOrder()
+    public List<KeyValuePair<Key, Sums>> ToSortedList()
     {
         var list = _buckets.ToList();
-        list.RemoveAll(b => !b.Value.Exists);
+        list.RemoveAll(b => !b.Value.HasData);
         list.Sort((a, b) => Compare(a.Key, b.Key));
         return list;
     }

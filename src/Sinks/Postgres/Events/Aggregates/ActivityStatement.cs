@@ -15,9 +15,9 @@ static class ActivityStatement
     /// A row is cached only if it is at most this much older than the batch's newest row for the same user and project.
     /// A backlog has many older rows, which rarely get more events and would evict the rows that do.
     /// </summary>
-    const long OpenUs = 4 * ActivityBuckets.BucketUs;
+    const long MaxCachedAgeUs = 4 * ActivityBuckets.BucketUs;
 
-    static readonly string[] Keys =
+    static readonly string[] KeyColumns =
     [
         "tenant",
         "user_id",
@@ -35,7 +35,7 @@ static class ActivityStatement
     static readonly string Columns = string.Join(
         ", ",
         [
-            .. Keys,
+            .. KeyColumns,
             .. SumColumn.Activity.Select(c => c.Name),
             .. Histograms,
             "slots",
@@ -48,61 +48,63 @@ static class ActivityStatement
 
     static readonly short ColumnCount = (short)Columns.Split(',').Length;
 
-    static readonly string CopyNew = $"COPY activity ({Columns}) FROM STDIN (FORMAT binary)";
+    static readonly string CopyNewSql = $"COPY activity ({Columns}) FROM STDIN (FORMAT binary)";
 
-    static readonly string CopyKnown = $"COPY pg_temp.batch_activity ({Columns}) FROM STDIN (FORMAT binary)";
+    static readonly string CopyToStagingSql = $"COPY pg_temp.batch_activity ({Columns}) FROM STDIN (FORMAT binary)";
 
-    static readonly string Update = $"""
-        WITH b AS ({BatchTables.Take("activity")})
+    static readonly string UpdateSql = $"""
+        WITH b AS ({BatchTables.DrainSql("activity")})
         UPDATE activity a SET
-            {string.Join(", ", SumColumn.Activity.Select(AddSum))},
+            {string.Join(", ", SumColumn.Activity.Select(AddSumSql))},
             {string.Join(", ", Histograms.Select(c => $"{c} = add_bins(a.{c}, b.{c})"))},
             stated_times = coalesce(a.stated_times || b.stated_times, a.stated_times, b.stated_times),
             slots = a.slots | b.slots, first_at = least(a.first_at, b.first_at), last_at = greatest(a.last_at, b.last_at)
-        FROM b WHERE {string.Join(" AND ", Keys.Select(c => $"a.{c} = b.{c}"))}
+        FROM b WHERE {string.Join(" AND ", KeyColumns.Select(c => $"a.{c} = b.{c}"))}
             AND a.time_kind IS NOT DISTINCT FROM b.time_kind
         """;
 
-    static string AddSum(SumColumn<ActivitySums> sum) =>
+    static string AddSumSql(SumColumn<ActivitySums> sum) =>
         sum.Stored!.Type == SumType.RequiredBigInt
             ? $"{sum.Name} = a.{sum.Name} + b.{sum.Name}"
             : $"{sum.Name} = coalesce(a.{sum.Name} + b.{sum.Name}, a.{sum.Name}, b.{sum.Name})";
 
     /// <summary>Inserts new rows and stages the updates of cached rows. The caller must own the partition.</summary>
-    /// <param name="since">The batch's first offset.</param>
+    /// <param name="batchOffset">The batch's first offset.</param>
     /// <returns>The update that the caller must run, or null if all rows are new.</returns>
-    public static async Task<Merge?> WriteAsync(
+    public static async Task<PendingUpdate?> WriteAsync(
         NpgsqlConnection session,
         CopyBuffer buffer,
         int logId,
-        long since,
+        long batchOffset,
         ActivityBuckets buckets,
         RecentRows recent,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
-        var rows = buckets.InKeyOrder();
-        List<(ActivityBuckets.Key Key, ActivityBuckets.Sums Sums, long? Since)> known = [],
-            fresh = new(rows.Count);
+        var rows = buckets.ToSortedList();
+        List<(ActivityBuckets.Key Key, ActivityBuckets.Sums Sums, long? Since)> existingRows = [],
+            newRows = new(rows.Count);
         ActivityBuckets.Key newest = default;
         for (var i = rows.Count - 1; i >= 0; i--)
         {
             var (key, sums) = rows[i];
             if ((key.Tenant, key.UserId, key.ProjectId) != (newest.Tenant, newest.UserId, newest.ProjectId))
                 newest = key;
-            if (recent.Find(key) is { } begun)
+            if (recent.Find(key) is { } createdAtOffset)
             {
-                known.Add((key, sums, begun));
+                existingRows.Add((key, sums, createdAtOffset));
                 continue;
             }
-            fresh.Add((key, sums, since));
-            if (newest.BucketUs - key.BucketUs <= OpenUs)
-                recent.Note(key, since);
+            newRows.Add((key, sums, batchOffset));
+            if (newest.BucketUs - key.BucketUs <= MaxCachedAgeUs)
+                recent.Add(key, batchOffset);
         }
-        fresh.Reverse();
-        await CopyAsync(session, buffer, CopyNew, logId, fresh, stop);
-        await CopyAsync(session, buffer, CopyKnown, logId, known, stop);
-        return known.Count == 0 ? null : new Merge(new NpgsqlBatchCommand(Update), known.Count);
+        newRows.Reverse();
+        await CopyAsync(session, buffer, CopyNewSql, logId, newRows, cancellationToken);
+        await CopyAsync(session, buffer, CopyToStagingSql, logId, existingRows, cancellationToken);
+        return existingRows.Count == 0
+            ? null
+            : new PendingUpdate(new NpgsqlBatchCommand(UpdateSql), existingRows.Count);
     }
 
     /// <summary>Inserts rows that no batch will update, such as the corrections of an erasure.</summary>
@@ -111,75 +113,75 @@ static class ActivityStatement
         CopyBuffer buffer,
         int logId,
         ActivityBuckets buckets,
-        CancellationToken stop
+        CancellationToken cancellationToken
     ) =>
         CopyAsync(
             session,
             buffer,
-            CopyNew,
+            CopyNewSql,
             logId,
-            [.. buckets.InKeyOrder().Select(b => (b.Key, b.Value, (long?)null))],
-            stop
+            [.. buckets.ToSortedList().Select(b => (b.Key, b.Value, (long?)null))],
+            cancellationToken
         );
 
     static async Task CopyAsync(
         NpgsqlConnection session,
         CopyBuffer buffer,
-        string copy,
+        string copySql,
         int logId,
         List<(ActivityBuckets.Key Key, ActivityBuckets.Sums Sums, long? Since)> rows,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         if (rows.Count == 0)
             return;
-        await buffer.StartAsync(session, copy, stop);
-        foreach (var (key, sums, since) in rows)
+        await buffer.StartAsync(session, copySql, cancellationToken);
+        foreach (var (key, sums, batchOffset) in rows)
         {
-            buffer.Row(ColumnCount);
-            Write(buffer, logId, since, key);
+            buffer.BeginRow(ColumnCount);
+            Write(buffer, logId, batchOffset, key);
             Write(buffer, sums);
-            WriteStated(buffer, key.TimeKind, sums);
-            await buffer.EndRowAsync(stop);
+            WriteStatedTimes(buffer, key.TimeKind, sums);
+            await buffer.EndRowAsync(cancellationToken);
         }
-        await buffer.CompleteAsync(stop);
+        await buffer.CompleteAsync(cancellationToken);
     }
 
-    static void Write(CopyBuffer buffer, int logId, long? since, ActivityBuckets.Key key)
+    static void Write(CopyBuffer buffer, int logId, long? batchOffset, ActivityBuckets.Key key)
     {
-        buffer.Text(key.Tenant);
-        buffer.Text(key.UserId);
-        buffer.Text(key.ProjectId);
-        buffer.Time(key.BucketUs);
-        buffer.Int(logId);
-        buffer.BigInt(since);
-        buffer.SmallInt((short)key.Type);
-        buffer.Text(key.Tool);
-        buffer.Text(key.AnnotationType);
+        buffer.WriteText(key.Tenant);
+        buffer.WriteText(key.UserId);
+        buffer.WriteText(key.ProjectId);
+        buffer.WriteTimestamp(key.BucketUs);
+        buffer.WriteInt(logId);
+        buffer.WriteBigInt(batchOffset);
+        buffer.WriteSmallInt((short)key.Type);
+        buffer.WriteText(key.Tool);
+        buffer.WriteText(key.AnnotationType);
     }
 
     static void Write(CopyBuffer buffer, ActivityBuckets.Sums sums)
     {
         foreach (var sum in SumColumn.Activity)
             if (sum.Stored!.Type == SumType.Int)
-                buffer.IntOrNull(sum.Get(sums));
+                buffer.WriteIntOrNull(sum.Get(sums));
             else if (sum.Stored.Type == SumType.BigInt)
-                buffer.BigIntOrNull(sum.Get(sums));
+                buffer.WriteBigIntOrNull(sum.Get(sums));
             else
-                buffer.BigInt(sum.Get(sums));
+                buffer.WriteBigInt(sum.Get(sums));
         foreach (var histogram in ActivityBuckets.Sums.Histograms)
-            buffer.Bytea(histogram.Get(sums).Entries());
-        buffer.Bits(sums.Slots);
-        buffer.Time(sums.FirstUs);
-        buffer.Time(sums.LastUs);
+            buffer.WriteBytesOrNull(histogram.Get(sums).Encode());
+        buffer.WriteBits(sums.Slots);
+        buffer.WriteTimestamp(sums.FirstUs);
+        buffer.WriteTimestamp(sums.LastUs);
     }
 
-    static void WriteStated(CopyBuffer buffer, TimeKind kind, ActivityBuckets.Sums sums)
+    static void WriteStatedTimes(CopyBuffer buffer, TimeKind kind, ActivityBuckets.Sums sums)
     {
         if (kind == TimeKind.Measured)
-            buffer.Null();
+            buffer.WriteNull();
         else
-            buffer.SmallInt((short)kind);
-        buffer.Bytea(sums.StatedTimes is { } times ? StatedInterval.Encode(times) : null);
+            buffer.WriteSmallInt((short)kind);
+        buffer.WriteBytesOrNull(sums.StatedTimes is { } times ? StatedInterval.Encode(times) : null);
     }
 }

@@ -9,7 +9,7 @@ namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 sealed class MemberStatement
 {
     /// <summary>The cache is cleared when it would exceed this size.</summary>
-    const int KnownMax = 100_000;
+    const int MaxCachedMembers = 100_000;
 
     const string Sql = """
         INSERT INTO members (tenant, project_id, user_id) SELECT * FROM unnest($1::text[], $2::text[], $3::text[]) AS m (tenant, project_id, user_id) ORDER BY 1, 2, 3
@@ -23,34 +23,34 @@ sealed class MemberStatement
     }
 
     /// <summary>Holds only committed members, so that the members of a failed transaction are inserted again.</summary>
-    readonly HashSet<Member> _known = [];
-    readonly HashSet<Member> _noted = [];
+    readonly HashSet<Member> _cached = [];
+    readonly HashSet<Member> _uncommitted = [];
 
-    public void Begin() => _noted.Clear();
+    public void OnTransactionStarted() => _uncommitted.Clear();
 
     /// <returns>The insert command, or null if all members are cached.</returns>
     public NpgsqlBatchCommand? Insert(List<EventRow> rows)
     {
         foreach (var row in rows)
-            if (new Member(row.Tenant, row.ProjectId, row.UserId) is var member && !_known.Contains(member))
-                _noted.Add(member);
-        return _noted.Count == 0
+            if (new Member(row.Tenant, row.ProjectId, row.UserId) is var member && !_cached.Contains(member))
+                _uncommitted.Add(member);
+        return _uncommitted.Count == 0
             ? null
-            : SqlCommands.InBatch(
+            : SqlCommands.BatchCommand(
                 Sql,
-                _noted.Select(m => m.Tenant).ToArray(),
-                _noted.Select(m => m.ProjectId).ToArray(),
-                _noted.Select(m => m.UserId).ToArray()
+                _uncommitted.Select(m => m.Tenant).ToArray(),
+                _uncommitted.Select(m => m.ProjectId).ToArray(),
+                _uncommitted.Select(m => m.UserId).ToArray()
             );
     }
 
-    public void Forget() => _known.Clear();
+    public void ClearCache() => _cached.Clear();
 
-    public void Committed()
+    public void OnCommitted()
     {
-        if (_known.Count + _noted.Count > KnownMax)
-            _known.Clear();
-        _known.UnionWith(_noted);
-        _noted.Clear();
+        if (_cached.Count + _uncommitted.Count > MaxCachedMembers)
+            _cached.Clear();
+        _cached.UnionWith(_uncommitted);
+        _uncommitted.Clear();
     }
 }

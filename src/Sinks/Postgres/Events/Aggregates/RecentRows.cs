@@ -8,47 +8,47 @@ namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 /// Only a partition's owner writes its rows, so a cached row exists unless an erasure has deleted it. In that case, the
 /// update affects too few rows, and the batch is retried in a new session with an empty cache.
 /// </remarks>
-/// <param name="youngMax">
+/// <param name="generationSize">
 /// The size of each of the cache's two generations. It should cover one partition's combinations of user, project,
 /// event type and tool in 15 minutes.
 /// </param>
-sealed class RecentRows(int youngMax = 4096)
+sealed class RecentRows(int generationSize = 4096)
 {
-    Dictionary<ActivityBuckets.Key, long> _young = [],
-        _old = [];
+    Dictionary<ActivityBuckets.Key, long> _current = [],
+        _previous = [];
 
     /// <summary>The entries to cache when the current transaction commits.</summary>
-    readonly Dictionary<ActivityBuckets.Key, long> _noted = [];
+    readonly Dictionary<ActivityBuckets.Key, long> _uncommitted = [];
 
-    public void Begin() => _noted.Clear();
+    public void OnTransactionStarted() => _uncommitted.Clear();
 
     /// <returns>The first offset of the batch that created the row, or null if the key isn't cached.</returns>
     public long? Find(ActivityBuckets.Key key)
     {
-        if (_young.TryGetValue(key, out var since))
-            return since;
-        if (!_old.TryGetValue(key, out since))
+        if (_current.TryGetValue(key, out var batchOffset))
+            return batchOffset;
+        if (!_previous.TryGetValue(key, out batchOffset))
             return null;
-        _noted[key] = since;
-        return since;
+        _uncommitted[key] = batchOffset;
+        return batchOffset;
     }
 
-    public void Note(ActivityBuckets.Key key, long since) => _noted[key] = since;
+    public void Add(ActivityBuckets.Key key, long batchOffset) => _uncommitted[key] = batchOffset;
 
-    public void Forget()
+    public void ClearCache()
     {
-        _young.Clear();
-        _old.Clear();
+        _current.Clear();
+        _previous.Clear();
     }
 
-    public void Committed()
+    public void OnCommitted()
     {
-        foreach (var (key, since) in _noted)
+        foreach (var (key, batchOffset) in _uncommitted)
         {
-            if (_young.Count >= youngMax)
-                (_old, _young) = (_young, []);
-            _young[key] = since;
+            if (_current.Count >= generationSize)
+                (_previous, _current) = (_current, []);
+            _current[key] = batchOffset;
         }
-        _noted.Clear();
+        _uncommitted.Clear();
     }
 }

@@ -13,90 +13,93 @@ namespace Pipeline.Sinks.Postgres.Events.Ledger;
 /// </remarks>
 sealed class EventLedger
 {
-    const string CopyNew =
+    const string CopyNewSql =
         "COPY event_ledger (event_id, \"offset\", logged_at, log_id, tenant, digest) FROM STDIN (FORMAT binary)";
 
-    const string CopyAny =
+    const string CopyToStagingSql =
         "COPY pg_temp.batch_ids (event_id, \"offset\", logged_at, log_id, tenant, digest) FROM STDIN (FORMAT binary)";
 
-    const string InsertAny = """
+    const string InsertStagedSql = """
         INSERT INTO event_ledger (event_id, "offset", logged_at, log_id, tenant, digest)
         SELECT event_id, "offset", logged_at, log_id, tenant, digest FROM pg_temp.batch_ids ORDER BY event_id, tenant
         ON CONFLICT DO NOTHING
         """;
 
-    static readonly string Known = $"""
-        WITH b AS ({BatchTables.Take("ids")})
+    static readonly string SelectKnownSql = $"""
+        WITH b AS ({BatchTables.DrainSql("ids")})
         SELECT b."offset", l.digest, l.log_id, l."offset", l.logged_at FROM b JOIN event_ledger l USING (event_id, tenant)
         WHERE NOT (l.log_id = b.log_id AND l."offset" = b."offset")
         """;
 
-    const string StoredValues = """
+    const string SelectStoredValuesSql = """
         SELECT e.log_id, e."offset", e.value FROM unnest($1::int[], $2::bigint[], $3::timestamptz[]) AS k (log_id, "offset", logged_at)
         JOIN unpacked_events e ON e.log_id = k.log_id AND e."offset" = k."offset" AND e.logged_at = k.logged_at
         """;
 
-    bool _expectNew = true;
+    bool _expectOnlyNewIds = true;
 
     /// <summary>Inserts the batch's new ids, and reports the known ids to <paramref name="duplicates"/>.</summary>
-    public async Task EnterAsync(
+    public async Task InsertAsync(
         NpgsqlTransaction transaction,
         CopyBuffer buffer,
         BatchTables tables,
         Fence fence,
-        Duplicates duplicates,
-        CancellationToken stop
+        DuplicateDetector duplicates,
+        CancellationToken cancellationToken
     )
     {
         if (
-            duplicates.Firsts.Count == 0
-            || (_expectNew && await TryEnterNewAsync(transaction, buffer, fence, duplicates.Firsts, stop))
+            duplicates.FirstOccurrences.Count == 0
+            || (
+                _expectOnlyNewIds
+                && await TryCopyNewIdsAsync(transaction, buffer, fence, duplicates.FirstOccurrences, cancellationToken)
+            )
         )
             return;
         var session = transaction.Connection!;
-        tables.Note(duplicates.Firsts.Count);
-        await CopyAsync(session, buffer, CopyAny, fence, duplicates.Firsts, stop);
-        await using var insert = session.Command(InsertAny);
-        var fresh = await insert.ExecuteNonQueryAsync(stop);
-        _expectNew = fresh == duplicates.Firsts.Count;
-        if (_expectNew)
+        tables.CountStagedRows(duplicates.FirstOccurrences.Count);
+        await CopyAsync(session, buffer, CopyToStagingSql, fence, duplicates.FirstOccurrences, cancellationToken);
+        await using var insert = session.Command(InsertStagedSql);
+        var insertedCount = await insert.ExecuteNonQueryAsync(cancellationToken);
+        _expectOnlyNewIds = insertedCount == duplicates.FirstOccurrences.Count;
+        if (_expectOnlyNewIds)
         {
-            await using var empty = session.Command("DELETE FROM pg_temp.batch_ids");
-            await empty.ExecuteNonQueryAsync(stop);
+            await using var clearStaging = session.Command("DELETE FROM pg_temp.batch_ids");
+            await clearStaging.ExecuteNonQueryAsync(cancellationToken);
         }
         else
             // This needs a separate statement, because the insert can't see rows that committed while it waited.
-            await CompareKnownAsync(session, duplicates, stop);
-        if (fresh + duplicates.KnownCount != duplicates.Firsts.Count)
+            await LoadKnownEventsAsync(session, duplicates, cancellationToken);
+        if (insertedCount + duplicates.KnownCount != duplicates.FirstOccurrences.Count)
             throw new FencedException(
                 "an event id was removed from the ledger during the transaction; the batch will be retried"
             );
     }
 
-    static async Task<bool> TryEnterNewAsync(
+    static async Task<bool> TryCopyNewIdsAsync(
         NpgsqlTransaction transaction,
         CopyBuffer buffer,
         Fence fence,
         List<EventRow> rows,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         const string savepoint = "ledger";
-        await transaction.SaveAsync(savepoint, stop);
+        await transaction.SaveAsync(savepoint, cancellationToken);
         try
         {
             // Insert in key order, as the ON CONFLICT path does, so that writers with the same ids can't deadlock.
-            await CopyAsync(transaction.Connection!, buffer, CopyNew, fence, InKeyOrder(rows), stop);
+            await CopyAsync(transaction.Connection!, buffer, CopyNewSql, fence, SortByKey(rows), cancellationToken);
             return true;
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UniqueViolation)
         {
-            await transaction.RollbackAsync(savepoint, stop);
+            await transaction.RollbackAsync(savepoint, cancellationToken);
             return false;
         }
     }
 
-    static EventRow[] InKeyOrder(List<EventRow> rows)
+    static EventRow[] SortByKey(List<EventRow> rows)
     {
         // Sort by a separate array of ids, so that comparisons don't have to dereference the rows.
         var (ids, ordered) = (new Guid[rows.Count], rows.ToArray());
@@ -116,33 +119,37 @@ sealed class EventLedger
     static async Task CopyAsync(
         NpgsqlConnection session,
         CopyBuffer buffer,
-        string copy,
+        string copySql,
         Fence fence,
         IReadOnlyList<EventRow> rows,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
-        await buffer.StartAsync(session, copy, stop);
+        await buffer.StartAsync(session, copySql, cancellationToken);
         foreach (var row in rows)
         {
-            buffer.Row(6);
-            buffer.Uuid(row.EventId);
-            buffer.BigInt(row.Offset);
-            buffer.Time(row.LoggedAtUs);
-            buffer.Int(fence.LogId);
-            buffer.Text(row.Tenant);
-            buffer.Bytes(row.IsErased || row.IsRedacted ? [] : row.Digest);
-            await buffer.EndRowAsync(stop);
+            buffer.BeginRow(6);
+            buffer.WriteUuid(row.EventId);
+            buffer.WriteBigInt(row.Offset);
+            buffer.WriteTimestamp(row.LoggedAtUs);
+            buffer.WriteInt(fence.LogId);
+            buffer.WriteText(row.Tenant);
+            buffer.WriteBytes(row.IsErased || row.IsRedacted ? [] : row.Digest);
+            await buffer.EndRowAsync(cancellationToken);
         }
-        await buffer.CompleteAsync(stop);
+        await buffer.CompleteAsync(cancellationToken);
     }
 
-    static async Task CompareKnownAsync(NpgsqlConnection session, Duplicates duplicates, CancellationToken stop)
+    static async Task LoadKnownEventsAsync(
+        NpgsqlConnection session,
+        DuplicateDetector duplicates,
+        CancellationToken cancellationToken
+    )
     {
-        var byOffset = duplicates.Firsts.ToDictionary(r => r.Offset);
-        await using (var known = new NpgsqlCommand(Known, session))
-        await using (var reader = await known.ExecuteReaderAsync(stop))
-            while (await reader.ReadAsync(stop))
+        var byOffset = duplicates.FirstOccurrences.ToDictionary(r => r.Offset);
+        await using (var selectKnown = new NpgsqlCommand(SelectKnownSql, session))
+        await using (var reader = await selectKnown.ExecuteReaderAsync(cancellationToken))
+            while (await reader.ReadAsync(cancellationToken))
                 duplicates.MarkKnown(
                     byOffset[reader.GetInt64(0)],
                     new KnownEvent(
@@ -153,20 +160,20 @@ sealed class EventLedger
                     )
                 );
 
-        var undecided = duplicates.Undecided().ToDictionary(k => (k.LogId, k.Offset));
-        if (undecided.Count == 0)
+        var mismatches = duplicates.GetDigestMismatches().ToDictionary(k => (k.LogId, k.Offset));
+        if (mismatches.Count == 0)
             return;
-        await using var values = new NpgsqlCommand(StoredValues, session)
+        await using var selectValues = new NpgsqlCommand(SelectStoredValuesSql, session)
         {
             Parameters =
             {
-                new() { Value = undecided.Values.Select(k => k.LogId).ToArray() },
-                new() { Value = undecided.Values.Select(k => k.Offset).ToArray() },
-                new() { Value = undecided.Values.Select(k => k.LoggedAt).ToArray() },
+                new() { Value = mismatches.Values.Select(k => k.LogId).ToArray() },
+                new() { Value = mismatches.Values.Select(k => k.Offset).ToArray() },
+                new() { Value = mismatches.Values.Select(k => k.LoggedAt).ToArray() },
             },
         };
-        await using var found = await values.ExecuteReaderAsync(stop);
-        while (await found.ReadAsync(stop))
-            undecided[(found.GetInt32(0), found.GetInt64(1))].Value = found.GetFieldValue<byte[]>(2);
+        await using var valueReader = await selectValues.ExecuteReaderAsync(cancellationToken);
+        while (await valueReader.ReadAsync(cancellationToken))
+            mismatches[(valueReader.GetInt32(0), valueReader.GetInt64(1))].Value = valueReader.GetFieldValue<byte[]>(2);
     }
 }

@@ -13,21 +13,23 @@ static class JsonContent
 {
     static readonly JsonDocumentOptions Options = new() { MaxDepth = EventLimits.DepthMax + 2 };
 
-    static readonly string[] Optional = ["event_id", "task_id", "session_id", "tool", "metadata"];
+    static readonly string[] OptionalFields = ["event_id", "task_id", "session_id", "tool", "metadata"];
 
-    public static bool Same(byte[] one, byte[] other)
+    public static bool AreEquivalent(byte[] left, byte[] right)
     {
         ParsedEvent a = default,
             b = default;
-        if (EventParser.Parse(one, ref a).Exists || EventParser.Parse(other, ref b).Exists)
-            return SameJson(one, other);
-        return a.TimestampUs == b.TimestampUs && a.EventId == b.EventId && SameJson(Plain(a, one), Plain(b, other));
+        if (EventParser.Parse(left, ref a).Exists || EventParser.Parse(right, ref b).Exists)
+            return JsonEquals(left, right);
+        return a.TimestampUs == b.TimestampUs
+            && a.EventId == b.EventId
+            && JsonEquals(Normalize(a, left), Normalize(b, right));
     }
 
-    static bool SameJson(ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other)
+    static bool JsonEquals(ReadOnlyMemory<byte> left, ReadOnlyMemory<byte> right)
     {
-        using var a = JsonDocument.Parse(one, Options);
-        using var b = JsonDocument.Parse(other, Options);
+        using var a = JsonDocument.Parse(left, Options);
+        using var b = JsonDocument.Parse(right, Options);
         try
         {
             return JsonElement.DeepEquals(a.RootElement, b.RootElement);
@@ -43,17 +45,19 @@ static class JsonContent
     /// <summary>
     /// Removes the timestamp and the id, which are compared separately, and optional fields that are null.
     /// </summary>
-    static ReadOnlyMemory<byte> Plain(in ParsedEvent parsed, byte[] value)
+    static ReadOnlyMemory<byte> Normalize(in ParsedEvent parsed, byte[] value)
     {
         using var json = JsonDocument.Parse(parsed.Rewritten ?? value, Options);
-        var text = new ArrayBufferWriter<byte>(value.Length);
-        using (var writer = new Utf8JsonWriter(text, new JsonWriterOptions { SkipValidation = true }))
+        var buffer = new ArrayBufferWriter<byte>(value.Length);
+        using (var writer = new Utf8JsonWriter(buffer, new JsonWriterOptions { SkipValidation = true }))
         {
             writer.WriteStartObject();
             foreach (
                 var field in json
                     .RootElement.EnumerateObject()
-                    .Where(f => f.Name is not ("timestamp" or "event_id") && !IsAbsent(f, Optional.Contains(f.Name)))
+                    .Where(f =>
+                        f.Name is not ("timestamp" or "event_id") && !IsAbsent(f, OptionalFields.Contains(f.Name))
+                    )
             )
             {
                 if (field.Name != "data")
@@ -63,7 +67,7 @@ static class JsonContent
                 }
                 writer.WriteStartObject(field.Name);
                 foreach (
-                    var inner in field
+                    var dataField in field
                         .Value.EnumerateObject()
                         .Where(f =>
                             !IsAbsent(
@@ -72,12 +76,12 @@ static class JsonContent
                             )
                         )
                 )
-                    inner.WriteTo(writer);
+                    dataField.WriteTo(writer);
                 writer.WriteEndObject();
             }
             writer.WriteEndObject();
         }
-        return text.WrittenMemory;
+        return buffer.WrittenMemory;
     }
 
     static bool IsAbsent(JsonProperty field, bool isOptional) =>

@@ -15,13 +15,13 @@ sealed class StoredTimes(NpgsqlDataSource database)
     /// <returns>Unix microseconds by id. Events that aren't stored yet, or were deleted, are left out.</returns>
     public async Task<Dictionary<(string Tenant, Guid EventId), long>> ReadAsync(
         IReadOnlyCollection<(string Tenant, Guid EventId)> ids,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
-        await using var session = await database.OpenConnectionAsync(stop);
+        await using var session = await database.OpenConnectionAsync(cancellationToken);
         var rows = await session
             .Command(Sql, ids.Select(i => i.Tenant).ToArray(), ids.Select(i => i.EventId).ToArray())
-            .PrepareAndListAsync<(string Tenant, Guid EventId, DateTime OccurredAt)>(stop);
+            .PrepareAndListAsync<(string Tenant, Guid EventId, DateTime OccurredAt)>(cancellationToken);
         return rows.Distinct()
             .ToDictionary(
                 r => (r.Tenant, r.EventId),

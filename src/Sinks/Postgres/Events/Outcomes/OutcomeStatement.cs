@@ -15,7 +15,7 @@ static class OutcomeStatement
         """;
 
     public static NpgsqlBatchCommand Upsert(
-        ConsumerPartition log,
+        ConsumerPartition partition,
         EventBatch batch,
         ResolvedEvents resolved,
         List<DeadLetter> deadLetters
@@ -35,7 +35,7 @@ static class OutcomeStatement
             }
         }
         CountRows(resolved.New, "stored");
-        CountRows(resolved.Repeated, "duplicate");
+        CountRows(resolved.Duplicates, "duplicate");
         CountRows(resolved.Dropped, "dropped");
         foreach (var deadLetter in batch.DeadLetters.Where(l => l.IsErased))
             Count(deadLetter.Tenant, "dropped", 1);
@@ -45,11 +45,11 @@ static class OutcomeStatement
             Count(deadLetter.Tenant, "dead_lettered", 1);
         if (batch.Absent > 0)
             Count(batch.TopicTenant, "absent", batch.Absent);
-        return SqlCommands.InBatch(
+        return SqlCommands.BatchCommand(
             Sql,
-            log.Consumer,
-            log.TopicId,
-            log.Partition,
+            partition.Consumer,
+            partition.TopicId,
+            partition.Partition,
             counts.Keys.Select(k => k.Tenant).ToArray(),
             counts.Keys.Select(k => k.Outcome).ToArray(),
             counts.Values.ToArray()

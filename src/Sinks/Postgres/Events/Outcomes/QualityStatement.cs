@@ -11,7 +11,7 @@ namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 /// </summary>
 static class QualityStatement
 {
-    internal const long LateUs = 5 * 60 * Rfc3339.MicrosecondsPerSecond;
+    internal const long LateThresholdUs = 5 * 60 * Rfc3339.MicrosecondsPerSecond;
     const string Stored = "stored",
         Duplicate = "duplicate";
 
@@ -30,7 +30,7 @@ static class QualityStatement
             Late,
             Skewed,
             Outliers;
-        public Bins Deliveries;
+        public HistogramBins DeliveryTimes;
     }
 
     /// <returns>The command, or null if there is nothing to count.</returns>
@@ -42,32 +42,32 @@ static class QualityStatement
     )
     {
         var counts = new Dictionary<Key, Counts>();
-        var (bucketUs, last, sums) = (long.MinValue, default(EventRow), default(Counts));
+        var (bucketUs, previous, sums) = (long.MinValue, default(EventRow), default(Counts));
         foreach (var row in resolved.New)
         {
             // Consecutive rows often share a project and bucket, which saves a lookup. Comparing references is enough,
             // because a batch reuses the instances of equal strings.
-            var us = ActivityBuckets.FloorTo(row.ReceivedAtUs, ActivityBuckets.BucketUs);
+            var rowBucketUs = ActivityBuckets.FloorTo(row.ReceivedAtUs, ActivityBuckets.BucketUs);
             if (
-                us != bucketUs
-                || !ReferenceEquals(row.ProjectId, last!.ProjectId)
-                || !ReferenceEquals(row.Tenant, last.Tenant)
+                rowBucketUs != bucketUs
+                || !ReferenceEquals(row.ProjectId, previous!.ProjectId)
+                || !ReferenceEquals(row.Tenant, previous.Tenant)
             )
-                sums = Of(counts, row.ReceivedAtUs, row.Tenant, row.ProjectId, Stored);
-            (bucketUs, last) = (us, row);
+                sums = GetOrAdd(counts, row.ReceivedAtUs, row.Tenant, row.ProjectId, Stored);
+            (bucketUs, previous) = (rowBucketUs, row);
             AddStored(sums!, row, rules);
         }
-        foreach (var row in resolved.Repeated)
-            Of(counts, row.ReceivedAtUs, row.Tenant, row.ProjectId, Duplicate).Events++;
+        foreach (var row in resolved.Duplicates)
+            GetOrAdd(counts, row.ReceivedAtUs, row.Tenant, row.ProjectId, Duplicate).Events++;
         foreach (var deadLetter in deadLetters)
-            Of(counts, deadLetter.LoggedAtUs, deadLetter.Tenant, "", deadLetter.Fault.Code).Events++;
+            GetOrAdd(counts, deadLetter.LoggedAtUs, deadLetter.Tenant, "", deadLetter.Fault.Code).Events++;
         if (counts.Count == 0)
             return null;
         var list = counts.ToList();
-        return SqlCommands.InBatch(
+        return SqlCommands.BatchCommand(
             Sql,
             fence.LogId,
-            list.Select(c => EventStatements.Time(c.Key.BucketUs)).ToArray(),
+            list.Select(c => EventStatements.ToDateTime(c.Key.BucketUs)).ToArray(),
             list.Select(c => c.Key.Tenant).ToArray(),
             list.Select(c => c.Key.ProjectId).ToArray(),
             list.Select(c => c.Key.Outcome).ToArray(),
@@ -75,21 +75,27 @@ static class QualityStatement
             list.Select(c => c.Value.Late).ToArray(),
             list.Select(c => c.Value.Skewed).ToArray(),
             list.Select(c => c.Value.Outliers).ToArray(),
-            list.Select(c => c.Value.Deliveries.Entries()).ToArray()
+            list.Select(c => c.Value.DeliveryTimes.Encode()).ToArray()
         );
     }
 
     static void AddStored(Counts counts, EventRow row, CountingRules rules)
     {
         counts.Events++;
-        counts.Late += row.ReceivedAtUs - row.OccurredAtUs > LateUs ? 1 : 0;
-        counts.Skewed += row.Corrected ? 1 : 0;
-        counts.Outliers += !double.IsNaN(row.DurationMs) && !rules.TryDuration(row.DurationMs, out _) ? 1 : 0;
+        counts.Late += row.ReceivedAtUs - row.OccurredAtUs > LateThresholdUs ? 1 : 0;
+        counts.Skewed += row.IsTimeCorrected ? 1 : 0;
+        counts.Outliers += !double.IsNaN(row.DurationMs) && !rules.TryConvertDuration(row.DurationMs, out _) ? 1 : 0;
         if (row.SentAtUs is { } sent)
-            counts.Deliveries.Add(Math.Abs(row.ReceivedAtUs - sent));
+            counts.DeliveryTimes.Add(Math.Abs(row.ReceivedAtUs - sent));
     }
 
-    static Counts Of(Dictionary<Key, Counts> counts, long receivedUs, string tenant, string projectId, string outcome)
+    static Counts GetOrAdd(
+        Dictionary<Key, Counts> counts,
+        long receivedUs,
+        string tenant,
+        string projectId,
+        string outcome
+    )
     {
         var key = new Key(ActivityBuckets.FloorTo(receivedUs, ActivityBuckets.BucketUs), tenant, projectId, outcome);
         if (!counts.TryGetValue(key, out var found))

@@ -10,29 +10,37 @@ namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 static class RedriveStatement
 {
     /// <summary>An SQL condition for the dead letters that no redrive has closed yet.</summary>
-    public const string Unsettled = "(d.closed_at IS NULL OR d.discarded)";
+    public const string IsOpenOrDiscarded = "(d.closed_at IS NULL OR d.discarded)";
 
-    const string Sql = $$"""
+    const string SqlTemplate = $$"""
         UPDATE {0} d SET closed_at = now(), discarded = false FROM unnest($2, $3, $4) AS p (topic_id, partition, "offset")
-        WHERE d.consumer = $1 AND (d.topic_id, d.partition, d."offset") = (p.topic_id, p.partition, p."offset") AND {{Unsettled}}
+        WHERE d.consumer = $1 AND (d.topic_id, d.partition, d."offset") = (p.topic_id, p.partition, p."offset") AND {{IsOpenOrDiscarded}}
         """;
 
-    public static readonly string OfRevision = Sql.Replace("{0}", "dead_letters", StringComparison.Ordinal);
-    public static readonly string OfControl = Sql.Replace("{0}", "control.dead_letters", StringComparison.Ordinal);
+    public static readonly string RevisionSql = SqlTemplate.Replace("{0}", "dead_letters", StringComparison.Ordinal);
+    public static readonly string ControlSql = SqlTemplate.Replace(
+        "{0}",
+        "control.dead_letters",
+        StringComparison.Ordinal
+    );
 
     /// <returns>The command, or null if none of the events was redriven.</returns>
-    public static NpgsqlBatchCommand? Settle(string consumer, ResolvedEvents resolved)
+    public static NpgsqlBatchCommand? CloseDeadLetters(string consumer, ResolvedEvents resolved)
     {
         List<RedriveHeader> redriven = [];
-        foreach (var rows in (ReadOnlySpan<List<EventRow>>)[resolved.New, resolved.Repeated, resolved.Dropped])
+        foreach (var rows in (ReadOnlySpan<List<EventRow>>)[resolved.New, resolved.Duplicates, resolved.Dropped])
         foreach (var row in rows)
-            if (row.Redriven is { } deadLetter)
+            if (row.RedrivenFrom is { } deadLetter)
                 redriven.Add(deadLetter);
-        return redriven.Count == 0 ? null : Settle(OfRevision, consumer, redriven);
+        return redriven.Count == 0 ? null : CloseDeadLetters(RevisionSql, consumer, redriven);
     }
 
-    public static NpgsqlBatchCommand Settle(string sql, string consumer, IReadOnlyCollection<RedriveHeader> redriven) =>
-        SqlCommands.InBatch(
+    public static NpgsqlBatchCommand CloseDeadLetters(
+        string sql,
+        string consumer,
+        IReadOnlyCollection<RedriveHeader> redriven
+    ) =>
+        SqlCommands.BatchCommand(
             sql,
             consumer,
             redriven.Select(r => r.TopicId).ToArray(),

@@ -16,23 +16,23 @@ namespace Pipeline.Sinks.Postgres.Events.Packing;
 ref struct EventPacker
 {
     /// <summary>Packing saves about 250 bytes, whatever the size. Larger events are stored as they are.</summary>
-    const int ValueBytesMax = 2000;
+    const int MaxValueBytes = 2000;
 
     /// <summary>Enough for an event that consists of percent signs, which are doubled.</summary>
-    public const int BufferBytes = 2 * ValueBytesMax;
+    public const int BufferBytes = 2 * MaxValueBytes;
 
     /// <summary>Enough for the longest part, which has two ids.</summary>
-    const int PartBytesMax = (2 * 4 * EventLimits.KeyCharactersMax) + 64;
+    const int MaxPartBytes = (2 * 4 * EventLimits.KeyCharactersMax) + 64;
 
     readonly Span<byte> _packed;
-    ReadOnlySpan<byte> _rest;
+    ReadOnlySpan<byte> _remaining;
     int _length,
         _part,
         _lastUsedPart;
 
     EventPacker(ReadOnlySpan<byte> value, Span<byte> packed)
     {
-        _rest = value;
+        _remaining = value;
         _packed = packed;
     }
 
@@ -44,20 +44,20 @@ ref struct EventPacker
         // Events with an assignee stay unpacked, because an erasure searches and rewrites them in SQL. Packed events
         // are stored as text, so they must be valid UTF-8 without NUL.
         if (
-            value.Length > ValueBytesMax
-            || Assignees.MayBeIn(row.Value)
+            value.Length > MaxValueBytes
+            || Assignees.MayBePresent(row.Value)
             || value.Contains((byte)0)
             || !Utf8.IsValid(value)
         )
             return 0;
-        Span<byte> part = stackalloc byte[PartBytesMax];
+        Span<byte> part = stackalloc byte[MaxPartBytes];
         scoped var packer = new EventPacker(value, buffer);
         packer.Replace("{\"event_id\":\""u8);
         row.EventId.TryFormat(part, out var length);
         packer.Replace(part[..length]);
         Utf8.TryWrite(part, $"\",\"event_type\":\"{row.Type.Name()}\",\"timestamp\":\"", out length);
         packer.Replace(part[..length]);
-        EventStatements.Time(row.OccurredAtUs).TryFormat(part, out _, "O");
+        EventStatements.ToDateTime(row.OccurredAtUs).TryFormat(part, out _, "O");
         packer.Replace(part[.."2026-01-01T00:00:00.000".Length]);
         Utf8.TryWrite(part, $"Z\",\"user_id\":\"{row.UserId}\",\"project_id\":\"{row.ProjectId}", out length);
         packer.Replace(part[..length]);
@@ -70,7 +70,7 @@ ref struct EventPacker
         packer.Replace("\",\"duration\":"u8);
         packer.Replace(",\"success\":true"u8);
         packer.Replace(",\"objectId\":\""u8);
-        packer.Escape(packer._rest);
+        packer.Escape(packer._remaining);
         return packer._length;
     }
 
@@ -79,7 +79,7 @@ ref struct EventPacker
     /// object's id follows the last placeholder, unless the field's name wasn't replaced or something is escaped.
     /// </summary>
     /// <param name="ids">An SQL array of object ids.</param>
-    public static string MayNameObject(string ids) =>
+    public static string MayContainObjectSql(string ids) =>
         $"""
             (packed IS NULL OR strpos(packed, 'objectId') + strpos(packed, chr(92)) + strpos(packed, '%%') > 0
                 OR substr(ltrim(split_part(split_part(packed, '%', -1), '"', 1), '12$'), 2) = ANY ({ids}))
@@ -90,10 +90,10 @@ ref struct EventPacker
     void Replace(scoped ReadOnlySpan<byte> part)
     {
         _part++;
-        if (part.IsEmpty || _rest.IndexOf(part) is not (>= 0 and var at))
+        if (part.IsEmpty || _remaining.IndexOf(part) is not (>= 0 and var index))
             return;
-        Escape(_rest[..at]);
-        _rest = _rest[(at + part.Length)..];
+        Escape(_remaining[..index]);
+        _remaining = _remaining[(index + part.Length)..];
         _packed[_length++] = (byte)'%';
         // A placeholder without a position takes the argument after the last one that was used.
         if (_part != _lastUsedPart + 1)

@@ -10,17 +10,17 @@ static class EventTable
     /// subscribers read the table and not the view that unpacks it. It also needs a UTF-8 database to store events as
     /// text.
     /// </summary>
-    public const string MayPack = "getdatabaseencoding() = 'UTF8' AND NOT EXISTS (SELECT FROM pg_publication)";
+    public const string MayPackSql = "getdatabaseencoding() = 'UTF8' AND NOT EXISTS (SELECT FROM pg_publication)";
 
-    const string Copy = """
+    const string CopySql = """
         COPY events ("offset", logged_at, occurred_at, received_at, event_id, log_id, event_type, tenant, user_id,
             project_id, tool, header, attempt_sent_at_ms, grown_us, value, packed, task_id, begun_at, is_change)
         FROM STDIN (FORMAT binary)
         """;
 
-    const short Columns = 19;
+    const short ColumnCount = 19;
 
-    /// <param name="halfway">A failpoint that is called after half of the rows. Null in production.</param>
+    /// <param name="onHalfway">A failpoint that is called after half of the rows. Null in production.</param>
     public static async Task CopyAsync(
         NpgsqlConnection session,
         CopyBuffer buffer,
@@ -28,20 +28,20 @@ static class EventTable
         List<EventRow> rows,
         CountingRules rules,
         bool mayPack,
-        Action? halfway,
+        Action? onHalfway,
         CancellationToken cancellationToken
     )
     {
         if (rows.Count == 0)
             return;
         var packed = new byte[EventPacker.BufferBytes];
-        await buffer.StartAsync(session, Copy, cancellationToken);
+        await buffer.StartAsync(session, CopySql, cancellationToken);
         for (var i = 0; i < rows.Count; i++)
         {
-            if (halfway is not null && i == rows.Count / 2)
+            if (onHalfway is not null && i == rows.Count / 2)
             {
                 await buffer.FlushAsync(cancellationToken);
-                halfway();
+                onHalfway();
             }
             WriteAttributes(buffer, logId, rows[i]);
             WriteContent(
@@ -57,24 +57,24 @@ static class EventTable
 
     static void WriteAttributes(CopyBuffer buffer, int logId, EventRow row)
     {
-        buffer.Row(Columns);
-        buffer.BigInt(row.Offset);
-        buffer.Time(row.LoggedAtUs);
-        buffer.Time(row.OccurredAtUs);
-        buffer.Time(row.ReceivedAtUs);
-        buffer.Uuid(row.EventId);
-        buffer.Int(logId);
-        buffer.SmallInt((short)row.Type);
-        buffer.Text(row.Tenant);
-        buffer.Text(row.UserId);
-        buffer.Text(row.ProjectId);
-        buffer.Text(row.Tool);
+        buffer.BeginRow(ColumnCount);
+        buffer.WriteBigInt(row.Offset);
+        buffer.WriteTimestamp(row.LoggedAtUs);
+        buffer.WriteTimestamp(row.OccurredAtUs);
+        buffer.WriteTimestamp(row.ReceivedAtUs);
+        buffer.WriteUuid(row.EventId);
+        buffer.WriteInt(logId);
+        buffer.WriteSmallInt((short)row.Type);
+        buffer.WriteText(row.Tenant);
+        buffer.WriteText(row.UserId);
+        buffer.WriteText(row.ProjectId);
+        buffer.WriteText(row.Tool);
         if (row.HasHeader)
-            buffer.Bytes(row.Header);
+            buffer.WriteBytes(row.Header);
         else
-            buffer.Null();
-        buffer.BigInt(row.AttemptSentAtMs);
-        buffer.BigInt(row.GrownUs);
+            buffer.WriteNull();
+        buffer.WriteBigInt(row.AttemptSentAtMs);
+        buffer.WriteBigInt(row.IncreaseUs);
     }
 
     /// <param name="packed">Empty if the event is stored as it is.</param>
@@ -82,17 +82,17 @@ static class EventTable
     {
         if (packed.IsEmpty)
         {
-            buffer.Bytes(row.Value);
-            buffer.Null();
+            buffer.WriteBytes(row.Value);
+            buffer.WriteNull();
         }
         else
         {
-            buffer.Null();
-            buffer.Bytes(packed);
+            buffer.WriteNull();
+            buffer.WriteBytes(packed);
         }
         var taskId = packed.IsEmpty ? null : row.AnnotationTaskId;
-        buffer.Text(taskId);
-        buffer.TimeOrNull(taskId is not null && row.TakesTime ? rules.BeginUs(row) : null);
-        buffer.Boolean(taskId is null ? null : row.IsChange);
+        buffer.WriteText(taskId);
+        buffer.WriteTimestampOrNull(taskId is not null && row.CountsAsActiveTime ? rules.GetStartUs(row) : null);
+        buffer.WriteBoolean(taskId is null ? null : row.ChangesObject);
     }
 }

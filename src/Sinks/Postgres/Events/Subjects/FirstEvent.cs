@@ -15,18 +15,18 @@ sealed record FirstEvent(
     ObjectSource Source = ObjectSource.None
 )
 {
-    public static FirstEvent Of(EventRow row) =>
+    public static FirstEvent FromRow(EventRow row) =>
         new(row.OccurredAtUs, row.UserId, row.EventId, row.Tool ?? "", row.AnnotationType ?? "", row.Source);
 
-    public static FirstEvent Least(FirstEvent? known, EventRow row) =>
-        known is null || IsBefore(row, known) ? Of(row) : known;
+    public static FirstEvent Earliest(FirstEvent? current, EventRow row) =>
+        current is null || IsBefore(row, current) ? FromRow(row) : current;
 
-    static bool IsBefore(EventRow row, FirstEvent known)
+    static bool IsBefore(EventRow row, FirstEvent current)
     {
-        if (row.OccurredAtUs != known.OccurredAtUs)
-            return row.OccurredAtUs < known.OccurredAtUs;
-        var users = Utf8Order.Compare(row.UserId, known.UserId);
-        return users != 0 ? users < 0 : row.EventId.CompareTo(known.EventId) < 0;
+        if (row.OccurredAtUs != current.OccurredAtUs)
+            return row.OccurredAtUs < current.OccurredAtUs;
+        var userOrder = Utf8Order.Compare(row.UserId, current.UserId);
+        return userOrder != 0 ? userOrder < 0 : row.EventId.CompareTo(current.EventId) < 0;
     }
 }
 
@@ -41,8 +41,10 @@ static class Utf8Order
         // Within a batch, equal user and project ids are usually the same instance.
         if (ReferenceEquals(a, b))
             return 0;
-        var same = a.AsSpan().CommonPrefixLength(b);
-        return same < a.Length && same < b.Length ? Rank(a[same]) - Rank(b[same]) : a.Length - b.Length;
+        var prefixLength = a.AsSpan().CommonPrefixLength(b);
+        return prefixLength < a.Length && prefixLength < b.Length
+            ? Rank(a[prefixLength]) - Rank(b[prefixLength])
+            : a.Length - b.Length;
     }
 
     /// <summary>Surrogates, which stand for the code points beyond U+FFFF, come last.</summary>

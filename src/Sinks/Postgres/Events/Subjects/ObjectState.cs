@@ -21,20 +21,20 @@ sealed class ObjectState
     /// Whether the object is counted in <c>net_annotations</c> by the legacy rules. Under those rules, only a create
     /// adds an object, and a delete subtracts it even if it was never added.
     /// </summary>
-    public bool CountsAsBefore { get; set; }
+    public bool UsesLegacyRules { get; set; }
 
     public bool IsEmpty =>
         Created is null && Completed is null && Deleted is null && Saved is null && ChangedUs is null;
 
     /// <summary>Returns whether the event affects the state of its object.</summary>
-    public static bool Concerns(EventRow row) =>
+    public static bool IsAffectedBy(EventRow row) =>
         row.ObjectId is not null
         && (
             IsChange(row.Action)
             // A system user's create, complete or save isn't counted as work, but its changes and deletes still apply.
             || (
                 row.Success
-                && row.TakesTime
+                && row.CountsAsActiveTime
                 && row.Action is EventAction.Create or EventAction.Complete or EventAction.Save
             )
         );
@@ -45,7 +45,7 @@ sealed class ObjectState
     public void Add(EventRow row)
     {
         // The caller has subtracted the old counts. The new counts use the current rules.
-        CountsAsBefore = false;
+        UsesLegacyRules = false;
         if (IsChange(row.Action))
             ChangedUs = Math.Max(ChangedUs ?? long.MinValue, row.OccurredAtUs);
         if (!row.Success)
@@ -53,17 +53,17 @@ sealed class ObjectState
         switch (row.Action)
         {
             case EventAction.Create:
-                Created = FirstEvent.Least(Created, row);
-                Completed = FirstEvent.Least(Completed, row);
+                Created = FirstEvent.Earliest(Created, row);
+                Completed = FirstEvent.Earliest(Completed, row);
                 break;
             case EventAction.Complete:
-                Completed = FirstEvent.Least(Completed, row);
+                Completed = FirstEvent.Earliest(Completed, row);
                 break;
             case EventAction.Save:
-                Saved = FirstEvent.Least(Saved, row);
+                Saved = FirstEvent.Earliest(Saved, row);
                 break;
             case EventAction.Delete:
-                Deleted = FirstEvent.Least(Deleted, row);
+                Deleted = FirstEvent.Earliest(Deleted, row);
                 break;
         }
     }
@@ -71,16 +71,16 @@ sealed class ObjectState
     /// <summary>
     /// Adds this state's counts to the buckets if <paramref name="sign"/> is 1, or subtracts them if it is -1.
     /// </summary>
-    public void Credit(SubjectKey key, ActivityBuckets buckets, int sign)
+    public void AddCounts(SubjectKey key, ActivityBuckets buckets, int sign)
     {
-        var added = CountsAsBefore ? Created : Completed;
+        var added = UsesLegacyRules ? Created : Completed;
         if (added is not null)
-            buckets.Of(key, added, EventType.Annotation).Net += sign;
-        if (Deleted is not null && (CountsAsBefore || added is not null))
-            buckets.Of(key, Deleted, EventType.Annotation).Net -= sign;
+            buckets.GetOrAdd(key, added, EventType.Annotation).Net += sign;
+        if (Deleted is not null && (UsesLegacyRules || added is not null))
+            buckets.GetOrAdd(key, Deleted, EventType.Annotation).Net -= sign;
         if (Completed is not null)
         {
-            var sums = buckets.Of(key, Completed, EventType.Annotation);
+            var sums = buckets.GetOrAdd(key, Completed, EventType.Annotation);
             var fromModel = Completed.Source == ObjectSource.Model;
             sums.Completed += sign;
             sums.Sourced += Completed.Source == ObjectSource.None ? 0 : sign;
@@ -89,7 +89,7 @@ sealed class ObjectState
         }
         if (Saved is not null)
         {
-            var sums = buckets.Of(key, Saved, EventType.Annotation);
+            var sums = buckets.GetOrAdd(key, Saved, EventType.Annotation);
             sums.ObjectsSaved += sign;
             sums.ObjectsReworked += ChangedUs > Saved.OccurredAtUs ? sign : 0;
         }
@@ -102,21 +102,21 @@ sealed class TaskSubjectState
     public FirstEvent? Submitted { get; set; }
 
     /// <summary>The first submit or complete, at which the task counts as a finished item.</summary>
-    public FirstEvent? Item { get; set; }
+    public FirstEvent? Finished { get; set; }
 
-    public int Submits { get; set; }
+    public int SubmitCount { get; set; }
 
     public long? ModifiedUs { get; set; }
 
-    public bool IsEmpty => Submitted is null && Item is null && ModifiedUs is null;
+    public bool IsEmpty => Submitted is null && Finished is null && ModifiedUs is null;
 
-    public static bool Concerns(EventRow row) =>
+    public static bool IsAffectedBy(EventRow row) =>
         row.TaskId is not null && row.Action is EventAction.Submit or EventAction.Complete or EventAction.Modify;
 
     /// <summary>
     /// Joins the task id and submission id with U+0001, which no id contains. View <c>tasks</c> splits them again.
     /// </summary>
-    public static SubjectKey KeyOf(EventRow row) =>
+    public static SubjectKey GetKey(EventRow row) =>
         new(
             row.Tenant,
             row.ProjectId,
@@ -128,12 +128,12 @@ sealed class TaskSubjectState
         switch (row.Action)
         {
             case EventAction.Submit:
-                Submits++;
-                Submitted = FirstEvent.Least(Submitted, row);
-                Item = FirstEvent.Least(Item, row);
+                SubmitCount++;
+                Submitted = FirstEvent.Earliest(Submitted, row);
+                Finished = FirstEvent.Earliest(Finished, row);
                 break;
             case EventAction.Complete:
-                Item = FirstEvent.Least(Item, row);
+                Finished = FirstEvent.Earliest(Finished, row);
                 break;
             case EventAction.Modify:
                 ModifiedUs = Math.Max(ModifiedUs ?? long.MinValue, row.OccurredAtUs);
@@ -141,16 +141,16 @@ sealed class TaskSubjectState
         }
     }
 
-    /// <inheritdoc cref="ObjectState.Credit"/>
-    public void Credit(SubjectKey key, ActivityBuckets buckets, int sign)
+    /// <inheritdoc cref="ObjectState.AddCounts"/>
+    public void AddCounts(SubjectKey key, ActivityBuckets buckets, int sign)
     {
         if (Submitted is not null)
         {
-            var sums = buckets.Of(key, Submitted, EventType.TaskStatus);
+            var sums = buckets.GetOrAdd(key, Submitted, EventType.TaskStatus);
             sums.TasksSubmitted += sign;
-            sums.TasksFirstPass += Submits == 1 && !(ModifiedUs > Submitted.OccurredAtUs) ? sign : 0;
+            sums.TasksFirstPass += SubmitCount == 1 && !(ModifiedUs > Submitted.OccurredAtUs) ? sign : 0;
         }
-        if (Item is not null)
-            buckets.Of(key, Item, EventType.TaskStatus).Items += sign;
+        if (Finished is not null)
+            buckets.GetOrAdd(key, Finished, EventType.TaskStatus).Items += sign;
     }
 }

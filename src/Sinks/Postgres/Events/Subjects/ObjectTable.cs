@@ -15,18 +15,19 @@ sealed class ObjectTable : SubjectTable<ObjectState>
     /// <summary>
     /// The value of column <c>rules</c>. It is null for objects that are counted by the legacy rules.
     /// </summary>
-    const short RulesToday = 2;
+    const short CurrentRulesVersion = 2;
 
     /// <summary>The OIDs of PostgreSQL's built-in types.</summary>
-    const int Timestamptz = 1184,
-        Text = 25,
-        Uuid = 2950,
-        SmallInt = 21;
+    const int TimestamptzOid = 1184,
+        TextOid = 25,
+        UuidOid = 2950,
+        SmallIntOid = 21;
 
-    const int FirstFields = 6;
+    const int FirstEventFields = 6;
 
     /// <summary>Marks the objects with the keys in $1 as counted by the current rules.</summary>
-    public static readonly string MarkRecounted = $"UPDATE objects SET rules = {RulesToday} WHERE key = ANY ($1)";
+    public static readonly string MarkRecountedSql =
+        $"UPDATE objects SET rules = {CurrentRulesVersion} WHERE key = ANY ($1)";
 
     public static readonly ObjectTable Instance = new();
 
@@ -36,32 +37,32 @@ sealed class ObjectTable : SubjectTable<ObjectState>
         SelectSql(
             "objects",
             "object_id",
-            $"{First("created")}, {First("completed")}, {First("deleted")}, {First("saved")}, changed_at, rules"
+            $"{ExpandFields("created")}, {ExpandFields("completed")}, {ExpandFields("deleted")}, {ExpandFields("saved")}, changed_at, rules"
         );
 
     public override string CopyNew =>
         $"COPY objects (key, tenant, project_id, object_id, {StateColumns}) FROM STDIN (FORMAT binary)";
 
-    public override string CopyKnown =>
+    public override string CopyToStaging =>
         $"COPY pg_temp.batch_objects (key, tenant, project_id, object_id, {StateColumns}) FROM STDIN (FORMAT binary)";
 
-    public override short Columns => 10;
+    public override short ColumnCount => 10;
 
-    public override ObjectState New() => new();
+    public override ObjectState CreateState() => new();
 
-    public override bool Concerns(EventRow row) => ObjectState.Concerns(row);
+    public override bool IsAffectedBy(EventRow row) => ObjectState.IsAffectedBy(row);
 
-    public override SubjectKey KeyOf(EventRow row) => new(row.Tenant, row.ProjectId, row.ObjectId!);
+    public override SubjectKey GetKey(EventRow row) => new(row.Tenant, row.ProjectId, row.ObjectId!);
 
     public override ObjectState Read(NpgsqlDataReader reader) =>
         new()
         {
-            Created = First(reader, 3),
-            Completed = First(reader, 3 + FirstFields),
-            Deleted = First(reader, 3 + (2 * FirstFields)),
-            Saved = First(reader, 3 + (3 * FirstFields)),
-            ChangedUs = UsOrNull(reader, 3 + (4 * FirstFields)),
-            CountsAsBefore = reader.IsDBNull(4 + (4 * FirstFields)),
+            Created = ReadFirstEvent(reader, 3),
+            Completed = ReadFirstEvent(reader, 3 + FirstEventFields),
+            Deleted = ReadFirstEvent(reader, 3 + (2 * FirstEventFields)),
+            Saved = ReadFirstEvent(reader, 3 + (3 * FirstEventFields)),
+            ChangedUs = ReadUnixUsOrNull(reader, 3 + (4 * FirstEventFields)),
+            UsesLegacyRules = reader.IsDBNull(4 + (4 * FirstEventFields)),
         };
 
     public override void Write(ObjectState state, CopyBuffer buffer)
@@ -70,8 +71,8 @@ sealed class ObjectTable : SubjectTable<ObjectState>
         Write(buffer, state.Completed);
         Write(buffer, state.Deleted);
         Write(buffer, state.Saved);
-        buffer.TimeOrNull(state.ChangedUs);
-        buffer.SmallInt(RulesToday);
+        buffer.WriteTimestampOrNull(state.ChangedUs);
+        buffer.WriteSmallInt(CurrentRulesVersion);
     }
 
     public override string Delete { get; } = DeleteSql("objects");
@@ -80,10 +81,10 @@ sealed class ObjectTable : SubjectTable<ObjectState>
 
     public override void Add(ObjectState state, EventRow row) => state.Add(row);
 
-    public override void Credit(ObjectState state, SubjectKey key, ActivityBuckets buckets, int sign) =>
-        state.Credit(key, buckets, sign);
+    public override void AddCounts(ObjectState state, SubjectKey key, ActivityBuckets buckets, int sign) =>
+        state.AddCounts(key, buckets, sign);
 
-    static string First(string column) =>
+    static string ExpandFields(string column) =>
         string.Join(
             ", ",
             ((string[])["occurred_at", "user_id", "event_id", "tool", "annotation_type", "source"]).Select(f =>
@@ -91,38 +92,38 @@ sealed class ObjectTable : SubjectTable<ObjectState>
             )
         );
 
-    static FirstEvent? First(NpgsqlDataReader reader, int at) =>
-        reader.IsDBNull(at)
+    static FirstEvent? ReadFirstEvent(NpgsqlDataReader reader, int ordinal) =>
+        reader.IsDBNull(ordinal)
             ? null
             : new FirstEvent(
-                Us(reader.GetDateTime(at)),
-                reader.GetString(at + 1),
-                reader.GetGuid(at + 2),
-                reader.GetString(at + 3),
-                reader.GetString(at + 4),
-                (ObjectSource)reader.GetInt16(at + 5)
+                ToUnixUs(reader.GetDateTime(ordinal)),
+                reader.GetString(ordinal + 1),
+                reader.GetGuid(ordinal + 2),
+                reader.GetString(ordinal + 3),
+                reader.GetString(ordinal + 4),
+                (ObjectSource)reader.GetInt16(ordinal + 5)
             );
 
     static void Write(CopyBuffer buffer, FirstEvent? first)
     {
         if (first is null)
         {
-            buffer.Null();
+            buffer.WriteNull();
             return;
         }
-        var start = buffer.BeginComposite(FirstFields);
-        buffer.Field(Timestamptz);
-        buffer.Time(first.OccurredAtUs);
-        buffer.Field(Text);
-        buffer.Text(first.UserId);
-        buffer.Field(Uuid);
-        buffer.Uuid(first.EventId);
-        buffer.Field(Text);
-        buffer.Text(first.Tool);
-        buffer.Field(Text);
-        buffer.Text(first.AnnotationType);
-        buffer.Field(SmallInt);
-        buffer.SmallInt((short)first.Source);
+        var start = buffer.BeginComposite(FirstEventFields);
+        buffer.BeginField(TimestamptzOid);
+        buffer.WriteTimestamp(first.OccurredAtUs);
+        buffer.BeginField(TextOid);
+        buffer.WriteText(first.UserId);
+        buffer.BeginField(UuidOid);
+        buffer.WriteUuid(first.EventId);
+        buffer.BeginField(TextOid);
+        buffer.WriteText(first.Tool);
+        buffer.BeginField(TextOid);
+        buffer.WriteText(first.AnnotationType);
+        buffer.BeginField(SmallIntOid);
+        buffer.WriteSmallInt((short)first.Source);
         buffer.EndComposite(start);
     }
 }
@@ -141,32 +142,32 @@ sealed class TaskTable : SubjectTable<TaskSubjectState>
     public override string CopyNew =>
         $"COPY tasks (key, tenant, project_id, task_id, {StateColumns}) FROM STDIN (FORMAT binary)";
 
-    public override string CopyKnown =>
+    public override string CopyToStaging =>
         $"COPY pg_temp.batch_tasks (key, tenant, project_id, task_id, {StateColumns}) FROM STDIN (FORMAT binary)";
 
-    public override short Columns => 14;
+    public override short ColumnCount => 14;
 
-    public override TaskSubjectState New() => new();
+    public override TaskSubjectState CreateState() => new();
 
-    public override bool Concerns(EventRow row) => TaskSubjectState.Concerns(row);
+    public override bool IsAffectedBy(EventRow row) => TaskSubjectState.IsAffectedBy(row);
 
-    public override SubjectKey KeyOf(EventRow row) => TaskSubjectState.KeyOf(row);
+    public override SubjectKey GetKey(EventRow row) => TaskSubjectState.GetKey(row);
 
     public override TaskSubjectState Read(NpgsqlDataReader reader) =>
         new()
         {
-            Submitted = First(reader, 3),
-            Item = First(reader, 7),
-            Submits = reader.GetInt32(11),
-            ModifiedUs = UsOrNull(reader, 12),
+            Submitted = ReadFirstEvent(reader, 3),
+            Finished = ReadFirstEvent(reader, 7),
+            SubmitCount = reader.GetInt32(11),
+            ModifiedUs = ReadUnixUsOrNull(reader, 12),
         };
 
     public override void Write(TaskSubjectState state, CopyBuffer buffer)
     {
         Write(buffer, state.Submitted);
-        Write(buffer, state.Item);
-        buffer.Int(state.Submits);
-        buffer.TimeOrNull(state.ModifiedUs);
+        Write(buffer, state.Finished);
+        buffer.WriteInt(state.SubmitCount);
+        buffer.WriteTimestampOrNull(state.ModifiedUs);
     }
 
     public override string Delete { get; } = DeleteSql("tasks");
@@ -175,17 +176,17 @@ sealed class TaskTable : SubjectTable<TaskSubjectState>
 
     public override void Add(TaskSubjectState state, EventRow row) => state.Add(row);
 
-    public override void Credit(TaskSubjectState state, SubjectKey key, ActivityBuckets buckets, int sign) =>
-        state.Credit(key, buckets, sign);
+    public override void AddCounts(TaskSubjectState state, SubjectKey key, ActivityBuckets buckets, int sign) =>
+        state.AddCounts(key, buckets, sign);
 
-    static FirstEvent? First(NpgsqlDataReader reader, int at) =>
-        reader.IsDBNull(at)
+    static FirstEvent? ReadFirstEvent(NpgsqlDataReader reader, int ordinal) =>
+        reader.IsDBNull(ordinal)
             ? null
             : new FirstEvent(
-                Us(reader.GetDateTime(at)),
-                reader.GetString(at + 1),
-                reader.GetGuid(at + 2),
-                reader.GetString(at + 3),
+                ToUnixUs(reader.GetDateTime(ordinal)),
+                reader.GetString(ordinal + 1),
+                reader.GetGuid(ordinal + 2),
+                reader.GetString(ordinal + 3),
                 ""
             );
 
@@ -194,12 +195,12 @@ sealed class TaskTable : SubjectTable<TaskSubjectState>
         if (first is null)
         {
             for (var i = 0; i < 4; i++)
-                buffer.Null();
+                buffer.WriteNull();
             return;
         }
-        buffer.Time(first.OccurredAtUs);
-        buffer.Text(first.UserId);
-        buffer.Uuid(first.EventId);
-        buffer.Text(first.Tool);
+        buffer.WriteTimestamp(first.OccurredAtUs);
+        buffer.WriteText(first.UserId);
+        buffer.WriteUuid(first.EventId);
+        buffer.WriteText(first.Tool);
     }
 }

@@ -15,7 +15,7 @@ readonly record struct SubjectKey(string Tenant, string ProjectId, string Id) : 
     /// The first 16 bytes of the SHA-256 of the three strings, separated by zero bytes. The hash must be cryptographic,
     /// because a forged collision would let a sender change another tenant's objects.
     /// </summary>
-    public Guid Hash { get; } = HashOf(Tenant, ProjectId, Id);
+    public Guid Hash { get; } = ComputeHash(Tenant, ProjectId, Id);
 
     public bool Equals(SubjectKey other) => Hash == other.Hash;
 
@@ -24,10 +24,10 @@ readonly record struct SubjectKey(string Tenant, string ProjectId, string Id) : 
     /// <summary>Defines the order in which all writers lock subjects.</summary>
     public int CompareTo(SubjectKey other) => Hash.CompareTo(other.Hash);
 
-    static Guid HashOf(string tenant, string projectId, string id)
+    static Guid ComputeHash(string tenant, string projectId, string id)
     {
-        var bytesMax = Encoding.UTF8.GetMaxByteCount(tenant.Length + projectId.Length + id.Length) + 2;
-        var text = bytesMax <= StackBytes ? stackalloc byte[StackBytes] : new byte[bytesMax];
+        var maxBytes = Encoding.UTF8.GetMaxByteCount(tenant.Length + projectId.Length + id.Length) + 2;
+        var text = maxBytes <= StackBytes ? stackalloc byte[StackBytes] : new byte[maxBytes];
         var length = Encoding.UTF8.GetBytes(tenant, text);
         text[length++] = 0;
         length += Encoding.UTF8.GetBytes(projectId, text[length..]);

@@ -7,68 +7,68 @@ namespace Pipeline.Sinks.Postgres.Events.Subjects;
 static class SubjectStatements
 {
     /// <summary>Reads the stored states with these keys, and locks them in key order.</summary>
-    public static Task<Dictionary<SubjectKey, TState>> ReadAsync<TState>(
+    public static Task<Dictionary<SubjectKey, TState>> ReadForUpdateAsync<TState>(
         SubjectTable<TState> table,
         NpgsqlConnection session,
         ICollection<SubjectKey> keys,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
-        where TState : class => ReadAsync(table, session, table.Lock, Hashes(keys), stop);
+        where TState : class => ReadAsync(table, session, table.SelectForUpdate, GetHashes(keys), cancellationToken);
 
     /// <summary>Reads the stored states without locking them.</summary>
     public static Task<Dictionary<SubjectKey, TState>> FindAsync<TState>(
         SubjectTable<TState> table,
         NpgsqlConnection session,
         Guid[] hashes,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
-        where TState : class => ReadAsync(table, session, table.Select, hashes, stop);
+        where TState : class => ReadAsync(table, session, table.Select, hashes, cancellationToken);
 
     static async Task<Dictionary<SubjectKey, TState>> ReadAsync<TState>(
         SubjectTable<TState> table,
         NpgsqlConnection session,
         string sql,
         Guid[] hashes,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
         where TState : class
     {
         await using var command = session.Command(sql, hashes);
-        await using var reader = await command.ExecuteReaderAsync(stop);
-        var known = new Dictionary<SubjectKey, TState>();
-        while (await reader.ReadAsync(stop))
-            known.Add(
+        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
+        var states = new Dictionary<SubjectKey, TState>();
+        while (await reader.ReadAsync(cancellationToken))
+            states.Add(
                 new SubjectKey(reader.GetString(0), reader.GetString(1), reader.GetString(2)),
                 table.Read(reader)
             );
-        return known;
+        return states;
     }
 
     /// <summary>Returns the keys' hashes as an array parameter.</summary>
-    public static Guid[] Hashes(ICollection<SubjectKey> keys) => [.. keys.Select(k => k.Hash)];
+    public static Guid[] GetHashes(ICollection<SubjectKey> keys) => [.. keys.Select(k => k.Hash)];
 
     public static async Task CopyAsync<TState>(
         SubjectTable<TState> table,
         NpgsqlConnection session,
         CopyBuffer buffer,
-        string copy,
+        string copySql,
         IEnumerable<(SubjectKey Key, TState State)> states,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
         where TState : class
     {
-        await buffer.StartAsync(session, copy, stop);
+        await buffer.StartAsync(session, copySql, cancellationToken);
         foreach (var (key, state) in states)
         {
-            buffer.Row(table.Columns);
-            buffer.Uuid(key.Hash);
-            buffer.Text(key.Tenant);
-            buffer.Text(key.ProjectId);
-            buffer.Text(key.Id);
+            buffer.BeginRow(table.ColumnCount);
+            buffer.WriteUuid(key.Hash);
+            buffer.WriteText(key.Tenant);
+            buffer.WriteText(key.ProjectId);
+            buffer.WriteText(key.Id);
             table.Write(state, buffer);
-            await buffer.EndRowAsync(stop);
+            await buffer.EndRowAsync(cancellationToken);
         }
-        await buffer.CompleteAsync(stop);
+        await buffer.CompleteAsync(cancellationToken);
     }
 }
 
@@ -82,39 +82,39 @@ abstract class SubjectTable<TState>
     public abstract string Select { get; }
 
     /// <summary>Like <see cref="Select"/>, but also locks the rows in key order.</summary>
-    public string Lock => field ??= $"{Select} ORDER BY key FOR UPDATE";
+    public string SelectForUpdate => field ??= $"{Select} ORDER BY key FOR UPDATE";
     public abstract string CopyNew { get; }
-    public abstract string CopyKnown { get; }
+    public abstract string CopyToStaging { get; }
 
     /// <summary>SQL that updates the stored states from the temporary table.</summary>
     public abstract string Update { get; }
-    public abstract short Columns { get; }
-    public abstract TState New();
+    public abstract short ColumnCount { get; }
+    public abstract TState CreateState();
     public abstract TState Read(NpgsqlDataReader reader);
     public abstract void Write(TState state, CopyBuffer buffer);
 
     /// <summary>
-    /// Returns whether the event affects a state in this table. Call <see cref="KeyOf"/> only if it does.
+    /// Returns whether the event affects a state in this table. Call <see cref="GetKey"/> only if it does.
     /// </summary>
-    public abstract bool Concerns(EventRow row);
-    public abstract SubjectKey KeyOf(EventRow row);
+    public abstract bool IsAffectedBy(EventRow row);
+    public abstract SubjectKey GetKey(EventRow row);
     public abstract void Add(TState state, EventRow row);
     public abstract bool IsEmpty(TState state);
 
     /// <summary>SQL that deletes the states with the keys in $1.</summary>
     public abstract string Delete { get; }
-    public abstract void Credit(TState state, SubjectKey key, ActivityBuckets buckets, int sign);
+    public abstract void AddCounts(TState state, SubjectKey key, ActivityBuckets buckets, int sign);
 
-    protected static long Us(DateTime time) => (time - DateTime.UnixEpoch).Ticks / 10;
+    protected static long ToUnixUs(DateTime time) => (time - DateTime.UnixEpoch).Ticks / 10;
 
-    protected static long? UsOrNull(NpgsqlDataReader reader, int column) =>
-        reader.IsDBNull(column) ? null : Us(reader.GetDateTime(column));
+    protected static long? ReadUnixUsOrNull(NpgsqlDataReader reader, int column) =>
+        reader.IsDBNull(column) ? null : ToUnixUs(reader.GetDateTime(column));
 
-    protected static string SelectSql(string table, string id, string columns) =>
-        $"SELECT tenant, project_id, {id}, {columns} FROM {table} WHERE key = ANY ($1)";
+    protected static string SelectSql(string table, string idColumn, string columns) =>
+        $"SELECT tenant, project_id, {idColumn}, {columns} FROM {table} WHERE key = ANY ($1)";
 
     protected static string DeleteSql(string table) => $"DELETE FROM {table} WHERE key = ANY ($1)";
 
     protected static string UpdateSql(string table, string columns) =>
-        $"WITH b AS ({BatchTables.Take(table)}) UPDATE {table} SET ({columns}) = ({string.Join(", ", columns.Split(", ").Select(c => "b." + c))}) FROM b WHERE {table}.key = b.key";
+        $"WITH b AS ({BatchTables.DrainSql(table)}) UPDATE {table} SET ({columns}) = ({string.Join(", ", columns.Split(", ").Select(c => "b." + c))}) FROM b WHERE {table}.key = b.key";
 }

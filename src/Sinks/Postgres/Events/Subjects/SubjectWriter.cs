@@ -20,39 +20,52 @@ sealed class SubjectWriter<TState>(SubjectTable<TState> table)
     /// Smaller batches always look up their keys first. That is cheap, and PostgreSQL logs each failed COPY as an
     /// error.
     /// </summary>
-    const int AllNewMin = 500;
+    const int LargeBatchSize = 500;
 
-    bool _expectNew = true;
+    bool _expectOnlyNewKeys = true;
 
     /// <returns>The update that the caller must run, or null if no stored state is affected.</returns>
     /// <exception cref="FencedException">
     /// The batch is small, and another partition inserted one of its objects or tasks concurrently. The retry will find
     /// that row.
     /// </exception>
-    public async Task<Merge?> ApplyAsync(
+    public async Task<PendingUpdate?> ApplyAsync(
         NpgsqlTransaction transaction,
         CopyBuffer buffer,
         List<EventRow> rows,
         ActivityBuckets buckets,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
-        var events = InKeyOrder(rows);
+        var events = SortByKey(rows);
         if (events.Length == 0)
             return null;
-        var states = Fold(events, []);
-        var known = await EnterAsync(transaction, buffer, states, mayRetry: rows.Count >= AllNewMin, stop);
-        foreach (var (key, state) in known)
-            table.Credit(state, key, buckets, -1);
-        if (known.Count > 0)
-            states = Fold(events, known);
+        var states = ApplyEvents(events, []);
+        var existing = await LockOrInsertAsync(
+            transaction,
+            buffer,
+            states,
+            mayRetry: rows.Count >= LargeBatchSize,
+            cancellationToken
+        );
+        foreach (var (key, state) in existing)
+            table.AddCounts(state, key, buckets, -1);
+        if (existing.Count > 0)
+            states = ApplyEvents(events, existing);
         foreach (var (key, state) in states)
-            table.Credit(state, key, buckets, 1);
-        if (known.Count == 0)
+            table.AddCounts(state, key, buckets, 1);
+        if (existing.Count == 0)
             return null;
-        var changed = states.Where(s => known.ContainsKey(s.Key));
-        await SubjectStatements.CopyAsync(table, transaction.Connection!, buffer, table.CopyKnown, changed, stop);
-        return new Merge(new NpgsqlBatchCommand(table.Update), known.Count);
+        var changed = states.Where(s => existing.ContainsKey(s.Key));
+        await SubjectStatements.CopyAsync(
+            table,
+            transaction.Connection!,
+            buffer,
+            table.CopyToStaging,
+            changed,
+            cancellationToken
+        );
+        return new PendingUpdate(new NpgsqlBatchCommand(table.Update), existing.Count);
     }
 
     /// <summary>Locks the states that exist, and inserts the others.</summary>
@@ -61,31 +74,43 @@ sealed class SubjectWriter<TState>(SubjectTable<TState> table)
     /// small batch retries its whole transaction instead.
     /// </param>
     /// <returns>The existing states, as they are stored.</returns>
-    async Task<Dictionary<SubjectKey, TState>> EnterAsync(
+    async Task<Dictionary<SubjectKey, TState>> LockOrInsertAsync(
         NpgsqlTransaction transaction,
         CopyBuffer buffer,
         List<(SubjectKey Key, TState State)> states,
         bool mayRetry,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         const string savepoint = "subjects";
         var session = transaction.Connection!;
         if (mayRetry)
-            await transaction.SaveAsync(savepoint, stop);
-        for (var looksFirst = !_expectNew || states.Count < AllNewMin; ; looksFirst = true)
+            await transaction.SaveAsync(savepoint, cancellationToken);
+        for (var lookUpFirst = !_expectOnlyNewKeys || states.Count < LargeBatchSize; ; lookUpFirst = true)
         {
-            var known = looksFirst
-                ? await SubjectStatements.ReadAsync(table, session, [.. states.Select(s => s.Key)], stop)
+            var existing = lookUpFirst
+                ? await SubjectStatements.ReadForUpdateAsync(
+                    table,
+                    session,
+                    [.. states.Select(s => s.Key)],
+                    cancellationToken
+                )
                 : [];
-            if (states.Count >= AllNewMin)
-                _expectNew = known.Count == 0;
+            if (states.Count >= LargeBatchSize)
+                _expectOnlyNewKeys = existing.Count == 0;
             try
             {
-                var fresh = states.Where(s => !known.ContainsKey(s.Key));
-                if (known.Count < states.Count)
-                    await SubjectStatements.CopyAsync(table, session, buffer, table.CopyNew, fresh, stop);
-                return known;
+                var newStates = states.Where(s => !existing.ContainsKey(s.Key));
+                if (existing.Count < states.Count)
+                    await SubjectStatements.CopyAsync(
+                        table,
+                        session,
+                        buffer,
+                        table.CopyNew,
+                        newStates,
+                        cancellationToken
+                    );
+                return existing;
             }
             catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UniqueViolation)
             {
@@ -95,38 +120,38 @@ sealed class SubjectWriter<TState>(SubjectTable<TState> table)
                         e
                     );
                 // This also releases the row locks, so the next attempt takes them in key order again.
-                await transaction.RollbackAsync(savepoint, stop);
+                await transaction.RollbackAsync(savepoint, cancellationToken);
             }
         }
     }
 
-    (SubjectKey Key, EventRow Row)[] InKeyOrder(List<EventRow> rows)
+    (SubjectKey Key, EventRow Row)[] SortByKey(List<EventRow> rows)
     {
         var events = new List<(SubjectKey Key, EventRow Row)>();
         foreach (var row in rows)
-            if (table.Concerns(row))
-                events.Add((table.KeyOf(row), row));
+            if (table.IsAffectedBy(row))
+                events.Add((table.GetKey(row), row));
         // Sort only the 16-byte hashes and their indexes, which moves less memory than sorting whole entries.
-        var (hashes, places) = (new Guid[events.Count], new int[events.Count]);
-        for (var i = 0; i < places.Length; i++)
-            (hashes[i], places[i]) = (events[i].Key.Hash, i);
-        Array.Sort(hashes, places);
-        return Array.ConvertAll(places, i => events[i]);
+        var (hashes, indexes) = (new Guid[events.Count], new int[events.Count]);
+        for (var i = 0; i < indexes.Length; i++)
+            (hashes[i], indexes[i]) = (events[i].Key.Hash, i);
+        Array.Sort(hashes, indexes);
+        return Array.ConvertAll(indexes, i => events[i]);
     }
 
     /// <summary>
     /// Applies the events to the existing or new states, and returns one state per key, in key order.
     /// </summary>
-    List<(SubjectKey Key, TState State)> Fold(
+    List<(SubjectKey Key, TState State)> ApplyEvents(
         (SubjectKey Key, EventRow Row)[] events,
-        Dictionary<SubjectKey, TState> known
+        Dictionary<SubjectKey, TState> existing
     )
     {
         var states = new List<(SubjectKey Key, TState State)>(events.Length);
         foreach (var (key, row) in events)
         {
             if (states.Count == 0 || states[^1].Key != key)
-                states.Add((key, known.GetValueOrDefault(key) ?? table.New()));
+                states.Add((key, existing.GetValueOrDefault(key) ?? table.CreateState()));
             table.Add(states[^1].State, row);
         }
         return states;
@@ -134,4 +159,4 @@ sealed class SubjectWriter<TState>(SubjectTable<TState> table)
 }
 
 /// <summary>An UPDATE from a temporary table, and the number of rows that it must affect.</summary>
-sealed record Merge(NpgsqlBatchCommand Command, int Rows);
+sealed record PendingUpdate(NpgsqlBatchCommand Command, int ExpectedRows);

@@ -1,0 +1,42 @@
+using System.IO.Compression;
+using Grpc.Net.Compression;
+
+namespace Pipeline.Analysis.Grpc;
+
+/// <summary>A gzip provider that counts decompressed bytes against the size limit and the memory budget.</summary>
+sealed class BudgetedGzipProvider : ICompressionProvider
+{
+    public const string Name = "gzip";
+
+    static readonly AsyncLocal<IncomingMessage?> Current = new();
+
+    /// <summary>The message of the current call. The provider interface doesn't identify a stream's call.</summary>
+    public static IncomingMessage? CurrentMessage
+    {
+        set => Current.Value = value;
+    }
+
+    public string EncodingName => Name;
+
+    public Stream CreateCompressionStream(Stream stream, CompressionLevel? compressionLevel) =>
+        new GZipStream(stream, CompressionLevel.Fastest, leaveOpen: true);
+
+    public Stream CreateDecompressionStream(Stream stream) => new CountingStream(stream, Current.Value);
+
+    sealed class CountingStream(Stream compressed, IncomingMessage? message)
+        : GZipStream(compressed, CompressionMode.Decompress)
+    {
+        long _decompressedBytes;
+
+        /// <summary>
+        /// In a subclass of <see cref="GZipStream"/>, the other synchronous reads call this overload.
+        /// </summary>
+        public override int Read(byte[] buffer, int offset, int count)
+        {
+            var read = base.Read(buffer, offset, count);
+            _decompressedBytes += read;
+            message?.ReserveDecompressed(_decompressedBytes);
+            return read;
+        }
+    }
+}

@@ -1,0 +1,143 @@
+using System.Text.Json;
+using Pipeline.Contracts.Analysis;
+
+namespace Pipeline.Analysis.Http;
+
+/// <summary>
+/// Writes an outcome as <c>{request_id, status, result | error, metadata}</c>. A failed request outside a batch gets
+/// problem details (RFC 9457) instead.
+/// </summary>
+static class AnalysisResponseWriter
+{
+    public static void Write(Utf8JsonWriter json, string? requestId, AnalysisOutcome outcome, bool withMetadata)
+    {
+        json.WriteStartObject();
+        if (requestId is not null)
+            json.WriteString("request_id", requestId);
+        json.WriteString(
+            "status",
+            (
+                outcome.Fault is null ? TaskState.Completed
+                : outcome.Fault.Reason == AnalysisFaultCode.Cancelled ? TaskState.Cancelled
+                : TaskState.Abandoned
+            ).Name()
+        );
+        if (outcome.Fault is { } fault)
+        {
+            Write(json, fault);
+        }
+        else
+        {
+            json.WritePropertyName("result");
+            json.WriteRawValue(outcome.Result.Span, skipInputValidation: true);
+        }
+        // A result for stored events always includes the metadata, which identifies its users and time buckets.
+        if ((withMetadata || outcome.Metadata?.Events is not null) && outcome.Metadata is { } metadata)
+            Write(json, metadata);
+        json.WriteEndObject();
+    }
+
+    /// <summary>Writes Ingest's usual problem details, plus the <c>error</c> object of batches and jobs.</summary>
+    public static void WriteProblem(Utf8JsonWriter json, int status, string? requestId, AnalysisFault fault)
+    {
+        json.WriteStartObject();
+        json.WriteString("type", $"urn:pipeline:problem:{fault.Code}");
+        json.WriteString("title", Microsoft.AspNetCore.WebUtilities.ReasonPhrases.GetReasonPhrase(status));
+        json.WriteNumber("status", status);
+        json.WriteString("detail", fault.Message);
+        json.WriteString("code", fault.Code);
+        if (fault.Path.Length > 0)
+            json.WriteString("parameter", fault.Path);
+        if (requestId is not null)
+            json.WriteString("request_id", requestId);
+        Write(json, fault);
+        json.WriteEndObject();
+    }
+
+    static void Write(Utf8JsonWriter json, AnalysisFault fault)
+    {
+        json.WriteStartObject("error");
+        json.WriteString("code", fault.Code);
+        json.WriteString("message", fault.Message);
+        json.WriteString("path", fault.Path);
+        json.WriteEndObject();
+    }
+
+    static void Write(Utf8JsonWriter json, AnalysisMetadata metadata)
+    {
+        json.WriteStartObject("metadata");
+        json.WriteString("engine", metadata.Engine);
+        json.WriteString("algorithm_version", metadata.AlgorithmVersion);
+        json.WriteNumber("duration_ms", Math.Round(metadata.Duration.TotalMilliseconds, 3));
+        json.WriteNumber("n", metadata.N);
+        if (metadata.Worker is { } worker)
+            json.WriteNumber("worker", worker);
+        json.WriteBoolean("cached", metadata.IsCached);
+        if (metadata.Attempts is { } attempts)
+            json.WriteNumber("attempts", attempts);
+        if (metadata.Events?.Window is { } window)
+        {
+            json.WriteStartObject("window");
+            json.WriteString("from", window.From);
+            json.WriteString("to", window.To);
+            json.WriteEndObject();
+        }
+        Write(json, "rows", metadata.Events?.Rows);
+        Write(json, "dates", metadata.Events?.Dates);
+        Write(json, "values", metadata.Events?.Values);
+        Write(json, "index_rows", metadata.Events?.IndexRows);
+        Write(json, "index_dates", metadata.Events?.IndexDates);
+        Write(json, "forecast_rows", metadata.Events?.ForecastRows);
+        Write(json, "forecast_dates", metadata.Events?.ForecastDates);
+        Write(json, "users", metadata.Events?.Users);
+        if (metadata.Events?.UserId is { } user)
+            json.WriteString("user_id", user);
+        json.WriteEndObject();
+    }
+
+    static void Write(Utf8JsonWriter json, string name, IReadOnlyList<double>? values)
+    {
+        if (values is null)
+            return;
+        json.WriteStartArray(name);
+        foreach (var value in values)
+            if (double.IsFinite(value))
+                json.WriteNumberValue(value);
+            else
+                json.WriteNullValue();
+        json.WriteEndArray();
+    }
+
+    static void Write(Utf8JsonWriter json, string name, IReadOnlyList<string>? texts)
+    {
+        if (texts is null)
+            return;
+        json.WriteStartArray(name);
+        foreach (var text in texts)
+            json.WriteStringValue(text);
+        json.WriteEndArray();
+    }
+
+    /// <summary>
+    /// Returns 4xx for a fault in the request, its values or its algorithm, and 429, 503 or 504 for a transient fault.
+    /// Never returns 500.
+    /// </summary>
+    public static int GetStatusCode(AnalysisFault? fault) =>
+        fault?.Reason switch
+        {
+            null => 200,
+            AnalysisFaultCode.MalformedRequest or AnalysisFaultCode.InvalidRequest => 400,
+            AnalysisFaultCode.UnknownAlgorithm => 404,
+            AnalysisFaultCode.Cancelled => 409,
+            AnalysisFaultCode.TooLarge => 413,
+            AnalysisFaultCode.InvalidParameters
+            or AnalysisFaultCode.InvalidInput
+            or AnalysisFaultCode.TooFewValues
+            or AnalysisFaultCode.NotAllowed
+            or AnalysisFaultCode.AlgorithmFailed
+            or AnalysisFaultCode.MemoryLimit => 422,
+            AnalysisFaultCode.Overloaded => 429,
+            AnalysisFaultCode.Timeout => 504,
+            _ => 503,
+        };
+}

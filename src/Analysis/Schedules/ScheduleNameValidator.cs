@@ -1,0 +1,98 @@
+using System.Text.RegularExpressions;
+using Microsoft.Extensions.Options;
+using Pipeline.Analysis.Native;
+using Pipeline.Contracts;
+
+namespace Pipeline.Analysis.Schedules;
+
+/// <summary>
+/// Finds unknown algorithms and metrics in schedules, whose runs would all be abandoned. The host still starts, because
+/// an algorithm's file may be added later.
+/// </summary>
+static partial class ScheduleNameValidator
+{
+    /// <summary>
+    /// Returns the errors for <c>--validate</c>. There are none if this process has no schedules, or if the file or the
+    /// settings are invalid, which is reported elsewhere.
+    /// </summary>
+    public static IEnumerable<string> GetErrors(IServiceProvider services)
+    {
+        try
+        {
+            return services
+                .GetService<ScheduleList>()
+                ?.Warnings.Select(f => $"{AnalysisSettings.Section}:{nameof(AnalysisSettings.SchedulesFile)}: {f}")
+                ?? [];
+        }
+        catch (Exception e) when (e is OptionsValidationException or ScheduleException or InvalidOperationException)
+        {
+            return [];
+        }
+    }
+
+    /// <param name="file">The file's name, for the messages.</param>
+    /// <param name="runsAnalyses">
+    /// Whether this process runs analyses. If not, another process may have the algorithm, so only a name that is close
+    /// to a known one is reported.
+    /// </param>
+    public static IReadOnlyList<string> FindUnknown(
+        IReadOnlyList<Schedule> schedules,
+        string file,
+        AnalysisSettings settings,
+        bool runsAnalyses
+    )
+    {
+        var (python, warnings) = (FindPythonNames(settings), new List<string>());
+        List<string> algorithms = [.. NativeAlgorithms.ByName.Keys, .. python];
+        foreach (var schedule in schedules)
+        {
+            // Without the Python files, the names of their algorithms are unknown.
+            if (
+                python.Count > 0
+                && !algorithms.Contains(schedule.Algorithm)
+                && (runsAnalyses || NearNames.Like(schedule.Algorithm, algorithms).Count > 0)
+            )
+                warnings.Add(FormatWarning(schedule.Lines.Algorithm, "algorithm", schedule.Algorithm, algorithms));
+            if (!StoredInputs.Metrics.Contains(schedule.Input.Metric))
+                warnings.Add(
+                    FormatWarning(schedule.Lines.Metric, "metric", schedule.Input.Metric, StoredInputs.Metrics)
+                );
+
+            string FormatWarning(long line, string kind, string name, IEnumerable<string> known) =>
+                $"{file}, line {line}, {schedule.Name}: unknown {kind} {NearNames.Shown(name)}. Did you mean {NearNames.Of(name, known).First()}?";
+        }
+        return warnings;
+    }
+
+    /// <summary>
+    /// Scans the Python files for algorithm names, because starting Python would take seconds. The result also includes
+    /// functions that aren't algorithms.
+    /// </summary>
+    static IReadOnlyList<string> FindPythonNames(AnalysisSettings settings)
+    {
+        try
+        {
+            return
+                settings.FindFolder() is not { } folder
+                || new DirectoryInfo(settings.AlgorithmsIn(folder)) is not { Exists: true } directory
+                ? []
+                :
+                [
+                    .. directory
+                        .EnumerateFiles("*.py")
+                        .Where(f => f.Name[0] is not ('_' or '.'))
+                        .SelectMany(f =>
+                            FunctionNamePattern().Matches(File.ReadAllText(f.FullName)).Select(m => m.Groups[1].Value)
+                        )
+                        .Distinct(),
+                ];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
+
+    [GeneratedRegex("""(?:^def |\bname\s*=\s*["'])([a-z][a-z0-9_]*)""", RegexOptions.Multiline)]
+    private static partial Regex FunctionNamePattern();
+}

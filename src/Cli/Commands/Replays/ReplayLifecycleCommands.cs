@@ -1,0 +1,182 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Pipeline.Cli.Api;
+
+namespace Pipeline.Cli.Commands.Replays;
+
+/// <summary>
+/// <c>pipeline replay promote</c>, <c>rollback</c> and <c>discard</c>: change the live revision or delete a replay.
+/// </summary>
+static class ReplayLifecycleCommands
+{
+    const string Path = ReplayCommands.Path;
+
+    static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    static readonly Option<bool> Force =
+            new("--force") { Description = "Proceed no matter how much the replay differs from the live data" },
+        Yes = new("--yes") { Description = "Do not ask for confirmation" },
+        WaitForPoints =
+            new("--wait")
+            {
+                Description =
+                    "Wait for the replay to catch up first, and afterwards until the InfluxDB points are rewritten",
+            },
+        WaitForRemoval = new("--wait") { Description = "Wait until the replay's data is deleted" };
+
+    public static Command CreatePromote()
+    {
+        var promote = new Command(
+            "promote",
+            "Makes a replay the live revision. The replaced revision is kept for seven days. Example: pipeline replay promote longer"
+        )
+        {
+            Arguments = { ReplayCommands.Name },
+            Options = { Force, WaitForPoints, Yes, IngestApi.Url, Listing.Json },
+        };
+        promote.SetAction(
+            (parsed, cancellationToken) =>
+                IngestApi.RunAsync(parsed, api =>
+                    PromoteAsync(
+                        parsed,
+                        api,
+                        parsed.GetValue(ReplayCommands.Name)!,
+                        parsed.GetValue(Force),
+                        cancellationToken
+                    )
+                )
+        );
+        return promote;
+    }
+
+    public static Command CreateRollback()
+    {
+        var nameArgument = new Argument<string?>("NAME")
+        {
+            Description = "The replaced revision to restore. Default: the most recently replaced one",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var rollback = new Command("rollback", "Makes a replaced revision live again, no matter how much it differs")
+        {
+            Arguments = { nameArgument },
+            Options = { Force, WaitForPoints, Yes, IngestApi.Url, Listing.Json },
+        };
+        rollback.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
+                {
+                    var replaced = (await api.GetAsync(Path, [], cancellationToken))["replays"]!
+                        .AsArray()
+                        .Where(r =>
+                            (string?)r!["state"] == "running"
+                            && (string?)r["replaced_at"] is not null
+                            && (parsed.GetValue(nameArgument) is not { } name || (string?)r["name"] == name)
+                        )
+                        .MaxBy(r => (string?)r!["replaced_at"], StringComparer.Ordinal);
+                    return replaced is null
+                        ? throw new CommandFailedException("there is no replaced revision to roll back to")
+                        : await PromoteAsync(parsed, api, (string)replaced["name"]!, isForced: true, cancellationToken);
+                }));
+        return rollback;
+    }
+
+    static async Task<int> PromoteAsync(
+        ParseResult parsed,
+        IngestApi api,
+        string name,
+        bool isForced,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!Confirm(parsed, $"{name} will replace the live revision."))
+            return CommandLine.Failure;
+        var (shouldWait, lastError, reportedError) = (parsed.GetValue(WaitForPoints), "", "");
+        while (true)
+            try
+            {
+                var live = await api.PostAsync(
+                    $"{Path}/{Uri.EscapeDataString(name)}/promotion",
+                    isForced ? [new("force", "true")] : [],
+                    new ByteArrayContent([]),
+                    cancellationToken
+                );
+                return ReplayCommands.Show(
+                    parsed,
+                    shouldWait ? await WaitForPointsAsync(api, live, cancellationToken) : live
+                );
+            }
+            catch (CommandFailedException e) when (shouldWait && e.RetryAfter is not null)
+            {
+                // The message includes the replay's lag, so a repeated message indicates a stall. Report it once.
+                if (e.Message == lastError && lastError != reportedError)
+                    Console.Error.WriteLine(
+                        $"pipeline: the promotion of {name} is still waiting: {TerminalText.Escape(reportedError = lastError)}"
+                    );
+                lastError = e.Message;
+                await Task.Delay(e.RetryAfter.Value, cancellationToken);
+                await ReplayCommands.WaitAsync(api, Uri.EscapeDataString(name), untilCaughtUp: true, cancellationToken);
+            }
+    }
+
+    /// <summary>
+    /// Waits while the rewrite of the InfluxDB points is pending, and prints its error when it changes.
+    /// </summary>
+    static async Task<JsonNode> WaitForPointsAsync(IngestApi api, JsonNode live, CancellationToken cancellationToken)
+    {
+        var reportedError = "";
+        while ((string?)live["state"] == "live" && (string?)live["points"] is "waiting" or "writing")
+        {
+            if ((string?)live["error"] is { } error && error != reportedError)
+                Console.Error.WriteLine(
+                    $"pipeline: the revision is live, but its InfluxDB points are not rewritten yet: {TerminalText.Escape(reportedError = error)}"
+                );
+            await Task.Delay(PollInterval, cancellationToken);
+            live = await api.GetAsync($"{Path}/{Uri.EscapeDataString((string)live["name"]!)}", [], cancellationToken);
+        }
+        return (string?)live["state"] == "live"
+            ? live
+            : throw new CommandFailedException(
+                $"{Listing.Text(live, "name")} was promoted, but another revision has replaced it since"
+            );
+    }
+
+    public static Command CreateDiscard()
+    {
+        var discard = new Command("discard", "Stops a replay and deletes its data")
+        {
+            Arguments = { ReplayCommands.Name },
+            Options = { WaitForRemoval, Yes, IngestApi.Url, Listing.Json },
+        };
+        discard.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
+                {
+                    var name = parsed.GetValue(ReplayCommands.Name)!;
+                    if (!Confirm(parsed, $"The data of replay {name} will be deleted."))
+                        return CommandLine.Failure;
+                    var exitCode = ReplayCommands.Show(
+                        parsed,
+                        await api.DeleteAsync(ReplayCommands.GetPath(parsed), cancellationToken)
+                    );
+                    while (
+                        parsed.GetValue(WaitForRemoval) && await FindAsync(api, name, cancellationToken) is { } replay
+                    )
+                        if ((string?)replay["error"] is { } error)
+                            throw new CommandFailedException($"replay {name} is not deleted yet: {error}");
+                        else
+                            await Task.Delay(PollInterval, cancellationToken);
+                    return exitCode;
+                }));
+        return discard;
+    }
+
+    static async Task<JsonNode?> FindAsync(IngestApi api, string name, CancellationToken cancellationToken) =>
+        (await api.GetAsync(Path, [], cancellationToken))["replays"]!
+            .AsArray()
+            .FirstOrDefault(r => (string?)r!["name"] == name);
+
+    /// <summary>Asks for confirmation on a terminal. Scripts with redirected input proceed without a prompt.</summary>
+    static bool Confirm(ParseResult parsed, string warning)
+    {
+        if (parsed.GetValue(Yes) || Console.IsInputRedirected)
+            return true;
+        Console.Error.Write($"{TerminalText.Escape(warning)} Continue? [y/N] ");
+        return Console.ReadLine()?.Trim().ToLowerInvariant() is "y" or "yes";
+    }
+}

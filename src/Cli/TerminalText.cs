@@ -1,0 +1,33 @@
+using System.Globalization;
+using System.Text;
+
+namespace Pipeline.Cli;
+
+/// <summary>Escapes untrusted text, so that it can't inject control sequences into a terminal.</summary>
+static class TerminalText
+{
+    public static string Escape(string text)
+    {
+        if (!text.Any(NeedsEscaping))
+            return text;
+        var escaped = new StringBuilder();
+        foreach (var c in text)
+            if (NeedsEscaping(c))
+                escaped.Append(CultureInfo.InvariantCulture, $"\\u{(int)c:x4}");
+            else
+                escaped.Append(c);
+        return escaped.ToString();
+    }
+
+    /// <summary>Matches control characters, line separators, and format characters such as bidi overrides.</summary>
+    static bool NeedsEscaping(char c) =>
+        char.IsControl(c)
+        || char.GetUnicodeCategory(c)
+            is UnicodeCategory.Format
+                or UnicodeCategory.LineSeparator
+                or UnicodeCategory.ParagraphSeparator;
+
+    /// <summary>Hides a URL's user name and password. It takes a string, because the URL may be malformed.</summary>
+    public static string RedactUrl(string url) =>
+        Escape(url.LastIndexOf('@') is >= 0 and var at ? $"***{url[at..]}" : url);
+}

@@ -1,0 +1,53 @@
+using Confluent.Kafka;
+using Microsoft.Extensions.Options;
+using Pipeline.Hosting;
+using Pipeline.Hosting.Kafka;
+using Pipeline.Hosting.Workers;
+
+namespace Pipeline.Ingest.Backlog;
+
+/// <summary>
+/// Polls how much of the topic events-postgres has not stored yet. It polls often if the topic has a size limit,
+/// because <see cref="TopicCapacity"/> relies on it to track other producers and the consumer's progress.
+/// </summary>
+/// <remarks>
+/// It stops while the last HTTP requests are still draining, because a call to an unavailable broker takes seconds and
+/// would delay the shutdown.
+/// </remarks>
+sealed class BacklogMonitor(
+    BacklogProbe probe,
+    TopicBacklog backlog,
+    IOptions<KafkaOptions> kafka,
+    SharedClient<IAdminClient> admin,
+    ILogger<BacklogMonitor> log
+) : PeriodicWorker(TimeProvider.System, log), IUpkeep
+{
+    static readonly TimeSpan ShortInterval = TimeSpan.FromMilliseconds(250);
+
+    TopicInspector? _topic;
+
+    protected override TimeSpan Interval => TimeSpan.FromSeconds(10);
+
+    protected override string FailureMessage =>
+        "Measuring the backlog of the events topic failed. Ingest uses the last known value.";
+
+    protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) =>
+        backlog.Capacity is not null || failures > 0 ? ShortInterval : Interval;
+
+    protected override async Task RunOnceAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await probe.ProbeAsync(_topic ??= new TopicInspector(kafka.Value, Clock, admin), cancellationToken);
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        {
+            _topic?.Recover(e);
+            throw;
+        }
+        finally
+        {
+            backlog.MarkProbed();
+        }
+    }
+}

@@ -1,0 +1,34 @@
+using Npgsql;
+using Pipeline.Hosting;
+using static Npgsql.PostgresErrorCodes;
+
+namespace Pipeline.Processors.Consuming;
+
+/// <summary>Stops the process after an error that retrying can't fix.</summary>
+sealed class FatalErrorHandler(IHostApplicationLifetime lifetime, ILogger<FatalErrorHandler> log)
+{
+    /// <summary>Returns the handler for a consumer's fatal errors.</summary>
+    public Action<Exception> ForConsumer(string consumer) =>
+        e =>
+        {
+            // Crash, because a graceful shutdown wouldn't start the search for a poison record. The record that used up
+            // the memory may belong to any consumer, not only the one that got the exception.
+            if (e is OutOfMemoryException)
+                ProcessingDeadline.KillProcess($"{consumer}: {e.Message}");
+            if (e is PostgresException { SqlState: UndefinedTable or InvalidSchemaName } missing)
+                log.SchemaMissing(consumer, missing.MessageText);
+            else
+                log.Fatal(e, consumer);
+            ProcessContext.Current.ExitCode = 1;
+            lifetime.StopApplication();
+        };
+
+    public void RejectBroker(string reason)
+    {
+        if (lifetime.ApplicationStopping.IsCancellationRequested)
+            return;
+        log.BrokerUnsupported(reason);
+        ProcessContext.Current.ExitCode = 1;
+        lifetime.StopApplication();
+    }
+}

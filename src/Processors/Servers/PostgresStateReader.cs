@@ -1,0 +1,34 @@
+using Npgsql;
+using Pipeline.Hosting.Health;
+using Pipeline.Sinks.Postgres.Schema;
+
+namespace Pipeline.Processors.Servers;
+
+/// <summary>
+/// Reads PostgreSQL's version, database size and settings. PostgreSQL doesn't report free disk space.
+/// </summary>
+sealed class PostgresStateReader(NpgsqlDataSource database) : IServerStateReader
+{
+    public string Server => Dependencies.Postgres;
+
+    public async Task<IReadOnlyList<ServerState>> ReadAsync(CancellationToken cancellationToken)
+    {
+        await using var connection = await database.OpenConnectionAsync(cancellationToken);
+        await using var size = new NpgsqlCommand("SELECT pg_database_size(current_database())", connection);
+        return
+        [
+            new ServerState(
+                Server,
+                $"{connection.Host}:{connection.Port}",
+                connection.PostgreSqlVersion.ToString(),
+                $"{ServerCheck.MinVersion}",
+                DataBytes: (long)(await size.ExecuteScalarAsync(cancellationToken))!,
+                Settings:
+                [
+                    .. await PostgresSettingChecks.RunAsync(connection, cancellationToken),
+                    .. await StoredEventChecks.RunAsync(connection, cancellationToken),
+                ]
+            ),
+        ];
+    }
+}

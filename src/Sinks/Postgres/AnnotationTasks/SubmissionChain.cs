@@ -1,0 +1,55 @@
+using Pipeline.Contracts.Events;
+using Pipeline.Metrics;
+
+namespace Pipeline.Sinks.Postgres.AnnotationTasks;
+
+/// <summary>
+/// A chain of submissions and verdicts in one task that share a submission id, or that all have none.
+/// </summary>
+sealed class SubmissionChain
+{
+    /// <summary>The state that the task would have if this were its only chain.</summary>
+    public TaskPhase? State { get; set; }
+
+    public TaskAttempt? Latest { get; private set; }
+
+    public TaskStep? LastVerdict { get; private set; }
+
+    /// <summary>Takes over a submission that was stored without an id, such as one from an earlier release.</summary>
+    public void Adopt(TaskAttempt submission) => Latest = submission;
+
+    /// <summary>Returns whether a submit follows the same person's complete, so that both are one submission.</summary>
+    public bool FollowsOwnComplete(TaskStep step) =>
+        State == TaskPhase.Submitted
+        && Latest is { Step: { Action: TaskAction.Complete } complete, Verdict: null }
+        && complete.Person.Key == step.Person.Key;
+
+    public TaskAttempt Submit(TaskStep step)
+    {
+        var last = Latest;
+        var byOtherPerson = last?.Step.Person.Key == step.Person.Key ? last.Corrects : last;
+        return Latest = new TaskAttempt(step, byOtherPerson?.Verdict is null ? byOtherPerson : null);
+    }
+
+    /// <summary>
+    /// Marks the latest submission as fixed by a reviewer, unless the person corrected their own work.
+    /// </summary>
+    public void MarkFixed(TaskStep step)
+    {
+        if (Latest is { } last && last.Step.Person.Key != step.Person.Key)
+            last.IsFixed = true;
+    }
+
+    public void ApplyVerdict(TaskStep verdict)
+    {
+        LastVerdict = verdict;
+        if (Latest is not { } last)
+            return;
+        var reviewed = last.Corrects is { } other && last.Step.Person.Key == verdict.Person.Key ? other : last;
+        reviewed.Verdict = verdict;
+        reviewed.Outcome =
+            verdict.Action == TaskAction.MarkInvalid ? TaskOutcome.Returned
+            : reviewed != last || reviewed.IsFixed ? TaskOutcome.Fixed
+            : TaskOutcome.Accepted;
+    }
+}

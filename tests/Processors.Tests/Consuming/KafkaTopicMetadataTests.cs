@@ -1,0 +1,171 @@
+using Confluent.Kafka;
+using Confluent.Kafka.Admin;
+using Pipeline.Hosting;
+using Pipeline.Hosting.Health;
+using Pipeline.Processors.Consuming;
+using Pipeline.Sinks.Offsets;
+using Pipeline.Support;
+
+namespace Pipeline.Processors.Tests.Consuming;
+
+public sealed class KafkaTopicMetadataTests
+{
+    static IAdminClient Admin(string servers) =>
+        new AdminClientBuilder(new AdminClientConfig { BootstrapServers = servers })
+            .SetLogHandler((_, _) => { })
+            .SetErrorHandler((_, _) => { })
+            .Build();
+
+    [Fact]
+    public async Task Callers_that_come_meanwhile_share_the_next_question()
+    {
+        await using var topic = await TestTopic.CreateAsync($"logs-share-{Environment.ProcessId}", 1);
+        // The broker answers once all have asked.
+        var (relay, address) = Relay.Before($"kafka://{TestServers.Kafka.Split(',')[0]}");
+        await using var _ = relay;
+        relay.Hold();
+        var servers = new Uri(address).Authority;
+        using var admin = Admin(servers);
+        using var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = servers }.Admin());
+        var logs = new KafkaTopicMetadata(
+            new(admin),
+            describer,
+            Breaker.NeverOpen(Dependencies.Kafka),
+            TimeProvider.System
+        );
+        var first = logs.ReadIdAsync(topic.Name);
+        var others = Enumerable.Range(0, 100).Select(_ => logs.ReadIdAsync(topic.Name)).ToList();
+        // Asked after the call: none of them may take the answer to the first question, and all take the same.
+        Assert.All(others, o => Assert.NotSame(first, o));
+        Assert.All(others, o => Assert.Same(others[0], o));
+        relay.Release();
+        Assert.Single((await Task.WhenAll([first, .. others])).Distinct());
+        var later = logs.ReadIdAsync(topic.Name);
+        Assert.NotSame(others[0], later);
+        Assert.Equal(await first, await later);
+    }
+
+    [Fact]
+    public async Task Concurrent_requests_survive_the_replacement_of_a_client_that_finds_no_broker()
+    {
+        await using var topic = await TestTopic.CreateAsync($"logs-again-{Environment.ProcessId}", 1);
+        await using var relay = new Relay("127.0.0.1", 1);
+        using var describer = new TopicDescriber(
+            new KafkaOptions { BootstrapServers = $"127.0.0.1:{relay.Port}" }.Admin()
+        );
+        Task<IReadOnlyDictionary<string, string>> ReadAsync(int timeoutMs) =>
+            describer.ReadIdsAsync([topic.Name], TimeSpan.FromMilliseconds(timeoutMs), CancellationToken.None);
+
+        await Task.WhenAll(
+            Enumerable.Range(0, 24).Select(_ => Assert.ThrowsAsync<KafkaException>(() => ReadAsync(100)))
+        );
+        relay.LeadTo(new Uri($"kafka://{TestServers.Kafka.Split(',')[0]}").Port);
+
+        Assert.Equal([topic.Name], (await ReadAsync(60_000)).Keys);
+    }
+
+    [Fact]
+    public async Task A_topic_made_anew_has_another_id_at_once()
+    {
+        TestServers.NeedsRealKafka("deleting a topic");
+        await using var topic = await TestTopic.CreateAsync($"logs-anew-{Environment.ProcessId}", 2);
+        using var admin = Admin(TestServers.Kafka);
+        using var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = TestServers.Kafka }.Admin());
+        var logs = new KafkaTopicMetadata(
+            new(admin),
+            describer,
+            Breaker.NeverOpen(Dependencies.Kafka),
+            TimeProvider.System
+        );
+        var before = await logs.ReadIdAsync(topic.Name);
+        await topic.MakeAnewAsync();
+        Assert.NotEqual(before, await logs.ReadIdAsync(topic.Name));
+    }
+
+    [Fact]
+    public async Task The_extent_is_what_the_log_holds_now()
+    {
+        TestServers.NeedsRealKafka("removing records");
+        await using var topic = await TestTopic.CreateAsync($"logs-extent-{Environment.ProcessId}", 2);
+        using var admin = Admin(TestServers.Kafka);
+        using var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = TestServers.Kafka }.Admin());
+        var logs = new KafkaTopicMetadata(
+            new(admin),
+            describer,
+            Breaker.NeverOpen(Dependencies.Kafka),
+            TimeProvider.System
+        );
+        var place = new TopicPartition(topic.Name, 1);
+        Assert.Equal(new PartitionExtent(0, 0), await logs.ReadExtentAsync(place));
+        await topic.PublishAsync(Enumerable.Range(0, 5).Select(i => new TopicRecord([1], [(byte)i], 1)));
+        Assert.Equal(new PartitionExtent(0, 5), await logs.ReadExtentAsync(place));
+        await topic.RemoveBeforeAsync([new(1, 3)]);
+        Assert.Equal(new PartitionExtent(3, 5), await logs.ReadExtentAsync(place));
+    }
+
+    [Fact]
+    public async Task The_ids_are_those_that_the_client_reads_too_and_a_question_makes_no_topic()
+    {
+        await using var topic = await TestTopic.CreateAsync($"logs-ids-{Environment.ProcessId}", 2);
+        using var admin = Admin(TestServers.Kafka);
+        using var describer = new TopicDescriber(
+            new KafkaOptions
+            {
+                BootstrapServers = TestServers.Kafka,
+                Client = { ["dotnet.cancellation.delay.max.ms"] = "50" },
+            }.Admin()
+        );
+        var described = (await admin.DescribeTopicsAsync(TopicCollection.OfTopicNames([topic.Name]))).TopicDescriptions[
+            0
+        ];
+        var asked = Enumerable
+            .Range(0, 20)
+            .Select(_ =>
+                describer.ReadIdsAsync([topic.Name], TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken)
+            )
+            .ToList();
+        foreach (var ids in asked)
+            Assert.Equal([new(topic.Name, described.TopicId.ToString())], await ids);
+        var missing = $"{topic.Name}-missing";
+        for (var i = 0; i < 2; i++)
+            await Assert.ThrowsAsync<KafkaException>(() =>
+                describer.ReadIdsAsync(
+                    [topic.Name, missing],
+                    TimeSpan.FromSeconds(10),
+                    TestContext.Current.CancellationToken
+                )
+            );
+    }
+
+    [Fact]
+    public async Task A_topic_or_a_broker_that_is_missing_is_unavailable_and_asked_again_later()
+    {
+        using (var admin = Admin(TestServers.Kafka))
+        using (var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = TestServers.Kafka }.Admin()))
+        {
+            var logs = new KafkaTopicMetadata(
+                new(admin),
+                describer,
+                Breaker.NeverOpen(Dependencies.Kafka),
+                TimeProvider.System
+            );
+            var name = $"logs-missing-{Environment.ProcessId}";
+            if (!TestServers.IsEmbedded)
+            {
+                await Assert.ThrowsAsync<TopicUnavailableException>(() => logs.ReadIdAsync(name));
+                await using var topic = await TestTopic.CreateAsync(name, 1);
+                Assert.NotEmpty(await logs.ReadIdAsync(name));
+            }
+        }
+        using var away = Admin("127.0.0.1:1");
+        var none = new KafkaTopicMetadata(
+            new(away),
+            new TopicDescriber(new KafkaOptions { BootstrapServers = "127.0.0.1:1" }.Admin()),
+            Breaker.NeverOpen(Dependencies.Kafka),
+            TimeProvider.System
+        );
+        var asked = Enumerable.Range(0, 3).Select(_ => none.ReadIdAsync("any")).ToList();
+        foreach (var question in asked)
+            await Assert.ThrowsAsync<TopicUnavailableException>(() => question);
+    }
+}

@@ -1,0 +1,142 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Pipeline.Hosting.Health;
+using Pipeline.Operations.Tenants;
+using Pipeline.Processors.Events;
+using Pipeline.Sinks.Influx;
+using Pipeline.Support;
+using static Pipeline.Processors.Tests.Records;
+
+namespace Pipeline.Processors.Tests.Events;
+
+/// <summary>On real servers: where points of several tenants go, and what one costs the others.</summary>
+public sealed class TenantPointWriterTests : IAsyncLifetime
+{
+    static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    Store _postgres = null!;
+    InfluxStore _influx = null!;
+    BucketFailures _troubles = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _postgres = await Store.MigratedAsync();
+        _influx = await InfluxStore.CreateAsync($"tenants_{Guid.NewGuid():N}");
+        _troubles = new BucketFailures(TimeProvider.System, NullLogger<BucketFailures>.Instance);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _influx.DisposeAsync();
+        await _postgres.DisposeAsync();
+    }
+
+    InfluxWriter Writer(string? token = null) =>
+        new(
+            new InfluxOptions
+            {
+                Url = _influx.Url,
+                Api = _influx.IsV1 ? InfluxApi.V1 : InfluxApi.V2,
+                Token = token ?? _influx.Token,
+                Org = _influx.Settings["Pipeline__Influx__Org"],
+                Bucket = _influx.Bucket,
+            }
+        );
+
+    InfluxPoints Points(InfluxWriter writer) =>
+        new(
+            writer,
+            new TenantPointWriter(writer, new PointBuckets(_postgres.Pool), _troubles),
+            TestBreaker.New(Dependencies.Influx)
+        );
+
+    [Fact]
+    public async Task Points_of_one_batch_go_to_the_buckets_of_their_tenants()
+    {
+        using var writer = Writer();
+        var points = Points(writer);
+        var batch = new PointBatch();
+        var record = new EventRecordReader(new TopicOptions { Name = "t" }, "id", TimeProvider.System);
+        string[] tenants = ["acme", "default", "other", "acme", "default", "acme", "default"];
+        foreach (var (i, tenant) in tenants.Index())
+        {
+            var read = Record(
+                i,
+                $$$"""{"event_type":"error","timestamp":"2024-01-01T00:00:00Z","user_id":"u{{{i}}}","project_id":"p","data":{"type":"t","message":"m"}}""".Bytes(),
+                Header($"1;1704067200000;{tenant};b;{i};;;")
+            );
+            Assert.False(record.Read(read).Exists);
+            batch.Add(i, record);
+        }
+        // The last one's user was erased.
+        var stretches = batch.GroupByTenant(new HashSet<int> { 6 });
+        Assert.Equal([new("default", 0, 2), new("acme", 2, 5), new("other", 5, 6)], stretches);
+        foreach (var stretch in stretches)
+            Assert.Equal(new PointWriteResult(0), await WriteAsync(points, stretch.Tenant, batch.GetLines(stretch)));
+        Assert.Equal(["u1", "u4"], await UsersAsync(_influx));
+        Assert.Equal(["u0", "u3", "u5"], await UsersAsync(_influx.Of("acme")));
+        Assert.Equal(["u2"], await UsersAsync(_influx.Of("other")));
+        Assert.Empty(_troubles.All);
+    }
+
+    /// <summary>Points whose bucket took long to make are refused once, and come again.</summary>
+    static async Task<PointWriteResult> WriteAsync(InfluxPoints points, string tenant, ReadOnlyMemory<byte> lines)
+    {
+        while (true)
+        {
+            try
+            {
+                return await points.WriteAsync(tenant, lines, Stop);
+            }
+            catch (InfluxUnavailableException e) when (e.Message.Contains("was just created", StringComparison.Ordinal))
+            { }
+        }
+    }
+
+    static async Task<IEnumerable<string>> UsersAsync(InfluxStore store) =>
+        (await store.CountsAsync("user_id")).Keys.Order(StringComparer.Ordinal);
+
+    [Fact]
+    public async Task A_bucket_that_our_token_may_not_make_costs_its_own_tenant_alone()
+    {
+        if (_influx.IsV1)
+            Assert.Skip("This test needs InfluxDB 2. Set INFLUXD to its binary.");
+        using var writer = Writer(await _influx.TokenOfAsync());
+        var points = Points(writer);
+        var refused = await WriteAsync(points, "acme", Line("a"));
+        Assert.Contains("rejected the request to create it", refused.SkipReason, StringComparison.Ordinal);
+        Assert.Equal(new PointWriteResult(0), await WriteAsync(points, "default", Line("d")));
+        var trouble = Assert.Single(_troubles.All);
+        Assert.Equal(("acme", true), (trouble.Tenant, trouble.Refused));
+        Assert.Equal(["d"], await UsersAsync(_influx));
+        Assert.Empty(await UsersAsync(_influx.Of("acme")));
+
+        // While nobody's points are taken, all wait: a token is wrong for a moment where it is changed.
+        using var stranger = Writer("wrong");
+        await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
+            Points(stranger).WriteAsync("other", Line("o"), Stop)
+        );
+        Assert.Single(_troubles.All);
+    }
+
+    [Fact]
+    public async Task Headers_that_name_any_number_of_tenants_make_a_hundred_buckets()
+    {
+        await _postgres.ExecuteAsync(
+            "INSERT INTO control.point_buckets SELECT 'tenant-' || n FROM generate_series(1, 99) AS n"
+        );
+        using var writer = Writer();
+        var points = Points(writer);
+        Assert.Null((await WriteAsync(points, "last", Line("u"))).SkipReason);
+        foreach (var tenant in (string[])["one more", "and another"])
+            Assert.StartsWith(
+                "100 tenants already have InfluxDB buckets",
+                (await WriteAsync(points, tenant, Line("u"))).SkipReason,
+                StringComparison.Ordinal
+            );
+        Assert.Null((await WriteAsync(points, "tenant-7", Line("u"))).SkipReason);
+        Assert.Equal("*", Assert.Single(_troubles.All).Tenant);
+        Assert.Equal(100, await _postgres.CountAsync("control.point_buckets"));
+    }
+
+    static byte[] Line(string user) => $"efficiency_events,user_id={user} count=1i 1704067200000000000\n".Bytes();
+}

@@ -1,0 +1,63 @@
+using Pipeline.Contracts.Events;
+using Pipeline.Reporting.Quality;
+using Pipeline.Reporting.Queries;
+using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Support;
+using static Pipeline.Support.Samples.Rows;
+
+namespace Pipeline.Sinks.Tests.Postgres.Events;
+
+public sealed class ParserNoteStatementsTests
+{
+    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task What_was_read_otherwise_is_counted_once_an_event_and_fifty_words_a_day_are_kept()
+    {
+        await using var store = await Store.MigratedAsync();
+        var writer = await store.OwnerAsync();
+        for (var batch = 0; batch < 3; batch++)
+            await writer.WriteAsync(
+                Batch(
+                    batch * 30,
+                    (batch + 1) * 30,
+                    Enumerable.Range(batch * 30, 30).Select(i => Noted(i, $"word {i}"))
+                ),
+                Stop
+            );
+        // A known word counts on, a repeated event does not, another project has words of its own.
+        await writer.WriteAsync(
+            Batch(90, 93, Noted(90, "word 0"), Noted(91, "word 0", id: Id(0)), Noted(92, "word 99", project: "q")),
+            Stop
+        );
+        Assert.Equal(
+            [("p", 50L, 51L), ("q", 1L, 1L)],
+            await store.Database.RowsAsync(
+                "SELECT project_id, count(*), sum(events)::bigint FROM pipeline.unknown_words GROUP BY 1 ORDER BY 1",
+                r => (r.GetString(0), r.GetInt64(1), r.GetInt64(2))
+            )
+        );
+        Assert.Equal(
+            [("p", 91L), ("q", 1L)],
+            await store.Database.RowsAsync(
+                "SELECT project_id, sum(events)::bigint FROM pipeline.readings WHERE code = 'unknown_word' GROUP BY 1 ORDER BY 1",
+                r => (r.GetString(0), r.GetInt64(1))
+            )
+        );
+        // Each log keeps as many; together they show no more.
+        await store.Database.RowsAsync(
+            "INSERT INTO rev_1.unknown_words SELECT day, 9, log_id + 1, tenant, project_id, field, word || '!' FROM rev_1.unknown_words",
+            _ => 0
+        );
+        var words = await new QualityReader(store.Pool).ReadWordsAsync(new MetricsQuery("default", null, "p"), Stop);
+        Assert.Equal((50, 450), (words.Count, words.Sum(w => w.Events)));
+        await store.AssertConservedAsync();
+    }
+
+    static EventRow Noted(int offset, string word, Guid? id = null, string project = "p")
+    {
+        var row = Row(offset, id, project: project);
+        row.Notes = [new ReadingNote(NoteCodes.UnknownWord, "data.type", word, word)];
+        return row;
+    }
+}
