@@ -1,5 +1,5 @@
 using System.Globalization;
-using Pipeline.Reporting.Plans;
+using Pipeline.Features.Progress.Plans;
 
 namespace Pipeline.Benchmarks;
 

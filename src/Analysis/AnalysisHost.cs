@@ -7,7 +7,7 @@ using Pipeline.Analysis.Http;
 using Pipeline.Analysis.Labels;
 using Pipeline.Analysis.Python;
 using Pipeline.Hosting;
-using Pipeline.Reporting.Queries;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Analysis;
 

@@ -7,8 +7,8 @@ using Pipeline.Contracts.Ids;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Metrics;
-using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.Postgres;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Analysis;
 

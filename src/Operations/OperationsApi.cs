@@ -1,3 +1,4 @@
+using Pipeline.Features.People.Names;
 using Pipeline.Operations.Advisor;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.DeadLetters;
@@ -8,7 +9,6 @@ using Pipeline.Operations.Keys;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Operations.Trail;
-using Pipeline.Reporting.Names;
 
 namespace Pipeline.Operations;
 

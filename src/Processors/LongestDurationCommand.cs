@@ -1,7 +1,7 @@
 using Npgsql;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Settings;
-using Pipeline.Reporting.Queries;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Processors;
 

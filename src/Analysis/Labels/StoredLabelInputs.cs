@@ -5,10 +5,10 @@ using Pipeline.Contracts;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Contracts.Ids;
 using Pipeline.Contracts.Labels;
+using Pipeline.Features.Labels.Agreement;
 using Pipeline.Hosting;
-using Pipeline.Reporting.Labels;
-using Pipeline.Reporting.Team;
 using Pipeline.Sinks.Postgres;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Analysis.Labels;
 

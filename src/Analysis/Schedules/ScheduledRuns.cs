@@ -1,7 +1,7 @@
 using Npgsql;
-using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Postgres;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Analysis.Schedules;
 

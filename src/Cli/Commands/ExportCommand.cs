@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Pipeline.Cli.Api;
+using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Hosting;
-using Pipeline.Reporting.Completeness;
 
 namespace Pipeline.Cli.Commands;
 

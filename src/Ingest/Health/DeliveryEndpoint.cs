@@ -1,11 +1,11 @@
+using Pipeline.Features.Connectors;
+using Pipeline.Features.Connectors.Api;
+using Pipeline.Features.Statistics.Performance;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
-using Pipeline.Importers.Connectors;
-using Pipeline.Importers.Connectors.Api;
 using Pipeline.Operations.DeadLetters;
 using Pipeline.Operations.Incidents;
 using Pipeline.Operations.TrafficRules;
-using Pipeline.Reporting.Performance;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Postgres;

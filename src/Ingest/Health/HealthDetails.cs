@@ -1,9 +1,9 @@
 using Pipeline.Analysis.Gateway;
+using Pipeline.Features.Imports.Pending;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka.Watchdog;
-using Pipeline.Importers.Pending;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Ingest.Events;
 using Pipeline.Sinks.Postgres;

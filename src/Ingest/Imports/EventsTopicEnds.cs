@@ -1,5 +1,5 @@
 using Confluent.Kafka;
-using Pipeline.Importers.Connectors.Syncing;
+using Pipeline.Features.Imports.Publishing;
 using Pipeline.Ingest.Backlog;
 
 namespace Pipeline.Ingest.Imports;

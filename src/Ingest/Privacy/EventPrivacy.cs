@@ -2,9 +2,9 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using Pipeline.Contracts.Events;
+using Pipeline.Features.People.Names;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Ingest.Events;
-using Pipeline.Sinks.Names;
 
 namespace Pipeline.Ingest.Privacy;
 

@@ -1,8 +1,8 @@
 using Confluent.Kafka;
 using Pipeline.Contracts.Events;
+using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Backlog;
-using Pipeline.Reporting.Completeness;
 using Pipeline.Sinks.Envelopes;
 
 namespace Pipeline.Ingest.Status;

@@ -1,7 +1,7 @@
 using Npgsql;
-using Pipeline.Importers.Connectors;
+using Pipeline.Features.Connectors;
+using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Ingest.Backlog;
-using Pipeline.Reporting.Completeness;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 

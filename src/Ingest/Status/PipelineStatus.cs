@@ -1,4 +1,4 @@
-using Pipeline.Reporting.Completeness;
+using Pipeline.Features.Statistics.Completeness;
 
 namespace Pipeline.Ingest.Status;
 

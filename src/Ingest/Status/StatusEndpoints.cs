@@ -1,8 +1,8 @@
 using Microsoft.AspNetCore.Http.HttpResults;
+using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
 using Pipeline.Operations.Discovery;
-using Pipeline.Reporting.Completeness;
 using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Ingest.Status;

@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Cors.Infrastructure;
 using Microsoft.Extensions.Options;
+using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Hosting.Http;
-using Pipeline.Reporting.Completeness;
 
 namespace Pipeline.Ingest.Web;
 

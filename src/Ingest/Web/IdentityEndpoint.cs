@@ -1,7 +1,7 @@
+using Pipeline.Features.Pay;
+using Pipeline.Features.People.Calendar;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
-using Pipeline.Reporting.Pay;
-using Pipeline.Sinks.Calendar;
 
 namespace Pipeline.Ingest.Web;
 

@@ -1,5 +1,5 @@
+using Pipeline.Features.Statistics.Windows;
 using Pipeline.Hosting;
-using Pipeline.Reporting.Statistics;
 
 namespace Pipeline.Operations.Audit;
 

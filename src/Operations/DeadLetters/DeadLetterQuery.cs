@@ -1,5 +1,5 @@
+using Pipeline.Features.Statistics.Windows;
 using Pipeline.Hosting.Privacy;
-using Pipeline.Reporting.Statistics;
 using Pipeline.Sinks.DeadLetters;
 
 namespace Pipeline.Operations.DeadLetters;

@@ -1,7 +1,7 @@
+using Pipeline.Features.Statistics.Performance;
+using Pipeline.Features.Statistics.Windows;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Metrics;
-using Pipeline.Reporting.Performance;
-using Pipeline.Reporting.Statistics;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Erasure;

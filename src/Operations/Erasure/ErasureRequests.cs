@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Pipeline.Contracts.Ids;
 using Pipeline.Hosting.Privacy;
-using Pipeline.Reporting.Team;
+using Pipeline.Sinks.Queries;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Erasure;

@@ -1,6 +1,6 @@
 using Pipeline.Contracts.Ids;
-using Pipeline.Reporting.Statistics;
-using Pipeline.Reporting.Team;
+using Pipeline.Features.Statistics.Windows;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Operations.Keys;
 

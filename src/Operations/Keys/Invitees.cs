@@ -1,6 +1,7 @@
 using Pipeline.Contracts.Ids;
+using Pipeline.Features.People.Team;
 using Pipeline.Hosting.Privacy;
-using Pipeline.Reporting.Team;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Operations.Keys;
 

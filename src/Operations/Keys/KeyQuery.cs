@@ -1,5 +1,5 @@
 using Pipeline.Contracts.Ids;
-using Pipeline.Reporting.Statistics;
+using Pipeline.Features.Statistics.Windows;
 
 namespace Pipeline.Operations.Keys;
 

@@ -1,6 +1,6 @@
+using Pipeline.Features.Statistics.Windows;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Operations.DeadLetters;
-using Pipeline.Reporting.Statistics;
 
 namespace Pipeline.Operations.Trail;
 

@@ -1,3 +1,4 @@
+using Pipeline.Features.Progress.Plans;
 using Pipeline.Hosting;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Replays;
@@ -6,7 +7,6 @@ using Pipeline.Operations.Undo;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Replays;
-using Pipeline.Reporting.Plans;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Offsets;

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Npgsql;
+using Pipeline.Features.Progress.Plans;
 using Pipeline.Oracle;
 using Pipeline.Pipeline.Tests.Metrics;
-using Pipeline.Reporting.Plans;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;

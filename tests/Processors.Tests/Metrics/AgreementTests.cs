@@ -1,11 +1,11 @@
 using System.Text.Json;
 using Pipeline.Contracts;
+using Pipeline.Features.Statistics.Insights;
+using Pipeline.Features.Statistics.Quality;
+using Pipeline.Features.Statistics.Reports;
 using Pipeline.Metrics;
 using Pipeline.Oracle;
-using Pipeline.Reporting.Insights;
-using Pipeline.Reporting.Quality;
-using Pipeline.Reporting.Queries;
-using Pipeline.Reporting.Statistics;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Processors.Tests.Metrics;
 

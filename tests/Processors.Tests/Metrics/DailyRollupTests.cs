@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Pipeline.Contracts;
 using Pipeline.Oracle;
-using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.Postgres.Days;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Processors.Tests.Metrics;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Pipeline.Oracle;
-using Pipeline.Reporting.Queries;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Processors.Tests.Metrics;
 

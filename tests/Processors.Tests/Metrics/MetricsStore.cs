@@ -8,12 +8,12 @@ using Pipeline.Operations.Retention;
 using Pipeline.Oracle;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Events;
-using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Queries;
 using Pipeline.Sinks.Redaction;
 using Pipeline.Support;
 

@@ -1,6 +1,8 @@
 using Pipeline.Contracts;
+using Pipeline.Features.Progress.Plans;
+using Pipeline.Features.Statistics.Timesheets;
 using Pipeline.Oracle;
-using Pipeline.Reporting.Queries;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Processors.Tests.Metrics;
 

@@ -80,11 +80,11 @@ public sealed class RunningTotalsTests
             new("3", "label-studio:nobody", "p", "o1", "delete", Morning.AddHours(2), 0),
         ];
         await store.WriteAsync([.. edits.Select(e => e.Event())], _ => 0, () => 3);
-        var query = new Pipeline.Reporting.Queries.MetricsQuery("default", null, "p");
+        var query = new Pipeline.Sinks.Queries.MetricsQuery("default", null, "p");
         var result = await store.Reader.ReadAsync(
             query with
             {
-                Split = Pipeline.Reporting.Queries.MetricsSplit.User,
+                Split = Pipeline.Sinks.Queries.MetricsSplit.User,
             },
             Stop
         );
@@ -94,9 +94,9 @@ public sealed class RunningTotalsTests
             (1L, 0L, 70L, 1L),
             (metrics.AnnotationsCompleted, metrics.NetAnnotations, metrics.ActiveTimeS, metrics.ActiveUsers)
         );
-        var people = await new Pipeline.Reporting.People.DirectoryReader(store.Pool).ReadAsync(
+        var people = await new Pipeline.Features.Statistics.Workloads.DirectoryReader(store.Pool).ReadAsync(
             "default",
-            Pipeline.Sinks.Names.NamedKind.User,
+            Pipeline.Features.People.Names.NamedKind.User,
             null,
             null,
             null,

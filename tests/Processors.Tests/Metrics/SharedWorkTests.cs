@@ -1,14 +1,14 @@
 using System.Text;
 using Pipeline.Contracts;
+using Pipeline.Features.Statistics.Timesheets;
 using Pipeline.Hosting;
 using Pipeline.Oracle;
-using Pipeline.Reporting.People;
-using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Queues;
 using Pipeline.Sinks.Postgres.Schema;
+using Pipeline.Sinks.Queries;
 using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Metrics;

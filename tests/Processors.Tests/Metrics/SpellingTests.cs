@@ -1,6 +1,6 @@
 using Pipeline.Contracts;
 using Pipeline.Oracle;
-using Pipeline.Reporting.Queries;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Processors.Tests.Metrics;
 

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Pipeline.Contracts;
 using Pipeline.Metrics;
 using Pipeline.Oracle;
-using Pipeline.Reporting.Queries;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Processors.Tests.Metrics;
 

@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 using Pipeline.Contracts;
+using Pipeline.Features.Progress.AnnotationTasks;
 using Pipeline.Metrics;
 using Pipeline.Oracle;
-using Pipeline.Reporting.AnnotationTasks;
-using Pipeline.Reporting.Queries;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Processors.Tests.Metrics;
 

@@ -1,8 +1,8 @@
 using Pipeline.Contracts;
+using Pipeline.Features.Progress.AnnotationTasks;
 using Pipeline.Oracle;
-using Pipeline.Reporting.AnnotationTasks;
-using Pipeline.Reporting.Queries;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Processors.Tests.Metrics;
 

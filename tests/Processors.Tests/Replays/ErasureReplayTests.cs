@@ -3,7 +3,7 @@ using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Diff;
 using Pipeline.Oracle;
-using Pipeline.Reporting.Queries;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Processors.Tests.Replays;
 

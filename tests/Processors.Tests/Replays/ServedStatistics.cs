@@ -1,16 +1,16 @@
 using System.Text.Json;
 using Npgsql;
 using Pipeline.Contracts;
+using Pipeline.Features.People.Names;
+using Pipeline.Features.Progress.AnnotationTasks;
+using Pipeline.Features.Statistics.Insights;
+using Pipeline.Features.Statistics.PayableHours;
+using Pipeline.Features.Statistics.Quality;
+using Pipeline.Features.Statistics.Reports;
+using Pipeline.Features.Statistics.Workloads;
 using Pipeline.Operations.DeadLetters;
-using Pipeline.Reporting.AnnotationTasks;
-using Pipeline.Reporting.Insights;
-using Pipeline.Reporting.Pay;
-using Pipeline.Reporting.People;
-using Pipeline.Reporting.Quality;
-using Pipeline.Reporting.Queries;
-using Pipeline.Reporting.Statistics;
 using Pipeline.Sinks.DeadLetters;
-using Pipeline.Sinks.Names;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Processors.Tests.Replays;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Pipeline.Contracts.Ids;
-using Pipeline.Reporting.Performance;
+using Pipeline.Features.Statistics.Performance;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Tests.Influx;
 using Pipeline.Support.Fuzzing;

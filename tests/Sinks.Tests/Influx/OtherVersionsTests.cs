@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Pipeline.Reporting.Performance;
+using Pipeline.Features.Statistics.Performance;
 using Pipeline.Sinks.Influx;
 using Pipeline.Support;
 

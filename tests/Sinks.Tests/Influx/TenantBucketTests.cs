@@ -1,6 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text;
-using Pipeline.Reporting.Performance;
+using Pipeline.Features.Statistics.Performance;
 using Pipeline.Sinks.Influx;
 using Pipeline.Support;
 

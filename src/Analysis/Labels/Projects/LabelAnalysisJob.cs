@@ -1,8 +1,8 @@
 using System.Data;
 using System.Text.Json;
 using Npgsql;
+using Pipeline.Features.Labels.Agreement;
 using Pipeline.Hosting.Http;
-using Pipeline.Reporting.Labels;
 using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Labels.Projects;

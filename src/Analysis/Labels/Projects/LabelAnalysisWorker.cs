@@ -1,7 +1,7 @@
 using Npgsql;
+using Pipeline.Features.Labels.Agreement;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
-using Pipeline.Reporting.Labels;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Schema;
 

@@ -1,6 +1,6 @@
 using MathNet.Numerics.Distributions;
 using Pipeline.Analysis.Labels.Scores;
-using Pipeline.Reporting.Labels;
+using Pipeline.Features.Labels.Agreement;
 
 namespace Pipeline.Analysis.Labels.Projects;
 

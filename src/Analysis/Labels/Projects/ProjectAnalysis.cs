@@ -1,6 +1,6 @@
 using Pipeline.Analysis.Labels.Scores;
 using Pipeline.Contracts.Labels;
-using Pipeline.Reporting.Labels;
+using Pipeline.Features.Labels.Agreement;
 
 namespace Pipeline.Analysis.Labels.Projects;
 

@@ -1,8 +1,8 @@
 using Npgsql;
 using Pipeline.Contracts.Labels;
-using Pipeline.Reporting.Labels;
-using Pipeline.Reporting.Team;
+using Pipeline.Features.Labels.Agreement;
 using Pipeline.Sinks.Postgres;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Analysis.Labels.Projects;
 

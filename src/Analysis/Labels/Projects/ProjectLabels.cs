@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Pipeline.Contracts.Ids;
 using Pipeline.Contracts.Labels;
-using Pipeline.Reporting.Team;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Analysis.Labels.Projects;
 

@@ -2,7 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Pipeline.Analysis.Labels.Scores;
 using Pipeline.Contracts.Labels;
-using Pipeline.Reporting.Labels;
+using Pipeline.Features.Labels.Agreement;
 
 namespace Pipeline.Analysis.Labels.Projects;
 

@@ -1,5 +1,5 @@
-using Pipeline.Reporting.Labels;
-using Pipeline.Reporting.Statistics;
+using Pipeline.Features.Labels.Agreement;
+using Pipeline.Features.Statistics.Reports;
 
 namespace Pipeline.Analysis.Labels.Projects;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Pipeline.Cli.Api;
-using Pipeline.Importers.Connectors.Tools;
+using Pipeline.Features.Connectors.Tools;
 
 namespace Pipeline.Cli.Commands.Connectors;
 

@@ -2,10 +2,10 @@ using System.CommandLine;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Cli.Api;
+using Pipeline.Features.Connectors;
+using Pipeline.Features.Connectors.Tools;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Settings;
-using Pipeline.Importers.Connectors;
-using Pipeline.Importers.Connectors.Tools;
 
 namespace Pipeline.Cli.Commands.Connectors;
 

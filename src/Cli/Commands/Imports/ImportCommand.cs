@@ -2,10 +2,10 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.WebUtilities;
 using Pipeline.Cli.Api;
+using Pipeline.Features.Imports;
+using Pipeline.Features.Imports.Files;
+using Pipeline.Features.Imports.LabelStudio;
 using Pipeline.Hosting;
-using Pipeline.Importers;
-using Pipeline.Importers.Files;
-using Pipeline.Importers.LabelStudio;
 
 namespace Pipeline.Cli.Commands.Imports;
 

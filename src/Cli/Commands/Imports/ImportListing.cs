@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Pipeline.Importers.Labels.Spreadsheets;
+using Pipeline.Features.Imports.Labels.Spreadsheets;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 

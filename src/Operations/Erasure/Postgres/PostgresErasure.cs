@@ -1,6 +1,6 @@
+using Pipeline.Features.Pay;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.History;
-using Pipeline.Reporting.Pay;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;

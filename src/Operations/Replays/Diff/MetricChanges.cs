@@ -1,6 +1,6 @@
 using Pipeline.Metrics;
 using Pipeline.Operations.Replays.History;
-using Pipeline.Reporting.Queries;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Operations.Replays.Diff;
 

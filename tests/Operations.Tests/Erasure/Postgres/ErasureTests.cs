@@ -81,7 +81,7 @@ public sealed class ErasureTests
             {"timestamp":"2024-05-01T00:00:00Z","user_id":"8","data":{"assignee":7}},
             {"timestamp":"2024-05-01T00:00:00Z","user_id":"8","data":{"assignee":"9"}}]}
             """;
-        await new Importers.Pending.PendingBatchStore(store.Pool).AddAsync(
+        await new Features.Imports.Pending.PendingBatchStore(store.Pool).AddAsync(
             new("default", Encoding.UTF8.GetBytes(body), DateTimeOffset.UtcNow.AddHours(-1), Key: null),
             Stop
         );

@@ -1,7 +1,7 @@
 using Pipeline.Contracts.Events;
-using Pipeline.Reporting.Quality;
-using Pipeline.Reporting.Queries;
+using Pipeline.Features.Statistics.Quality;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Queries;
 using Pipeline.Support;
 using static Pipeline.Support.Samples.Rows;
 

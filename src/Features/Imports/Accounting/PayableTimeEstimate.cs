@@ -1,0 +1,78 @@
+using Pipeline.Contracts.Events;
+using Pipeline.Features.Imports.Spreadsheets.Rows;
+
+namespace Pipeline.Features.Imports.Accounting;
+
+/// <summary>Unites the time of one file's events as the timesheet does, as if no others were stored.</summary>
+sealed class PayableTimeEstimate
+{
+    const long SlotTicks = 10 * TimeSpan.TicksPerSecond;
+
+    /// <summary>The limit applies to the starts of two slots, so the pause between them is one slot shorter.</summary>
+    static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(TimeLimits.GapSecondsDefault) - new TimeSpan(SlotTicks);
+
+    PersonPeriods _slots = new(PauseMax),
+        _durations = new(),
+        _stated = new(),
+        _dateOnly = new();
+    double _earlierMs;
+
+    /// <summary>Whether the file was so large that its parts were measured separately.</summary>
+    public bool IsSplit { get; private set; }
+
+    /// <summary>The active time outside the rows that state their time.</summary>
+    public double ActiveMs =>
+        _earlierMs + _slots.All.Sum(p => ToMs(p.End - p.Begin - _stated.TicksWithin(p.UserId, p.Begin, p.End)));
+
+    /// <param name="ms">The event's duration, or 0 for an outlier.</param>
+    /// <returns>How much of the duration overlaps earlier events of the same person.</returns>
+    public double Add(ImportedEvent e, double ms)
+    {
+        if (!TakesTime(e))
+            return 0;
+        MakeRoom();
+        var (begin, end) = PeriodOf(e, ms);
+        var overlap = _durations.TicksWithin(e.UserId, begin, end);
+        _durations.Add(e.UserId, begin, end);
+        _slots.Add(e.UserId, begin - (begin % SlotTicks), end - (end % SlotTicks) + SlotTicks);
+        return Math.Min(ms, ToMs(overlap));
+    }
+
+    /// <returns>How much of the stated time overlaps earlier rows of the same person.</returns>
+    public double AddStated(ImportedEvent e, double ms)
+    {
+        MakeRoom();
+        var (begin, end) = PeriodOf(e, ms);
+        // Invented times overlap only each other, as those of two rows with the same id do.
+        var periods = e.Data.ContainsKey(DataField.TimeUnknown.Name()) ? _dateOnly : _stated;
+        var overlap = periods.TicksWithin(e.UserId, begin, end);
+        periods.Add(e.UserId, begin, end);
+        // An event that was moved before midnight loses no pay.
+        return overlap < 2 * DayEnd.Margin.Ticks ? 0 : ToMs(overlap);
+    }
+
+    static bool TakesTime(ImportedEvent e) =>
+        e.Type == EventType.TaskStatus
+            ? (string?)e.Data["type"] is not ("create" or "assign" or "prefill" or "reopen" or "delete")
+            : e.Type is EventType.Annotation or EventType.ToolEfficiency or EventType.UserInteraction;
+
+    /// <summary>Times are stored in whole microseconds.</summary>
+    static (long Begin, long End) PeriodOf(ImportedEvent e, double ms)
+    {
+        var end = e.At.UtcTicks - (e.At.UtcTicks % TimeSpan.TicksPerMicrosecond);
+        return (end - ((long)Math.Round(ms * 1000) * TimeSpan.TicksPerMicrosecond), end);
+    }
+
+    static double ToMs(long ticks) => (double)ticks / TimeSpan.TicksPerMillisecond;
+
+    void MakeRoom()
+    {
+        // The durations only explain the result, so it stays exact without them.
+        if (_durations.IsFull)
+            _durations = new();
+        if (_dateOnly.IsFull)
+            (_dateOnly, IsSplit) = (new(), true);
+        if (_slots.IsFull || _stated.IsFull)
+            (_earlierMs, _slots, _stated, IsSplit) = (ActiveMs, new(PauseMax), new(), true);
+    }
+}

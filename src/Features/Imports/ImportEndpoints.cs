@@ -1,0 +1,70 @@
+using System.Globalization;
+using Pipeline.Features.Imports.Notes;
+using Pipeline.Features.Imports.Pending;
+using Pipeline.Features.Imports.Publishing;
+using Pipeline.Features.Imports.Spreadsheets.History;
+using Pipeline.Features.Imports.Uploads.Api;
+using Pipeline.Features.Labels;
+
+namespace Pipeline.Features.Imports;
+
+/// <summary><c>POST /api/v1/sources/…</c>: webhooks and exports of annotation tools, and spreadsheets.</summary>
+static class ImportEndpoints
+{
+    /// <summary>The host must also register an <see cref="IImportPublisher"/>.</summary>
+    public static IServiceCollection AddImporters(this IServiceCollection services) =>
+        services
+            .AddUploads()
+            .AddLabelImports()
+            .AddSingleton<StoredEventIds>()
+            .AddSingleton<DurationLimit>()
+            .AddSingleton<FileOnlyRunner>()
+            .AddSingleton<ImportNoteStore>()
+            .AddSingleton<EarlierTableImports>()
+            .AddSingleton<PendingBatchStore>()
+            .AddSingleton<ImportDelivery>()
+            .AddSingleton<TableHistoryStore>()
+            .AddSingleton<DefaultZones>()
+            .AddSingleton<ImportRunner>()
+            .AddSingleton<ImportRequestHandler>()
+            .AddSingleton<PendingBatchWorker>()
+            .AddHostedService(p => p.GetRequiredService<PendingBatchWorker>());
+
+    /// <param name="audit">Records a request in the audit log. Other imports must work without PostgreSQL, so it runs
+    /// only for replacements.</param>
+    public static void MapImporters(this IEndpointRouteBuilder events, IEndpointFilter audit)
+    {
+        var access = events.ServiceProvider.GetRequiredService<CorrectionAccess>();
+        var store = ActivatorUtilities.CreateInstance<StoreFilter>(events.ServiceProvider);
+        var api = events
+            .MapGroup("")
+            .AddEndpointFilter(
+                async (call, next) =>
+                    call.GetArgument<ImportQuery>(0) is { Replace: not null } query
+                        ? access.Check(call.HttpContext)
+                            ?? await store.InvokeAsync(call, query.IsDryRun() ? next : c => audit.InvokeAsync(c, next))
+                        : await next(call)
+            );
+        api.MapPost("sources", ([AsParameters] ImportQuery query, HttpContext http, ImportRequestHandler handler) =>
+                handler.HandleAsync(null, query, http)
+            )
+            .WithName("PostSource")
+            .WithSummary("Recognize a file's format and import it. It also accepts the parameters of that importer")
+            .Produces<ImportReport>()
+            .ProducesProblems(400, 404, 409, 413, 415, 503);
+        foreach (var importer in ImporterCatalog.All)
+        {
+            var endpoint = api.MapPost(
+                    $"sources/{importer.Name}",
+                    ([AsParameters] ImportQuery query, HttpContext http, ImportRequestHandler handler) =>
+                        handler.HandleAsync(importer, query, http)
+                )
+                .WithName("Post" + CultureInfo.InvariantCulture.TextInfo.ToTitleCase(importer.Name).Replace("-", ""))
+                .WithSummary(importer.Summary)
+                .Produces<ImportReport>()
+                .ProducesProblems(400, 404, 409, 413, 415, 503);
+            if (importer is not IConfigurableImporter)
+                endpoint.CheckQuery();
+        }
+    }
+}

@@ -1,0 +1,200 @@
+using Pipeline.Features.Imports.Files;
+using Pipeline.Features.Imports.Publishing;
+using Pipeline.Features.Imports.Recognition;
+using Pipeline.Features.Imports.Uploads;
+using Pipeline.Features.Imports.Uploads.Api;
+using Pipeline.Features.People.Names;
+using Pipeline.Hosting;
+
+namespace Pipeline.Features.Imports;
+
+/// <summary>The HTTP side of an import.</summary>
+sealed class ImportRequestHandler(
+    ImportRunner runner,
+    UploadRunner uploads,
+    FileOnlyRunner fileOnly,
+    UploadReplacer replacer,
+    CorrectionAccess access,
+    IImportPublisher publisher,
+    IngestOptions options,
+    StopTokens stopTokens
+)
+{
+    /// <param name="requested">The importer of the route, or null to recognize the file.</param>
+    public async Task<IResult> HandleAsync(IImporter? requested, ImportQuery query, HttpContext http)
+    {
+        var importer = requested ?? ImporterCatalog.Table;
+        if (requested is IConfigurableImporter own && own.Configure(http.Request.Query, out importer) is { } invalid)
+            return invalid;
+        if (query.Validate(importer.Name, out var isDryRun) is { } invalidQuery)
+            return Reject(invalidQuery);
+        // Label Studio disconnects after a second, possibly before its webhook has been read, and never retries.
+        var cancellationToken = requested?.ReceivesWebhooks ?? true ? stopTokens.Abandoning : http.RequestAborted;
+
+        var (file, unreadable) = await ReadBodyAsync(http.Request, query, cancellationToken);
+        if (file is null)
+            return Reject(unreadable!);
+        await using var _ = file;
+        var recognized = await RecognizedFile.FindAsync(file, cancellationToken);
+        var call = new ImportCall(http, query, file, recognized, importer, IsTableRequested: requested is not null);
+        var (report, problem) = CorrectionAccess.SeesStoredData(http.Caller())
+            ? await ImportWithComparisonAsync(call, cancellationToken)
+            : await ImportWithoutComparisonAsync(call, cancellationToken);
+        return problem is null ? Results.Json(report, ApiJson.Options) : Reject(problem);
+
+        // A failed preview loses no work, so it doesn't count against data quality.
+        Problem Reject(Problem rejection)
+        {
+            if (!isDryRun)
+                publisher.CountRejectedRequest(http.Tenant(), rejection.Code);
+            return rejection;
+        }
+    }
+
+    async Task<(ImportReport?, Problem?)> ImportWithComparisonAsync(
+        ImportCall call,
+        CancellationToken cancellationToken
+    )
+    {
+        var (report, problem) = await ImportAsync(call, cancellationToken);
+        // A page on another origin can't read stored work, and neither can anyone if the list of imports is off.
+        if (report?.Changes is { } changes && access.Check(call.Http) is not null)
+            report = report with { Changes = changes with { Replaces = [], Rows = [] } };
+        return (report, problem);
+    }
+
+    /// <summary>The response comes from the file alone. The real import then runs as for any other caller.</summary>
+    async Task<(ImportReport?, Problem?)> ImportWithoutComparisonAsync(
+        ImportCall call,
+        CancellationToken cancellationToken
+    )
+    {
+        var (report, problem) = await ImportAsync(call with { IsFileOnly = true }, cancellationToken);
+        if (call.Query.IsDryRun() || problem?.Status == 503)
+            return (report, problem);
+        // The part of an invalid file that comes before the error is imported too.
+        var (stored, _) = await ImportAsync(call, cancellationToken);
+        return report is null ? (null, problem) : FileOnlyRunner.AddOutcome(report, stored, options.RetryAfter);
+    }
+
+    async Task<(ImportReport?, Problem?)> ImportAsync(ImportCall call, CancellationToken cancellationToken)
+    {
+        var (http, query, file, recognized, importer, isTableRequested) = call;
+        var isDryRun = query.IsDryRun();
+        if (importer.Name == ImporterCatalog.Table.Name)
+        {
+            var selector = new ImporterSelector(http.Request.Query, DryRunAsync);
+            (importer, var unselected) = await selector.SelectAsync(recognized, isTableRequested);
+            if (unselected is not null)
+                return (null, unselected);
+        }
+        var isTable = importer.Name == ImporterCatalog.Table.Name;
+        var other = recognized?.Importer.Name == importer.Name ? null : recognized;
+        // A client that disconnects must not leave a replacement half done.
+        var replaces = query.Replace is not null && !isDryRun;
+        cancellationToken = importer.ReceivesWebhooks || replaces ? stopTokens.Abandoning : http.RequestAborted;
+        var sent = new UploadRequest(http.Tenant(), query.SourceOr(importer.Name))
+        {
+            IsListed =
+                isTable
+                || (query.FileName ?? query.Replace) is not null
+                || await IsExportAsync(importer, file, recognized, cancellationToken),
+            Sender = http.Caller().Name,
+            IsReportWithheld = !CorrectionAccess.SeesStoredData(http.Caller()),
+            File = DisplayName.Clean(query.FileName) is { Length: > 0 } name ? name : null,
+            Replaces = query.ReplacedIds(),
+            KeepsSharedEvents = !isTable,
+            UsesTeamZone = isTable && recognized is null,
+            CanHaveLabels = importer.CanReadLabels,
+            ClientDisconnected = replaces ? default : http.RequestAborted,
+        };
+        if (await replacer.PrepareAsync(sent, cancellationToken) is not { } request)
+            return (null, UploadStore.NotFound);
+        var (session, report, problem) = replaces
+            ? await replacer.ReplaceAsync(
+                request,
+                ReadAsync,
+                () => replacer.UndoAsync(request.Tenant, request.Replaces, cancellationToken),
+                cancellationToken
+            )
+            : await RunAsync(request, isDryRun ? UploadMode.Preview : UploadMode.Import, ReadAsync);
+        if (problem is { Status: 400 } && other is not null)
+            problem = problem with { Detail = $"{problem.Detail} {other.Advice}" };
+        if (problem is not null || isDryRun || call.IsFileOnly)
+            return (report, problem);
+
+        // A webhook's response must not wait for the names.
+        if (session.IsWebhook)
+            http.Response.OnCompleted(() => runner.SaveNamesAsync(session));
+        else
+            await runner.SaveNamesAsync(session);
+        return (report, null);
+
+        Task<UploadResult> RunAsync(UploadRequest upload, UploadMode mode, SessionReader read) =>
+            call.IsFileOnly
+                ? fileOnly.RunAsync(upload, mode, read, cancellationToken)
+                : uploads.RunAsync(upload, mode, read, cancellationToken);
+
+        Task<Problem?> ReadAsync(ImportSession target)
+        {
+            if (other is null)
+                target.Format = recognized?.Format;
+            else if (isTable)
+                target.Warn("read_as_table", other.TableWarning);
+            return runner.RunAsync(importer, file, target, cancellationToken);
+        }
+
+        async Task<ImportSession?> DryRunAsync(IImporter candidate)
+        {
+            var trial = await RunAsync(
+                new(http.Tenant(), query.SourceOr(candidate.Name))
+                {
+                    IsListed = false,
+                    ClientDisconnected = http.RequestAborted,
+                },
+                UploadMode.Preview,
+                target => runner.RunAsync(candidate, file, target, cancellationToken)
+            );
+            return trial.Problem is null ? trial.Session : null;
+        }
+    }
+
+    /// <summary>
+    /// Tells a tool's export from its webhooks and streams, which must not wait for PostgreSQL or fill the list of
+    /// imports. CVAT exports only CSV.
+    /// </summary>
+    static async Task<bool> IsExportAsync(
+        IImporter importer,
+        ImportFile file,
+        RecognizedFile? recognized,
+        CancellationToken cancellationToken
+    )
+    {
+        if (importer.ReceivesWebhooks && recognized is not null)
+            return recognized.Format != LabelStudioFiles.Webhook;
+        var head = await FileHead.ReadAsync(file, cancellationToken);
+        return head.TextFormat is not null || (head.IsArray && importer is not Features.Imports.Cvat.CvatImporter);
+    }
+
+    async Task<(ImportFile?, Problem?)> ReadBodyAsync(
+        HttpRequest request,
+        ImportQuery query,
+        CancellationToken cancellationToken
+    ) =>
+        request.ContentLength > options.SourceBytesMax ? (null, ImportFile.TooLarge(options.SourceBytesMax))
+        : BodyEncodings.Decompress(request) is not { } body ? (null, BodyEncodings.UnsupportedEncoding)
+        : await ImportFile.ReadAsync(body, options.SourceBytesMax, cancellationToken, query.FindEncoding());
+
+    sealed record ImportCall(
+        HttpContext Http,
+        ImportQuery Query,
+        ImportFile File,
+        RecognizedFile? Recognized,
+        IImporter Importer,
+        bool IsTableRequested
+    )
+    {
+        /// <summary>Whether to read the file without looking up or storing anything.</summary>
+        public bool IsFileOnly { get; init; }
+    }
+}

@@ -1,0 +1,50 @@
+using Pipeline.Contracts.Events;
+using Pipeline.Features.Imports.Notes;
+
+namespace Pipeline.Features.Imports.LabelStudio;
+
+/// <summary>
+/// If tasks are deleted, imported under the same ids and deleted again, the two deletion webhooks can be identical.
+/// Only the import between them distinguishes that from a recording of webhooks that is sent twice. So a deletion's key
+/// includes the import that was received last.
+/// </summary>
+static class LabelStudioDeletions
+{
+    /// <summary>Notes the imported tasks among the events of one webhook, and completes the keys of deletions.</summary>
+    public static async Task<IEnumerable<ImportedEvent>> TrackAsync(
+        List<ImportedEvent> events,
+        ImportSession session,
+        CancellationToken cancellationToken
+    )
+    {
+        if (session.Notes is null)
+            return events;
+        List<ImportNote> imports =
+        [
+            .. events
+                .Where(e => e.Data.ContainsKey("reset"))
+                .DistinctBy(SubjectOf)
+                .Select(e => new ImportNote(SubjectOf(e), session.ReceivedAt, LabelStudioEventFactory.Format(e.At))
+                {
+                    ProjectId = e.ProjectId,
+                }),
+        ];
+        List<string> deleted = [.. events.Where(IsDeletion).Select(SubjectOf).Distinct()];
+        if (imports.Count + deleted.Count == 0)
+            return events;
+        var notes = await session.Notes.AddAndFindAsync(session, imports, deleted, cancellationToken);
+        var last = notes
+            .OrderBy(n => n.At)
+            .ThenBy(n => n.Kind, StringComparer.Ordinal)
+            .GroupBy(n => n.Subject)
+            .ToDictionary(subject => subject.Key, subject => subject.Last().Kind);
+        return events.Select(e =>
+            IsDeletion(e) ? e with { SourceKey = $"{e.SourceKey}:{last.GetValueOrDefault(SubjectOf(e))}" } : e
+        );
+    }
+
+    static bool IsDeletion(ImportedEvent e) => e.Type == EventType.TaskStatus && (string?)e.Data["type"] == "delete";
+
+    /// <summary>A thousand ids share a subject, so a large import adds few notes and a deletion reads few.</summary>
+    static string SubjectOf(ImportedEvent e) => $"tasks:{e.ProjectId}:{e.TaskId![..^Math.Min(3, e.TaskId!.Length)]}";
+}

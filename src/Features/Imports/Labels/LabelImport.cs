@@ -1,0 +1,182 @@
+using System.Text.Json;
+using Pipeline.Contracts.Events;
+using Pipeline.Contracts.Labels;
+using Pipeline.Features.Imports.Labels.LabelStudio;
+using Pipeline.Features.Imports.Publishing;
+
+namespace Pipeline.Features.Imports.Labels;
+
+/// <summary>Validates, delivers and counts the labels of one import, apart from its work.</summary>
+/// <param name="history">Null if nothing is remembered between imports, as in unit tests.</param>
+sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHistory? history)
+{
+    const int WarningsMax = 10,
+        ChunkBytesMax = 1024 * 1024;
+
+    /// <summary>Leaves room for the event's other fields.</summary>
+    const int LabelBytesMax = EventLimits.EventBytesMax - (8 * 1024);
+
+    readonly OrderedDictionary<string, (ImportedEvent Event, DateTimeOffset? AnsweredAt, int Bytes)> _pending = [];
+    readonly Dictionary<(string ProjectId, string TaskId), TaskSnapshot> _snapshots = [];
+    readonly List<(Guid Id, string UserId, DateTimeOffset At)> _stored = [];
+    int? _alreadyKnown = 0;
+    int _accepted,
+        _rejected,
+        _erased,
+        _bytes;
+    bool _hasWaited,
+        _isUnavailable;
+
+    public LabelCounts Counts => new(_accepted, _alreadyKnown, _rejected, _erased);
+
+    /// <summary>Whether the request has <c>labels_only=true</c>, which lets labels replace work.</summary>
+    public bool IsRequestedWithoutWork { get; set; }
+
+    /// <summary>Whether it is time to call <see cref="DeliverAsync"/>.</summary>
+    public bool IsFull =>
+        _bytes >= ChunkBytesMax
+        || Math.Max(_pending.Count, _snapshots.Count + _stored.Count) >= ImportSession.ChunkEventsMax;
+
+    public void Add(ImportedLabel label)
+    {
+        var data = label.Label.ToJson();
+        var json = JsonSerializer.SerializeToUtf8Bytes(data);
+        var error =
+            json.Length > LabelBytesMax
+                ? $"It has {json.Length} bytes, but the limit is {LabelBytesMax}."
+                : LabelReader.Check(json);
+        var e = new ImportedEvent($"label:{label.Key}", EventType.Label, label.At, label.UserId, label.ProjectId, data)
+        {
+            Location = label.Location,
+        };
+        if (error is not null)
+            Reject(label.Location, error);
+        else if (_pending.TryAdd(label.Key, (e, label.AnsweredAt, json.Length)))
+            _bytes += json.Length;
+    }
+
+    /// <summary>Withdraws the stored labels that the task no longer has.</summary>
+    public void Add(TaskSnapshot task) => _snapshots[(task.ProjectId, task.TaskId)] = task;
+
+    /// <summary>Records that the file has a stored label too, so that an undo of another file keeps it.</summary>
+    public void AddStored(Guid eventId, string userId, DateTimeOffset at) => _stored.Add((eventId, userId, at));
+
+    public void Reject(string location, string detail)
+    {
+        if (++_rejected <= WarningsMax)
+            session.Warn("invalid_label", $"The label at {location} was left out. {detail}");
+    }
+
+    /// <summary>Runs a comparison with the stored labels.</summary>
+    public Task CompareAsync(Func<LabelHistory, Task> compare, CancellationToken cancellationToken) =>
+        history is null
+            ? Task.CompletedTask
+            : TryAsync(async () =>
+            {
+                if (!_hasWaited)
+                    await history.WaitForEarlierFilesAsync(session, cancellationToken);
+                _hasWaited = true;
+                await compare(history);
+            });
+
+    public async Task DeliverAsync(CancellationToken cancellationToken)
+    {
+        if (!session.IsWebhook)
+            session.ClientDisconnected.ThrowIfCancellationRequested();
+        if (_snapshots.Count > 0)
+            await CompareAsync(stored => WithdrawAsync(stored, cancellationToken), cancellationToken);
+        await TryAsync(() => DeliverPendingAsync(cancellationToken));
+        _snapshots.Clear();
+        _pending.Clear();
+        _stored.Clear();
+        _bytes = 0;
+    }
+
+    /// <summary>Call it after all work is delivered.</summary>
+    /// <exception cref="DeliveryFailedException">Some labels weren't delivered.</exception>
+    public async Task CompleteAsync(CancellationToken cancellationToken)
+    {
+        await DeliverAsync(cancellationToken);
+        if (_isUnavailable)
+            throw new DeliveryFailedException("Labels can't be imported while PostgreSQL is unavailable.");
+    }
+
+    /// <summary>A file's work doesn't need PostgreSQL, so a failure is only reported at the end.</summary>
+    async Task TryAsync(Func<Task> action)
+    {
+        try
+        {
+            if (!_isUnavailable)
+                await action();
+        }
+        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        {
+            _isUnavailable = true;
+        }
+    }
+
+    async Task WithdrawAsync(LabelHistory stored, CancellationToken cancellationToken)
+    {
+        foreach (
+            var submission in await stored.FindSubmissionsAsync(session.Tenant, _snapshots.Keys, cancellationToken)
+        )
+            if (_snapshots[(submission.ProjectId, submission.TaskId)].DeletedAt(submission) is { } at)
+                LabelStudioLabels.Withdraw(
+                    session,
+                    submission.ProjectId,
+                    submission.TaskId,
+                    submission.SubmissionId,
+                    at
+                );
+    }
+
+    async Task DeliverPendingAsync(CancellationToken cancellationToken)
+    {
+        if (session.Upload is { } upload)
+            await upload.AddLabelsAsync(_stored, cancellationToken);
+        _alreadyKnown += _stored.Count;
+        // The ledger can't keep out an erased person's labels, because they may never have been imported.
+        var erasures = history is null
+            ? null
+            : await history.FindErasuresAsync(
+                session,
+                [.. _pending.Values.Select(p => p.Event.UserId)],
+                cancellationToken
+            );
+        var (chunk, chunkBytes) = (new List<ImportedEvent>(), 0);
+        foreach (var (e, answeredAt, bytes) in _pending.Values)
+        {
+            if (erasures?[e.UserId].Any(erasure => answeredAt is not { } at || erasure.Covers(at)) == true)
+            {
+                if (++_erased == 1 && session.Upload is not null)
+                    await session.Upload.RemoveNameAsync(cancellationToken);
+                continue;
+            }
+            chunk.Add(e);
+            if ((chunkBytes += bytes) < ChunkBytesMax && chunk.Count < ImportSession.ChunkEventsMax)
+                continue;
+            await DeliverChunkAsync(chunk, cancellationToken);
+            (chunk, chunkBytes) = ([], 0);
+        }
+        if (chunk.Count > 0)
+            await DeliverChunkAsync(chunk, cancellationToken);
+    }
+
+    /// <summary>A session of its own keeps the chunk out of the totals and the reconciliation of the work.</summary>
+    async Task DeliverChunkAsync(List<ImportedEvent> chunk, CancellationToken cancellationToken)
+    {
+        var own = new ImportSession(session.Tenant, session.Source, deliver)
+        {
+            IsWebhook = session.IsWebhook,
+            ApiKeyName = session.ApiKeyName,
+            ReceivedAt = session.ReceivedAt,
+            Upload = session.Upload,
+        };
+        await deliver(own, chunk, cancellationToken);
+        _accepted += own.Accepted;
+        _alreadyKnown += own.AlreadyKnown;
+        foreach (var rejection in own.Rejections)
+            Reject(rejection.Where, rejection.Detail);
+        _rejected += own.Rejected - own.Rejections.Count;
+    }
+}

@@ -1,0 +1,180 @@
+using Pipeline.Contracts;
+using Pipeline.Contracts.Labels;
+using Pipeline.Features.Imports.Spreadsheets;
+
+namespace Pipeline.Features.Imports.Labels.Spreadsheets;
+
+/// <summary>Finds the columns of a label table: first from the parameters, then by their names.</summary>
+sealed class LabelColumns
+{
+    public const string User = "user_id",
+        Task = "task_id",
+        Project = "project_id",
+        Time = "timestamp",
+        Label = "label",
+        Spans = "spans",
+        Boxes = "boxes",
+        Question = "question",
+        Gold = "gold",
+        IsGold = "is_gold";
+
+    /// <summary>The parameters that choose a column, besides those that every table has.</summary>
+    public static readonly string[] Parameters = [Label, Spans, Boxes, Question, Gold, IsGold];
+
+    static readonly string[] AnswerFields = [Label, Spans, Boxes];
+
+    /// <summary>In order of priority. People and tasks also have the names in <see cref="ColumnNames"/>.</summary>
+    static readonly OrderedDictionary<string, string> Synonyms = new()
+    {
+        [User] = "rater id, rater, coder id, coder, judge id, judge, performer, contributor id, contributor, workerid",
+        [Task] =
+            "item id, item, unit id, unit, example id, example, sample id, sample, instance id, instance, "
+            + "text id, sentence id, doc id, hit id, hitid, taskid, question id, question, id",
+        [Label] =
+            "label, labels, answer, response, choice, choices, class, annotation, rating, judgment, judgement, "
+            + "vote, category, 标签",
+        [Spans] = "spans",
+        [Boxes] = "boxes",
+        [Question] = "question, question id, question name, from name, criterion",
+        [Gold] =
+            "gold, gold label, gold answer, golden, truth, ground truth, true label, correct label, "
+            + "correct answer, gt",
+        [IsGold] = "is gold, is golden, is ground truth, is truth",
+    };
+
+    readonly IReadOnlyList<string> _names;
+    readonly Dictionary<string, int> _indexes = [];
+
+    /// <param name="work">Set if the table also has work. A column such as a count of boxes then keeps its meaning.</param>
+    public LabelColumns(IReadOnlyList<string> names, TableMapping mapping, TablePlan? work)
+    {
+        (_names, Fields) = (names, new(names, mapping));
+        Problem = work is null && Fields.Problem?.Code != "missing_column" ? Fields.Problem : null;
+        foreach (var (field, name) in mapping.LabelColumns.Where(c => c.Value.Length > 0))
+            Assign(field, Fields.IndexesOf(name), name);
+        HashSet<string> chosen = [.. mapping.LabelColumns.Keys];
+        foreach (
+            var field in (TableField[])
+                [TableField.UserId, TableField.TaskId, TableField.ProjectId, TableField.Timestamp]
+        )
+            if (Fields.IndexOf(field) is { } index)
+                _indexes[field.Parameter()] = index;
+            else if (mapping.ColumnOf(field) is not null)
+                chosen.Add(field.Parameter());
+
+        var taken = work
+            ?.Names.Where((_, i) => work.Fields.FieldsAt(i).Any(f => f != TableField.AnnotationType))
+            .ToHashSet();
+        var free = Enumerable
+            .Range(0, names.Count)
+            .Where(i => taken?.Contains(names[i]) != true)
+            .ToLookup(i => ColumnNames.Normalize(names[i]));
+        foreach (var (field, synonyms) in Synonyms.Where(s => !chosen.Contains(s.Key)))
+        foreach (var name in synonyms.Split(", ").Where(name => work is null || IsClearInWork(field, name)))
+            if (IsOpen(field) && free[name].Except(_indexes.Values).ToArray() is [_, ..] found)
+                Assign(field, found, name);
+        if (
+            !Fields.Has(TableField.TaskId)
+            && IndexOf(Task) is { } task
+            && ColumnNames.Normalize(names[task]) is "question" or "question id"
+            && free["id"].Except(_indexes.Values).Any()
+        )
+            Problem ??= TableProblems.Ambiguous(
+                Task,
+                $"The task could be the column id or {NearNames.Shown(names[task])}. Add the parameter "
+                    + "task_id=COLUMN to choose one."
+            );
+
+        Answer = AnswerFields.FirstOrDefault(Has, Label);
+        Kind =
+            Answer == Spans ? AnswerKind.Spans
+            : Answer == Boxes ? AnswerKind.Boxes
+            : AnswerKind.Choices;
+        // Columns such as "topic" and "mood" are different questions, but "label" and "answer" aren't.
+        var own = IndexOf(Answer) is { } column ? ColumnNames.Normalize(names[column]) : "";
+        DefaultQuestion = mapping.DefaultQuestion
+            ?? (own.Length == 0 || Synonyms[Answer].Split(", ").Contains(own) ? Answer : own);
+        Missing =
+            !Has(Task) ? Task
+            : Has(User) || mapping.DefaultOf(TableField.UserId) is not null ? (Has(Answer) ? null : Label)
+            : Has(Gold) && !Has(Answer) ? null
+            : User;
+    }
+
+    public TableColumns Fields { get; }
+
+    /// <summary>The first unknown or ambiguous column.</summary>
+    public Problem? Problem { get; private set; }
+
+    /// <summary>The field without which this isn't a table of labels or of gold, or null.</summary>
+    public string? Missing { get; }
+
+    /// <summary>The field that holds the person's answer.</summary>
+    public string Answer { get; }
+
+    public AnswerKind Kind { get; }
+
+    public string DefaultQuestion { get; }
+
+    public int Count => _indexes.Count;
+
+    public bool Has(string field) => _indexes.ContainsKey(field);
+
+    public int? IndexOf(string field) => _indexes.TryGetValue(field, out var index) ? index : null;
+
+    public string? FieldAt(int index) => _indexes.FirstOrDefault(p => p.Value == index).Key;
+
+    public void ReadGoldAsFlag()
+    {
+        if (_indexes.Remove(Gold, out var index))
+            _indexes[IsGold] = index;
+    }
+
+    public ColumnReport[] Describe(string[][] sample) =>
+        [
+            .. _names.Select(
+                (name, i) =>
+                    new ColumnReport(
+                        NearNames.Shown(name),
+                        FieldAt(i),
+                        sample.Select(row => row[i]).FirstOrDefault(cell => cell.Length > 0),
+                        How(FieldAt(i))
+                    )
+            ),
+        ];
+
+    string How(string? field) =>
+        field switch
+        {
+            null => "not used",
+            Time => "the time of the label",
+            Gold => "the task's correct answer",
+            IsGold => "whether the row's label is gold",
+            _ => field == Answer ? LabelCells.Describe(Kind) : "text",
+        };
+
+    /// <summary>In a timesheet, a category is a kind of work, and a response may be the work itself.</summary>
+    static bool IsClearInWork(string field, string name) =>
+        field == Label
+            ? name is "label" or "labels" or "class" or "标签"
+            : (field, name) is not (Task, "question" or "question id");
+
+    bool IsOpen(string field) => AnswerFields.Contains(field) ? !AnswerFields.Any(Has) : !Has(field);
+
+    void Assign(string field, int[] indexes, string name)
+    {
+        if (indexes.Length == 0)
+            Problem ??= TableProblems.UnknownColumn(
+                field,
+                $"The table has no column {NearNames.Shown(name)}, which the parameter {field} refers to."
+            );
+        else
+            _indexes[field] = indexes[0];
+        if (indexes.Length > 1)
+            Problem ??= TableProblems.Ambiguous(
+                field,
+                $"More than one column could be {field}. Choose one by name or number, for example with the "
+                    + $"parameter {field}={indexes[0] + 1}."
+            );
+    }
+}

@@ -1,0 +1,149 @@
+using System.Globalization;
+using Pipeline.Contracts.Labels;
+using Pipeline.Features.Imports.Spreadsheets;
+using Pipeline.Features.Imports.Spreadsheets.Cells;
+using Pipeline.Features.Imports.Spreadsheets.Rows;
+
+namespace Pipeline.Features.Imports.Labels.Spreadsheets;
+
+/// <summary>
+/// Adds the labels of a table that differ from the stored ones. All answers of a person to one question of a task are
+/// versions of one submission. Only hashes stay in memory.
+/// </summary>
+sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKind kind)
+{
+    /// <summary>A label and its gold for each row of the largest spreadsheet.</summary>
+    const int LabelsMax = 2 * 1_048_576;
+
+    const string SubmissionPrefix = "row:";
+
+    /// <summary>The position and time of each submission's last version in the file.</summary>
+    readonly Dictionary<ulong, (int Position, long Ticks)> _last = [];
+    readonly Dictionary<ulong, StoredVersion> _stored = [];
+    readonly HashSet<string> _projects = [];
+    readonly SpellingCheck _spellings = new();
+
+    /// <summary>The first pass, which finds the rows that count.</summary>
+    /// <exception cref="InvalidDataException">The table has too many labels.</exception>
+    public async Task ScanAsync(IAsyncEnumerable<RowLabel> rows, CancellationToken cancellationToken)
+    {
+        await foreach (var (position, row) in rows.Index())
+        {
+            var (submission, ticks) = (SubmissionOf(row), row.At?.UtcTicks ?? long.MaxValue);
+            if (ticks >= _last.GetValueOrDefault(submission).Ticks)
+                _last[submission] = (position, ticks);
+            _projects.Add(row.ProjectId);
+            if (_last.Count > LabelsMax)
+                throw new InvalidDataException(
+                    $"The table has more than {LabelsMax} labels. Split it into smaller files."
+                );
+        }
+        await labels.CompareAsync(history => ReadStoredAsync(history, cancellationToken), cancellationToken);
+    }
+
+    /// <summary>The second pass over the same rows.</summary>
+    public async Task WriteAsync(IAsyncEnumerable<RowLabel> rows, CancellationToken cancellationToken)
+    {
+        await foreach (var (position, row) in rows.Index())
+        {
+            try
+            {
+                var submission = SubmissionOf(row);
+                if (_last[submission].Position == position)
+                    Add(row, submission);
+                else if (row.UserId != session.SystemUser)
+                    session.Ignore("labels that a later row replaces");
+            }
+            catch (FormatException e)
+            {
+                labels.Reject(row.Location, e.Message);
+            }
+            if (labels.IsFull)
+                await labels.DeliverAsync(cancellationToken);
+        }
+        foreach (var field in (TableField[])[TableField.UserId, TableField.ProjectId, TableField.AnnotationType])
+            if (_spellings.WarningFor(field) is { } similar)
+                session.Warn("similar_names", $"In the labels, {similar}. If they are the same, spell them alike.");
+    }
+
+    async Task ReadStoredAsync(LabelHistory history, CancellationToken cancellationToken)
+    {
+        await foreach (
+            var row in history.ReadRowsAsync(session.Tenant, [.. _projects], SubmissionPrefix, cancellationToken)
+        )
+            if (
+                ulong.TryParse(
+                    row.SubmissionId.AsSpan(SubmissionPrefix.Length),
+                    NumberStyles.HexNumber,
+                    CultureInfo.InvariantCulture,
+                    out var submission
+                )
+                && _last.ContainsKey(submission)
+                && session.Upload?.IsFreed(row.EventId) != true
+                && _stored.GetValueOrDefault(submission).IsBefore(row)
+            )
+                _stored[submission] = new(
+                    row.EventId,
+                    row.OccurredAt,
+                    row.ReceivedAt,
+                    ContentOf((LabelRole)row.Role, row.Answers)
+                );
+    }
+
+    void Add(RowLabel row, ulong submission)
+    {
+        var label = new Label(row.TaskId, [LabelCells.ToAnswer(row.Cell, row.Question, kind)])
+        {
+            Role = row.Role,
+            SubmissionId = $"{SubmissionPrefix}{submission:x16}",
+            IsPartial = true,
+        };
+        CheckSpelling(row, label.Answers[0]);
+        var content = ContentOf(row.Role, LabelWriter.ToJson(label.Answers).ToJsonString());
+        var latest = _stored.GetValueOrDefault(submission);
+        var storedAt = new DateTimeOffset(latest.At, TimeSpan.Zero);
+        // A label that was imported in UTC keeps its time, or a correction could be older than the stored version.
+        var ownTime = AsStored(row.AtInUtc) == storedAt ? storedAt : AsStored(row.At);
+        if (latest.Content == content && (ownTime ?? storedAt) == storedAt)
+        {
+            labels.AddStored(latest.EventId, row.UserId, storedAt);
+            return;
+        }
+        if (latest.Content != content && ownTime < storedAt && row.AtInUtc > storedAt)
+            session.Warn(
+                "older_labels",
+                "Some labels are older than their stored versions, so they don't count. If those were imported in UTC, "
+                    + "replace the imports that have them."
+            );
+        var at = ownTime ?? (storedAt > session.ReceivedAt ? storedAt : session.ReceivedAt);
+        // The key names the version that this one replaces, so a return to an earlier answer gets a new id.
+        var key =
+            $"{label.SubmissionId}:{content:x16}:{ownTime?.UtcTicks}:{(at < storedAt ? Guid.Empty : latest.EventId)}";
+        labels.Add(new ImportedLabel(key, at, row.UserId, row.ProjectId, label, row.Location) { AnsweredAt = ownTime });
+    }
+
+    /// <summary>PostgreSQL keeps microseconds.</summary>
+    static DateTimeOffset? AsStored(DateTimeOffset? at) =>
+        at?.AddTicks(-(at.Value.Ticks % TimeSpan.TicksPerMicrosecond));
+
+    void CheckSpelling(RowLabel row, LabelAnswer answer)
+    {
+        _spellings.Add(TableField.UserId, row.UserId);
+        _spellings.Add(TableField.ProjectId, row.ProjectId);
+        // The check ignores punctuation, but the classes 1 and -1 don't look alike.
+        foreach (
+            var choice in answer.Choices.Where(c => c.Length <= LabelLimits.ClassCharactersMax && c.Any(char.IsLetter))
+        )
+            _spellings.Add(TableField.AnnotationType, choice);
+    }
+
+    ulong SubmissionOf(RowLabel row) =>
+        (ulong)RowKeys.Digest($"{session.Source}\n{row.ProjectId}\n{row.TaskId}\n{row.UserId}\n{row.Question}");
+
+    static ulong ContentOf(LabelRole role, string answers) => (ulong)RowKeys.Digest($"{role:D}{answers}");
+
+    readonly record struct StoredVersion(Guid EventId, DateTime At, DateTime ReceivedAt, ulong Content)
+    {
+        public bool IsBefore(StoredRowLabel row) => (At, ReceivedAt).CompareTo((row.OccurredAt, row.ReceivedAt)) < 0;
+    }
+}

@@ -1,0 +1,141 @@
+using System.Runtime.CompilerServices;
+using Pipeline.Features.Imports.Files;
+using Pipeline.Features.Imports.Spreadsheets;
+using Pipeline.Features.Imports.Spreadsheets.Cells;
+using Pipeline.Features.Imports.Spreadsheets.Rows;
+
+namespace Pipeline.Features.Imports.Labels.Spreadsheets;
+
+/// <summary>A table's rows and columns as they are read for labels.</summary>
+/// <param name="Work">Null if the table has only labels.</param>
+sealed record LabelTable(ImportFile File, TableMapping Mapping, TablePlan? Work, TableRows Rows, LabelColumns Columns)
+{
+    /// <exception cref="InvalidDataException">The file can't be read as a table.</exception>
+    public static async Task<LabelTable> OpenAsync(
+        ImportFile file,
+        TableMapping mapping,
+        TablePlan? work,
+        CancellationToken cancellationToken
+    )
+    {
+        var rows = work?.Rows.Header is null
+            ? await TableRows.OpenAsync(
+                file,
+                names => new LabelColumns(names, mapping, null).Count,
+                keepsLists: true,
+                cancellationToken
+            )
+            : work.Rows;
+        mapping = mapping.WithZoneOf(rows.Columns);
+        var table = new LabelTable(
+            file,
+            mapping,
+            work,
+            rows with
+            {
+                KeepsUncleaned = true,
+            },
+            new(rows.Columns, mapping, work)
+        );
+        if (await table.IsGoldAFlagAsync(cancellationToken))
+            table.Columns.ReadGoldAsFlag();
+        return table;
+    }
+
+    /// <returns>Null, or why nothing was imported.</returns>
+    public async Task<Problem?> ImportAsync(ImportSession session, CancellationToken cancellationToken)
+    {
+        var (times, problem) = await ScanTimesAsync(cancellationToken);
+        problem ??= await FreeText.CheckAsync(this, cancellationToken);
+        if (problem is not null)
+            return problem;
+        var reader = new LabelRowReader(Columns, Mapping, times, session);
+        IAsyncEnumerable<RowLabel> Read(bool reports) =>
+            ReadAsync(session.ReceivedAt, cancellationToken).SelectMany(r => reader.Read(r.Row, r.Work, reports));
+        var writer = new LabelRowWriter(session, session.Labels!, Columns.Kind);
+        await writer.ScanAsync(Read(reports: false), cancellationToken);
+        await writer.WriteAsync(Read(reports: true), cancellationToken);
+        return null;
+    }
+
+    async IAsyncEnumerable<(TableRow Row, ReadRow? Work)> ReadAsync(
+        DateTimeOffset now,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        if (Work is null)
+        {
+            await foreach (var row in DataRowsAsync(cancellationToken))
+                yield return (row, null);
+            yield break;
+        }
+        var reader = new TableReader(Work, [], File, new WorkTimeline(Mapping.Zone, now));
+        // In JSON, the labels have further columns, because work has no lists.
+        await foreach (
+            var (row, cells) in Rows.ReadAsync(File, cancellationToken).Zip(Work.ReadAsync(File, cancellationToken))
+        )
+            if (reader.Read(cells) is { Work: not null } work)
+                yield return (row, work);
+    }
+
+    /// <summary>Files that were joined repeat their header.</summary>
+    IAsyncEnumerable<TableRow> DataRowsAsync(CancellationToken cancellationToken)
+    {
+        string[] header = [.. Rows.Columns.Select(CellText.Clean)];
+        return Rows.ReadAsync(File, cancellationToken).Where(row => !row.Cells.SequenceEqual(header));
+    }
+
+    /// <summary>A column named gold marks rows if it holds only yes and no, and these aren't the table's classes.</summary>
+    async Task<bool> IsGoldAFlagAsync(CancellationToken cancellationToken)
+    {
+        if (
+            !Columns.Has(LabelColumns.Gold)
+            || !Columns.Has(Columns.Answer)
+            || Columns.Has(LabelColumns.IsGold)
+            || Mapping.LabelColumns.ContainsKey(LabelColumns.Gold)
+        )
+            return false;
+        HashSet<string> marks = [],
+            classes = [];
+        var hasOtherClasses = false;
+        await foreach (var row in DataRowsAsync(cancellationToken))
+        {
+            var (gold, answer) = (row.At(Columns.IndexOf(LabelColumns.Gold)), row.At(Columns.IndexOf(Columns.Answer)));
+            if (gold.Length > 0)
+                marks.Add(LabelCells.ToClass(gold));
+            if (LabelCells.ToFlag(answer) is null)
+                hasOtherClasses = true;
+            else if (answer.Length > 0)
+                classes.Add(LabelCells.ToClass(answer));
+            if (LabelCells.ToFlag(gold) is null || marks.Overlaps(classes))
+                return false;
+        }
+        // With one class so far, such as 0, the gold may be the other one.
+        return marks.Count > 0 && (hasOtherClasses || classes.Count > 1);
+    }
+
+    async Task<(RowTimes?, Problem?)> ScanTimesAsync(CancellationToken cancellationToken)
+    {
+        if (Work is not null || !Columns.Has(LabelColumns.Time))
+            return default;
+        var scan = new TimeScan(Columns.Fields, Mapping);
+        TableField[] fields = [.. TableFields.All.Where(f => f.IsTime() && Columns.Fields.Has(f))];
+        await foreach (var row in DataRowsAsync(cancellationToken))
+        foreach (var field in fields)
+            if (Columns.Fields.Cell(field, row.Cells) is { Length: > 0 } text)
+                scan.Add(field, text, row.Location);
+        var problem = scan.Resolve(out var order);
+        var formats = new TableFormats(
+            order,
+            scan.FieldsWithTimeOfDay(),
+            default,
+            null,
+            Mapping.Zone,
+            new HashSet<TableField>()
+        )
+        {
+            NamingZone = Mapping.NamingZone,
+        };
+        return (new(Columns.Fields, formats), problem);
+    }
+}

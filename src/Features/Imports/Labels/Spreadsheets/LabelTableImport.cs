@@ -1,0 +1,150 @@
+using Pipeline.Features.Imports.Files;
+using Pipeline.Features.Imports.Spreadsheets;
+using Pipeline.Features.Imports.Spreadsheets.Cells;
+
+namespace Pipeline.Features.Imports.Labels.Spreadsheets;
+
+/// <summary>
+/// Decides whether a table has labels, and reports how they are read. A table that can be read as work remains work,
+/// so that turning labels on changes nobody's hours or pay.
+/// </summary>
+sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSession session)
+{
+    public const string Format = "Label table",
+        LabelsOff = "labels_off";
+
+    bool IsRequested => mapping.IsLabelsOnly || mapping.LabelColumns.Values.Any(name => name.Length > 0);
+
+    string HowToTurnOn =>
+        $"This table has labels, but labels are off for the source {session.Source}. A lead can turn them on under "
+        + $"Sources in the console, with pipeline labels on {session.Source}, or with PUT "
+        + $"/api/v1/label-sources/{session.Source}.";
+
+    /// <summary>Adds the labels of a table whose work was read. A problem with them is only a warning.</summary>
+    public async Task AddToWorkAsync(TablePlan work, CancellationToken cancellationToken)
+    {
+        if (session.Labels is null && IsRequested)
+            session.Warn(LabelsOff, HowToTurnOn);
+        if (session.Labels is null || work.Days is not null)
+            return;
+        try
+        {
+            var table = await LabelTable.OpenAsync(file, work.Mapping, work, cancellationToken);
+            if (table.Columns.Missing is not null && !IsRequested && !table.Columns.Has(table.Columns.Answer))
+                return;
+            if ((Check(table.Columns) ?? await table.ImportAsync(session, cancellationToken)) is { } problem)
+                // A new task column would change the keys of the work, which could then count twice.
+                Warn(
+                    problem.Parameter == LabelColumns.Task
+                        ? $"{problem.Detail} If the work is already imported, also add labels_only=true."
+                        : problem.Detail
+                );
+            else
+                AddToColumns(table.Columns.Describe([]));
+        }
+        catch (InvalidDataException e)
+        {
+            Warn(e.Message);
+        }
+
+        void Warn(string detail) => session.Warn("labels_not_read", $"The labels were left out. {detail}");
+    }
+
+    /// <summary>Reads a table that has only labels.</summary>
+    /// <param name="notWork">Why it can't be read as work. Null if only its labels are requested.</param>
+    /// <returns>Null, or why nothing was imported.</returns>
+    public async Task<Problem?> ReadAsync(Problem? notWork, CancellationToken cancellationToken)
+    {
+        var mayHaveOnlyLabels = (notWork?.Code, notWork?.Parameter) switch
+        {
+            (null, _) or ("missing_column", "timestamp") => true,
+            // Work has no raters, and reads a column named labels or boxes as a count.
+            ("missing_column", "user_id") or ("unreadable_column", "count") => session.Labels is not null,
+            _ => false,
+        };
+        if (!mayHaveOnlyLabels)
+            return notWork;
+        try
+        {
+            return await ReadAsync(
+                await LabelTable.OpenAsync(file, mapping, null, cancellationToken),
+                notWork,
+                cancellationToken
+            );
+        }
+        catch (InvalidDataException e)
+        {
+            return session.Labels is null && notWork is not null ? notWork : TableProblems.Invalid(e.Message);
+        }
+    }
+
+    async Task<Problem?> ReadAsync(LabelTable table, Problem? notWork, CancellationToken cancellationToken)
+    {
+        var columns = table.Columns;
+        var sample = await PlanText.SampleAsync(file, table.Rows, cancellationToken);
+        if (!IsRequested && columns.Missing is not null)
+            return columns.Missing == LabelColumns.Label && session.Labels is not null
+                ? notWork! with
+                {
+                    Detail = $"If the table has only labels, add label=COLUMN. {notWork.Detail}",
+                }
+                : notWork;
+        if (notWork is not null && (notWork.Parameter == "count" || MayBeWork(columns, sample)))
+            return session.Labels is null && !IsRequested
+                ? notWork
+                : notWork with
+                {
+                    Detail = $"If the table has no work, add labels_only=true. {notWork.Detail}",
+                };
+        var (header, described) = (PlanText.Header(table.Rows), columns.Describe(sample));
+        var problem = session.Labels is null
+            ? new Problem(400, LabelsOff, HowToTurnOn)
+            : Check(columns) ?? await table.ImportAsync(session, cancellationToken);
+        if (problem is not null)
+            return problem with { Extensions = [("header", header), ("sample", sample), ("columns", described)] };
+        (session.Format, session.Header, session.Sample, session.Columns) = (Format, header, sample, described);
+        session.Labels!.IsRequestedWithoutWork = mapping.IsLabelsOnly;
+        return null;
+    }
+
+    /// <summary>Whether the table has durations, counts or dates that labels don't use.</summary>
+    static bool MayBeWork(LabelColumns columns, string[][] sample) =>
+        columns.Fields.Has(TableField.Duration)
+        || (columns.Fields.IndexOf(TableField.Count) is { } count && columns.FieldAt(count) is null)
+        || sample
+            .SelectMany(row =>
+                row.Where((cell, i) => columns.FieldAt(i) is null && cell.Count(c => !char.IsDigit(c)) > 1)
+            )
+            .Any(cell => ParsedTime.Parse(cell) is { HasDate: true });
+
+    Problem? Check(LabelColumns columns)
+    {
+        var hasProject = columns.Has(LabelColumns.Project) || mapping.DefaultOf(TableField.ProjectId) is not null;
+        if (
+            columns.Problem is not null
+            || (columns.Missing ?? (hasProject ? null : LabelColumns.Project)) is not { } field
+        )
+            return columns.Problem;
+        var hint = field is LabelColumns.Project or LabelColumns.User
+            ? $" To use one value for all rows, add default_{field}=NAME instead."
+            : "";
+        return TableProblems.MissingColumn(
+            field,
+            $"No column was recognized as {field}. Add the parameter {field}=COLUMN to choose one.{hint}"
+        );
+    }
+
+    void AddToColumns(ColumnReport[] ofLabels) =>
+        session.Columns = [
+            .. session.Columns!.Select(column =>
+                Array.Find(ofLabels, c => c.Column == column.Column && LabelColumns.Parameters.Contains(c.ReadAs))
+                    is { } label
+                    ? column with
+                    {
+                        ReadAs = column.ReadAs is null ? label.ReadAs : $"{column.ReadAs}, {label.ReadAs}",
+                        How = label.How,
+                    }
+                    : column
+            ),
+        ];
+}

@@ -1,0 +1,84 @@
+using Npgsql;
+using Pipeline.Contracts.Events;
+using Pipeline.Features.Imports.Spreadsheets.Rows;
+using Pipeline.Hosting.Privacy;
+
+namespace Pipeline.Features.Imports.Publishing;
+
+/// <summary>How a piece of work is stored if a flat export that contains it was imported as a table.</summary>
+/// <param name="Id">The row's id.</param>
+/// <param name="UserId">The tool's id of the user, without the source's prefix.</param>
+sealed record TableCopy(string Id, string UserId, DateTimeOffset Created, DateTimeOffset Updated, double DurationMs)
+{
+    /// <summary>Any table can have a row with this id, so the row's time must fit too. It may be rounded.</summary>
+    public bool Includes(DateTimeOffset time) =>
+        Math.Max((Created - time).TotalMilliseconds, (time - Updated).TotalMilliseconds) < DurationMs + 1000;
+}
+
+/// <summary>
+/// Finds work that was imported as a table, which was the only way to import a flat Label Studio export in earlier
+/// releases. The event ids of such rows depend on a project that the user chose.
+/// </summary>
+sealed class EarlierTableImports(NpgsqlDataSource database, Pseudonyms pseudonyms)
+{
+    const string MembersSql =
+        "SELECT user_id, project_id FROM pipeline.members WHERE tenant = $1 AND user_id = ANY ($2)";
+
+    const string StoredSql = """
+        SELECT l.event_id, e.occurred_at
+        FROM pipeline.event_ledger l JOIN pipeline.events e USING (log_id, "offset", logged_at)
+        WHERE l.tenant = $1 AND l.event_id = ANY ($2)
+        """;
+
+    /// <summary>A row became an object, working time or a submission, depending on the parameters.</summary>
+    static readonly string[] KeySuffixes = ["", "\ntime 1", "\nsubmit"];
+
+    /// <param name="source">The source name that the table had.</param>
+    /// <returns>The copies that are stored, each with the ids that its events may have.</returns>
+    public async Task<Dictionary<TableCopy, Guid[]>> FindAsync(
+        string tenant,
+        string source,
+        IEnumerable<TableCopy> copies,
+        CancellationToken cancellationToken
+    )
+    {
+        var byUser = copies
+            .Distinct()
+            .GroupBy(c => c.UserId)
+            .SelectMany(user => pseudonyms.StoredIds(tenant, user.Key), (user, storedId) => (user, storedId))
+            .ToLookup(u => u.storedId, u => u.user);
+        if (byUser.Count == 0)
+            return [];
+        var members = await database
+            .Command(MembersSql, tenant, byUser.Select(u => u.Key).ToArray())
+            .ToListAsync<Member>(cancellationToken);
+        Dictionary<TableCopy, Guid[]> found = [];
+        foreach (var project in members.GroupBy(m => m.ProjectId))
+        {
+            var byEventId = (
+                from copy in project.SelectMany(m => byUser[m.UserId]).SelectMany(user => user)
+                from suffix in KeySuffixes
+                select (Id: EventIdentity.OfSource(source, RowKeys.OfId(project.Key, copy.Id) + suffix), Copy: copy)
+            ).ToLookup(c => c.Id, c => c.Copy);
+            var stored = await database
+                .Command(StoredSql, tenant, byEventId.Select(c => c.Key).ToArray())
+                .ToListAsync<StoredEvent>(cancellationToken);
+            foreach (var copy in stored.SelectMany(e => byEventId[e.EventId].Where(c => c.Includes(e.OccurredAt))))
+                found[copy] = EventIds(source, project.Key, copy);
+        }
+        return found;
+    }
+
+    static Guid[] EventIds(string source, string project, TableCopy copy)
+    {
+        var heartbeats =
+            Math.Clamp(copy.DurationMs, 0, WorkTimeline.DurationMax.TotalMilliseconds)
+            / RowEvents.HeartbeatInterval.TotalMilliseconds;
+        var suffixes = KeySuffixes.Concat(Enumerable.Range(2, (int)heartbeats).Select(i => $"\ntime {i}"));
+        return [.. suffixes.Select(suffix => EventIdentity.OfSource(source, RowKeys.OfId(project, copy.Id) + suffix))];
+    }
+
+    sealed record Member(string UserId, string ProjectId);
+
+    sealed record StoredEvent(Guid EventId, DateTime OccurredAt);
+}

@@ -1,0 +1,76 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Pipeline.Features.Imports.Spreadsheets.Cells;
+
+/// <summary>
+/// Forms such as <c>9.00</c>, <c>9h30</c> and <c>9 am</c>, which are times only in a column of times.
+/// </summary>
+static partial class ClockText
+{
+    const int CharactersMax = 100;
+
+    /// <param name="hasDottedTimes">Whether <c>0.30</c> is half past midnight instead of a part of a day.</param>
+    /// <returns>Null if the text isn't a valid time for the field.</returns>
+    public static ParsedTime? Parse(TableField field, string text, TableReading reading, bool hasDottedTimes)
+    {
+        var time = ParsedTime.Parse(text);
+        if (reading == TableReading.First)
+            return time is { IsNewForm: true } ? null : time;
+        if (reading == TableReading.Current && text.Length <= CharactersMax)
+        {
+            if (ChineseText.HasHan(text))
+                time = ParsedTime.Parse(ChineseText.Time(text)) ?? time;
+            if (field.IsClock())
+                time = ParseNextDay(CellText.Ascii(text)) ?? time;
+        }
+        if (!field.IsClock() || (time is not null && !hasDottedTimes))
+            return time;
+        return Informal().Match(CellText.Ascii(text)) is { Success: true } match
+            ? ParsedTime.Parse($"{match.Groups["h"]}:{match.Groups["m"].Value.PadLeft(2, '0')}{match.Groups["half"]}")
+            : time;
+    }
+
+    /// <summary>
+    /// The end of a night shift, such as <c>29:00</c> or <c>5:00 (+1)</c>. It is read as a spreadsheet displays it, as
+    /// 5:00, so that the workbook and its CSV have the same row keys.
+    /// </summary>
+    static ParsedTime? ParseNextDay(string text)
+    {
+        var clock = PastMidnight()
+            .Replace(NextDay().Replace(text, ""), hour =>
+                $"{int.Parse(hour.Value, CultureInfo.InvariantCulture) % 24}"
+            );
+        return clock != text && ParsedTime.Parse(ChineseText.Time(clock)) is { HasDate: false } time
+            ? time.AsMorning()
+            : null;
+    }
+
+    [GeneratedRegex("^(?!24:00(:00)?$)(2[4-9]|3[0-9]|4[0-8])(?=:)")]
+    private static partial Regex PastMidnight();
+
+    /// <summary>Programs write the day after a spreadsheet's day zero as 1 January 1900.</summary>
+    [GeneratedRegex(
+        @"^(1900[-/]0?1[-/]0?1|0?1[/.]0?1[/.]1900)[ T]|\(?(次日|翌日|隔天|第二天|next day)\)?|\(?\+1( ?d| day)?\)?$",
+        RegexOptions.IgnoreCase
+    )]
+    private static partial Regex NextDay();
+
+    /// <summary>Whether the text is a time such as <c>17.30</c>, which could also be a number.</summary>
+    public static bool IsDotted(string text) => Dotted().IsMatch(text);
+
+    /// <summary>Whether the text is a number of hours such as <c>9.5</c> or <c>17.75</c>.</summary>
+    public static bool IsDecimal(string text) => DecimalHours().IsMatch(text);
+
+    [GeneratedRegex(
+        @"^(?<h>\d{1,2})(?:[.,](?<m>\d\d)(?<half>\s?[ap]\.?m\.?)?|\s?h\s?(?<m>\d\d)?|(?<half>\s?[ap]\.?m\.?))$",
+        RegexOptions.IgnoreCase
+    )]
+    private static partial Regex Informal();
+
+    [GeneratedRegex(@"^(?:0?[1-9]|[12]\d)[.,][0-5]\d$")]
+    private static partial Regex Dotted();
+
+    [GeneratedRegex(@"^[1-9]\d?[.,](?:\d|[6-9]\d|\d{3,})$")]
+    private static partial Regex DecimalHours();
+}

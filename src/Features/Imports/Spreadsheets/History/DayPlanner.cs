@@ -1,0 +1,130 @@
+using Pipeline.Features.Imports.Spreadsheets.Rows;
+
+namespace Pipeline.Features.Imports.Spreadsheets.History;
+
+/// <summary>
+/// Moves new rows that have only a date next to the time that earlier imports took up on that day. Overlapping time
+/// would count only once.
+/// </summary>
+sealed class DayPlanner(TimeZoneInfo zone, ImportSession session)
+{
+    /// <summary>What this import has placed. A dry run doesn't find that in the history.</summary>
+    readonly Dictionary<UserDay, List<(DateTimeOffset Begin, DateTimeOffset End)>> _taken = [];
+
+    /// <summary>Where each day's latest row ended, so that rows without a duration keep their order.</summary>
+    readonly Dictionary<UserDay, DateTimeOffset> _latest = [];
+
+    /// <returns>The rows with their final times, or with an error if their day is full.</returns>
+    public async Task<ReadRow[]> PlaceAsync(
+        IReadOnlyList<ReadRow> rows,
+        RowState[] states,
+        CancellationToken cancellationToken
+    )
+    {
+        var placed = rows.ToArray();
+        Task Reserve() => ReserveAsync(placed, states, cancellationToken);
+        await (session.Upload?.Rows.AddAsync(session, zone, placed, states, Reserve, cancellationToken) ?? Reserve());
+        return placed;
+    }
+
+    async Task ReserveAsync(ReadRow[] rows, RowState[] states, CancellationToken cancellationToken)
+    {
+        List<UserDay> days = [.. rows.Where(TakesTime).Select(DayOf).Distinct()];
+        if (days.Count == 0 && !rows.Any(RowStates.SharesKeyWithLegacy))
+            Place(rows, states, []);
+        else
+            await session.TableHistory.RecordAsync(
+                session,
+                days,
+                stored => Place(rows, states, stored),
+                cancellationToken
+            );
+    }
+
+    static bool TakesTime(ReadRow row) => row.Work is { HasOnlyDate: true } && row.Time.End > row.Time.Begin;
+
+    UserDay DayOf(ReadRow row) =>
+        new(row.Work!.UserId, row.Work.End.Date, (row.Work.End with { TimeOfDay = WorkTimeline.DayStart }).In(zone));
+
+    List<RecordedRow> Place(ReadRow[] rows, RowState[] states, Dictionary<UserDay, StoredDay> stored)
+    {
+        List<RecordedRow> records = [];
+        for (var i = 0; i < rows.Length; i++)
+        {
+            if (rows[i].Work is not { } work || states[i] == RowState.StoredByLegacy)
+                continue;
+            var isNew = states[i] == RowState.New;
+            if (work.HasOnlyDate)
+            {
+                var day = DayOf(rows[i]);
+                stored.TryAdd(day, new StoredDay());
+                rows[i] = Place(rows[i], isNew, day, stored[day]);
+            }
+            if (isNew && rows[i] is { Work: not null } row && (TakesTime(row) || RowStates.SharesKeyWithLegacy(row)))
+                records.Add(
+                    new(
+                        RowStates.IdOf(row, session),
+                        work.UserId,
+                        work.End.Date,
+                        row.Place ?? new([row.Time]),
+                        TakesTime(row)
+                    )
+                );
+        }
+        return records;
+    }
+
+    ReadRow Place(ReadRow row, bool isNew, UserDay day, StoredDay stored)
+    {
+        var (id, duration) = (RowStates.IdOf(row, session), row.Time.End - row.Time.Begin);
+        RowPlace? place = null;
+        if (duration > TimeSpan.Zero && !stored.Rows.TryGetValue(id, out place) && isNew)
+        {
+            stored.Take(_taken.GetValueOrDefault(day, []));
+            if (stored.Length + duration > WorkTimeline.DurationMax)
+                return row with { Work = null, Error = WorkTimeline.DayTooLong(row.Work!) };
+            stored.Rows[id] = place = stored.Taken is [] ? new([row.Time]) : FindPlace(row, day, stored);
+            stored.Take(place.Parts);
+            _taken[day] = stored.Taken;
+        }
+        var begin =
+            duration == TimeSpan.Zero ? _latest.GetValueOrDefault(day, row.Time.Begin) : place?.Begin ?? row.Time.Begin;
+        _latest[day] = place?.Move(begin + duration) ?? begin + duration;
+        return row with { Time = (begin, begin + duration), Place = place };
+    }
+
+    /// <summary>Work must stay on its own day, and today's work should end before now.</summary>
+    RowPlace FindPlace(ReadRow row, UserDay day, StoredDay stored)
+    {
+        DateTimeOffset Midnight(DateOnly date) => new WallTime(date, null, null).In(zone);
+        var (dayStart, dayEnd, now) = (Midnight(day.Date), Midnight(day.Date.AddDays(1)), session.ReceivedAt);
+        var duration = row.Time.End - row.Time.Begin;
+        var morning =
+            stored.Taken[0].Begin < day.Morning && stored.Taken[0].Begin >= dayStart
+                ? stored.Taken[0].Begin
+                : day.Morning;
+        foreach (var limit in new[] { now >= dayStart && now < dayEnd ? now : dayEnd, dayEnd })
+        {
+            foreach (var (begin, end) in stored.Gaps(morning, limit))
+                if (end - begin >= duration)
+                    return new([(begin, begin + duration)]);
+            foreach (var (begin, end) in stored.Gaps(dayStart, limit))
+                if (end - begin >= duration)
+                    return new([(end - duration, end)]);
+        }
+        // The row is cut between its events. The last gap has no end, so everything fits.
+        var step = Math.Min((double)duration.Ticks / Math.Max(1, row.Work!.Objects), RowEvents.HeartbeatInterval.Ticks);
+        List<(DateTimeOffset, DateTimeOffset)> parts = [];
+        foreach (var (begin, end) in stored.Gaps(dayStart, DateTimeOffset.MaxValue))
+        {
+            var length =
+                end - begin >= duration
+                    ? duration
+                    : TimeSpan.FromTicks((long)(Math.Floor((end - begin).Ticks / step) * step));
+            if (length > TimeSpan.Zero)
+                parts.Add((begin, begin + length));
+            duration -= length;
+        }
+        return new(parts);
+    }
+}

@@ -1,0 +1,73 @@
+using Pipeline.Contracts.Events;
+using Pipeline.Features.Imports.Spreadsheets.Rows;
+
+namespace Pipeline.Features.Imports.Spreadsheets.History;
+
+enum RowState
+{
+    New,
+
+    /// <summary>Stored as it is read today. It may still have new events, such as more objects.</summary>
+    Stored,
+
+    /// <summary>Stored under an earlier reading, which differs from today's.</summary>
+    StoredByLegacy,
+}
+
+/// <summary>Looks up rows under today's keys and under those of earlier readings.</summary>
+static class RowStates
+{
+    /// <summary>Also points each row's <see cref="ReadRow.Legacy"/> at the earlier reading that is stored, if any.</summary>
+    public static async Task<RowState[]> FindAsync(
+        IList<ReadRow> rows,
+        ImportSession session,
+        CancellationToken cancellationToken
+    )
+    {
+        var history = session.TableHistory;
+        var events = await history.FindEventsAsync(
+            session,
+            [.. rows.SelectMany(r => r.Earlier.Prepend(r)).SelectMany(r => r.ProbeIds(session.Source))],
+            cancellationToken
+        );
+        var recorded = await history.FindRowsAsync(
+            session,
+            [.. rows.Where(SharesKeyWithLegacy).Select(r => IdOf(r, session))],
+            cancellationToken
+        );
+        bool IsStored(ReadRow reading) => events.Count > 0 && reading.ProbeIds(session.Source).Any(events.Contains);
+        var states = new RowState[rows.Count];
+        for (var i = 0; i < rows.Count; i++)
+        {
+            var (row, isOwnStored) = (rows[i], IsStored(rows[i]));
+            var kept = row.Earlier.FirstOrDefault(old =>
+                IsStored(old) && (old.Key == row.Key ? !recorded.Contains(IdOf(row, session)) : !isOwnStored)
+            );
+            states[i] =
+                kept is not null ? RowState.StoredByLegacy
+                : isOwnStored ? RowState.Stored
+                : RowState.New;
+            if (kept is not null)
+                rows[i] = row with { Legacy = kept };
+        }
+        return states;
+    }
+
+    /// <summary>
+    /// A row with an id has the same key under several readings, so its events don't show which one was used. Such a
+    /// row is recorded when it is imported under today's reading.
+    /// </summary>
+    public static bool SharesKeyWithLegacy(ReadRow row) => row.Earlier.Any(old => old.Key == row.Key);
+
+    /// <summary>
+    /// The id under which a row is recorded. The second reading recorded rows too, so a row that it read differently
+    /// under the same key needs another id.
+    /// </summary>
+    public static Guid IdOf(ReadRow row, ImportSession session) =>
+        EventIdentity.OfSource(
+            session.Source,
+            row.Earlier.Any(old => old.Reading == TableReading.Second && old.Key == row.Key)
+                ? $"{row.Key}\nreading 3"
+                : row.Key
+        );
+}

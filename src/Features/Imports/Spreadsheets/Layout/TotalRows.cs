@@ -1,0 +1,107 @@
+using Pipeline.Features.Imports.Spreadsheets.Cells;
+
+namespace Pipeline.Features.Imports.Spreadsheets.Layout;
+
+/// <summary>
+/// Recognizes total rows by their labels. If a label is doubtful or missing, the row must also be the sum of rows above
+/// it. Any decision that could be wrong gets a warning.
+/// </summary>
+sealed class TotalRows(TableColumns columns, TableMapping mapping, RowNotes notes)
+{
+    readonly RunningSums _sums = new(columns, mapping);
+    bool _previousHasDetails;
+
+    /// <summary>Call it for each row in order.</summary>
+    public bool IsTotal(TableRow row, RowShape shape)
+    {
+        var isComplete = shape.HasDate && (shape.HasPerson || !columns.Has(TableField.UserId));
+        var label = row.Cells.Select(TotalLabels.Of).DefaultIfEmpty().Max();
+        var date = columns.Cell(columns.DateField, row.Cells);
+        var isCertain =
+            (date.Length > 0 && (ColumnNames.HasTotal(date) || TotalLabels.Of(date) != TotalLabel.None))
+            || (!isComplete && (label >= TotalLabel.Word || HasLabelAsPerson(row)))
+            || (
+                !shape.HasDate
+                && row.Cells.FirstOrDefault(c => c.Length > 0) is { } first
+                && TotalLabels.IsSummary(first)
+            );
+        if (!isCertain && (mapping.KeepsTotals || !IsLikely(row, shape, label)))
+        {
+            // The second of two equal days in a project named Total isn't the sum of the first.
+            if ((label < TotalLabel.Word && !NamesGroup(row, shape)) || mapping.KeepsTotals)
+                _sums.Add(row);
+            _previousHasDetails = shape.HasDetails;
+            return false;
+        }
+        var summed = _sums.RowsSummedBy(row);
+        if (!isCertain)
+            notes.Add(
+                row,
+                "total_rows",
+                "Rows that look like totals of other rows were left out. If they are work, for example by a person "
+                    + "with such a name, add the parameter total_rows=keep."
+            );
+        if (summed == 0 && label >= TotalLabel.Word)
+            notes.Add(
+                row,
+                "total_differs",
+                "A total in the table isn't the sum of the rows above it. The rows count, and the total doesn't. "
+                    + "Check its formula, and whether rows are missing or unreadable."
+            );
+        _sums.EndSection();
+        return true;
+    }
+
+    bool HasLabelAsPerson(TableRow row) =>
+        columns.IsTotal(row.Cells)
+        || TotalLabels.IsStatistic(columns.Cell(TableField.UserId, row.Cells))
+        || LabelIn(TableField.UserId, row) != TotalLabel.None;
+
+    bool NamesGroup(TableRow row, RowShape shape) =>
+        shape.LacksPersonAndDate
+            ? row.Cells.Any(TotalLabels.IsGroup)
+            : TotalLabels.IsGroup(columns.Cell(TableField.UserId, row.Cells))
+                || TotalLabels.IsGroup(columns.Cell(TableField.ProjectId, row.Cells));
+
+    TotalLabel LabelIn(TableField field, TableRow row) => TotalLabels.Of(columns.Cell(field, row.Cells));
+
+    bool IsLikely(TableRow row, RowShape shape, TotalLabel label)
+    {
+        if (HasLabelAsPerson(row) || LabelIn(TableField.ProjectId, row) == TotalLabel.Phrase)
+            return true;
+        string Cell(TableField field) => columns.Cell(field, row.Cells);
+        if (label == TotalLabel.None && !NamesGroup(row, shape))
+            return !shape.HasPerson
+                && !shape.HasDetails
+                && (!shape.HasDate || mapping.DayCells is not null)
+                && _sums.RowsSummedBy(row) >= (_previousHasDetails ? 1 : 2);
+        // A row with its own id or time is work, for example a box of the class "total" on a receipt.
+        if (
+            (Cell(TableField.Id) + Cell(TableField.Start)).Any(char.IsDigit)
+            || ParsedTime.Parse(Cell(TableField.Timestamp))?.TimeOfDay > TimeSpan.Zero
+        )
+            return false;
+        var isOwn = shape.HasPerson && !TotalLabels.IsGroup(Cell(TableField.UserId));
+        if (label == TotalLabel.None)
+            return _sums.RowsSummedBy(row, isOwn) >= 2;
+        // A note such as "120 boxes in total" doesn't make its row a total.
+        var isWeak = label == TotalLabel.Partial && !shape.LacksPersonAndDate;
+        if (
+            isWeak
+            && shape.HasDate
+            && LabelIn(TableField.ProjectId, row) != label
+            && LabelIn(TableField.AnnotationType, row) != label
+        )
+            return false;
+        if (_sums.RowsSummedBy(row, isOwn) >= (isWeak ? 2 : 1))
+            return true;
+        if (shape.HasAmount)
+            notes.Add(
+                row,
+                "possible_total",
+                "Rows with a label such as Total were read as work, because they aren't the sum of the rows above "
+                    + "them. If they are totals, delete them."
+            );
+        return false;
+    }
+}

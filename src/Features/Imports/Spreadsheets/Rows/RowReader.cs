@@ -1,0 +1,214 @@
+using Pipeline.Contracts;
+using Pipeline.Features.Imports.Spreadsheets.Cells;
+
+namespace Pipeline.Features.Imports.Spreadsheets.Rows;
+
+/// <param name="Reason">A stable error code.</param>
+sealed record RowError(string Reason, string Detail);
+
+/// <summary>Parses rows, one at a time.</summary>
+sealed class RowReader(TablePlan plan)
+{
+    /// <summary>Timesheets round durations, for example to tenths of an hour.</summary>
+    static readonly TimeSpan Rounding = TimeSpan.FromMinutes(3);
+
+    /// <summary>Billed hours are often rounded up to half hours.</summary>
+    static readonly TimeSpan BillingIncrement = TimeSpan.FromMinutes(30);
+
+    readonly RowTimes _times = new(plan.Fields, plan.Formats);
+    IReadOnlyList<string> _cells = [];
+    RowError? _error;
+
+    /// <summary>Why the last row may have been misread, or null. The detail is the same for all rows.</summary>
+    public ImportWarning? Warning { get; private set; }
+
+    /// <summary>What could be read from the last row, even if it has an error.</summary>
+    public StatedWork Stated { get; private set; } = StatedWork.Nothing;
+
+    /// <returns>Null if there is an error.</returns>
+    public WorkEntry? Read(IReadOnlyList<string> cells, out RowError? error)
+    {
+        (_cells, _error, Warning) = (cells, null, null);
+        var (user, project) = (Key(TableField.UserId), Key(TableField.ProjectId));
+        if (user is null || project is null)
+        {
+            var empty = user is null ? "user_id" : "project_id";
+            Reject(
+                "missing_value",
+                $"{empty} is empty. Fill in the cell. To use the value above it, add the parameter fill_down={empty}."
+            );
+        }
+        var milliseconds = plan.Formats.Milliseconds(plan.Fields.Cell(TableField.Duration, cells));
+        var (start, end) = _times.Read(cells, milliseconds);
+        var pause = _times.ReadBreak(cells);
+        _error ??= _times.Error;
+        CheckDuration(TableField.Duration, milliseconds);
+        if (_times.AssumedAfternoon)
+            Warning = new(
+                "assumed_afternoon",
+                "An end time without AM or PM is before the start time, so it was read as PM. If the work ended the "
+                    + "next morning, add AM or an end date."
+            );
+        Warning ??= CheckSpan(start, end, milliseconds);
+        if (plan.Formats.MidnightsAreDates && start is null && end.TimeOfDay == TimeSpan.Zero)
+            end = end with { TimeOfDay = null };
+        var (objects, inKey) = Objects(hasTime: start is not null || end.TimeOfDay is not null);
+        var isSkipped =
+            plan.Fields.Cell(TableField.Skipped, cells).ToLowerInvariant() is "true" or "yes" or "1" or "skip";
+        var work = new WorkEntry(user ?? "", project ?? "", end, milliseconds, isSkipped ? 0 : objects)
+        {
+            ObjectsInKey = inKey,
+            Start = start,
+            Id = plan.Fields.HasRowNumbers ? null : Key(TableField.Id),
+            TaskId = Key(TableField.TaskId),
+            AnnotationType = Key(TableField.AnnotationType),
+            Status = isSkipped ? "skip" : Key(TableField.Status) ?? plan.Defaults.Status,
+            Reviewer = Key(TableField.Reviewer),
+            SubmissionId = Key(TableField.SubmissionId),
+        };
+        if (plan.Fields.Cell(TableField.Break, cells) is { Length: > 0 } text)
+        {
+            var length = plan.Formats.BreakMilliseconds(text);
+            CheckDuration(TableField.Break, length);
+            pause = TimeSpan.FromMilliseconds(length ?? 0);
+        }
+        if (_error is null && pause > TimeSpan.Zero && IsDeducted(work, pause))
+            work = work with { Break = pause };
+        Stated = State(work);
+        error = _error;
+        return error is null ? work : null;
+    }
+
+    StatedWork State(WorkEntry work)
+    {
+        var length = work.Milliseconds is { } ms ? TimeSpan.FromMilliseconds(ms) : SpanOf(work);
+        var date = (work.Start ?? work.End).Date;
+        var count = plan.Fields.Cell(TableField.Count, _cells);
+        return new(
+            IdRules.IsValid(work.UserId) ? work.UserId : null,
+            IdRules.IsValid(work.ProjectId) ? work.ProjectId : null,
+            date == default ? null : date,
+            length >= work.Break ? (length - work.Break)?.TotalHours : null,
+            _error is null || count.Length == 0 ? work.Objects
+                : plan.Formats.Count(ParseCount(count)) is >= 0 and <= int.MaxValue and var objects ? (int)objects
+                : null
+        );
+    }
+
+    TimeSpan? SpanOf(WorkEntry work) =>
+        work is { Start: { } start, End.TimeOfDay: not null }
+            ? work.End.In(plan.Formats.Zone) - start.In(plan.Formats.Zone)
+            : null;
+
+    /// <returns>Null if the cell is empty and there is no default.</returns>
+    string? Key(TableField field)
+    {
+        var text = plan.Fields.Cell(field, _cells);
+        if (plan.Formats.FloatIdFields.Contains(field) && text.EndsWith(".0", StringComparison.Ordinal))
+            text = text[..^2];
+        if (text.Length == 0)
+            return plan.Mapping.DefaultOf(field);
+        if (field.IsUserOrProject() && (text is ['#', .., '!'] or "#NAME?"))
+            Reject("invalid_id", $"{field.Parameter()} is the error {NearNames.Shown(text)}. Fix the cell's formula.");
+        if (field == TableField.TaskId && plan.Mapping.IsCurrent && !IdRules.IsValid(text))
+            text = TaskText.ToId(text);
+        if (!IdRules.IsValid(text))
+            Reject(
+                "invalid_id",
+                $"{field.Parameter()} must be 1 to 128 characters on one line, but it is {NearNames.Shown(text)}"
+            );
+        return text;
+    }
+
+    void CheckDuration(TableField field, double? milliseconds)
+    {
+        if (milliseconds is null && plan.Fields.Cell(field, _cells) is { Length: > 0 } text)
+            Reject(
+                "unreadable_number",
+                $"The {field.Parameter()} {NearNames.Shown(text)} can't be read. Write it like 90, 90 min, 1:30:00 or "
+                    + "1h 30m."
+            );
+    }
+
+    /// <summary>Warns if a row's working time is unknown, or if its duration contradicts its start and end.</summary>
+    ImportWarning? CheckSpan(WallTime? start, WallTime end, double? milliseconds)
+    {
+        if (_error is not null)
+            return null;
+        if (start is not { } began || end.TimeOfDay is null)
+            return
+                milliseconds is null
+                && plan.Fields.Has(TableField.Start)
+                && plan.Fields.Has(TableField.TimeOfDay)
+                && (start is not null || end.TimeOfDay is not null)
+                ? new(
+                    "missing_time",
+                    $"A row has no working time, because {plan.Fields.NameOf(TableField.Start)} or "
+                        + $"{plan.Fields.NameOf(TableField.TimeOfDay)} is empty. Fill in the cell."
+                )
+                : null;
+        if (milliseconds is null)
+            return null;
+        var duration = TimeSpan.FromMilliseconds(milliseconds.Value);
+        var span = end.In(plan.Formats.Zone) - began.In(plan.Formats.Zone);
+        // A formula such as End - Start gives days, which look like hours unless the cell is formatted as a time.
+        var isInDays = plan.Formats.Unit == DurationUnit.Hours && span.TotalHours >= 1 && duration * 20 < span;
+        return isInDays || duration > span + BillingIncrement
+            ? new(
+                "duration_differs",
+                $"The column {plan.Fields.NameOf(TableField.Duration)} was used, but it is far from the time between "
+                    + "start and end. To use that time instead, add the parameter duration= (with no value)."
+            )
+            : null;
+    }
+
+    /// <summary>A duration usually excludes the break already, so only a parameter deducts the break from it.</summary>
+    bool IsDeducted(WorkEntry work, TimeSpan pause)
+    {
+        var span = SpanOf(work);
+        if (work.Milliseconds is not { } milliseconds)
+            return span is not null;
+        if (TimeSpan.FromMilliseconds(milliseconds) + pause <= span + Rounding)
+            return false;
+        var field = plan.Fields.Has(TableField.Break) ? TableField.Break : TableField.BreakStart;
+        if (!plan.Fields.IsGuessed(field))
+            return true;
+        Warning = new(
+            "break_not_deducted",
+            $"The column {plan.Fields.NameOf(field)} wasn't deducted from {plan.Fields.NameOf(TableField.Duration)}. "
+                + $"To deduct it, add the parameter {field.Parameter()}={plan.Fields.NameOf(field)}."
+        );
+        return false;
+    }
+
+    /// <returns>The number of objects created, and the number that goes into the row's key.</returns>
+    (int Created, int InKey) Objects(bool hasTime)
+    {
+        var text = plan.Fields.Cell(TableField.Count, _cells);
+        if (text.Length == 0)
+            return (plan.Defaults.ObjectsOf(hasTime), plan.Defaults.ObjectsOf(hasTime));
+        // 2万 is 20,000, and not 2 followed by a word.
+        var count = plan.Mapping.IsCurrent && text.AsSpan().ContainsAny("百千万萬") ? null : ParseCount(text);
+        if (plan.Formats.Count(count) is >= 0 and <= RowEvents.ObjectsMax and var created)
+            return ((int)created, (int)count!.Value.Whole!);
+        Reject(
+            "unreadable_number",
+            $"The count must be a whole number from 0 to {RowEvents.ObjectsMax}, but it is {NearNames.Shown(text)}."
+        );
+        return default;
+    }
+
+    /// <summary>The number may be followed by a word, as in <c>35 boxes</c>.</summary>
+    public static ParsedNumber? ParseCount(string text)
+    {
+        text = CellText.Ascii(text);
+        var end = text.AsSpan().LastIndexOfAnyInRange('0', '9') + 1;
+        return
+            text.Skip(end).All(c => char.IsLetter(c) || c is ' ' or '.')
+            && ParsedNumber.TryParse(text[..end], out var number)
+            ? number
+            : null;
+    }
+
+    void Reject(string reason, string detail) => _error ??= new RowError(reason, detail);
+}

@@ -1,0 +1,88 @@
+using Pipeline.Features.Imports.Spreadsheets.Cells;
+
+namespace Pipeline.Features.Imports.Spreadsheets;
+
+/// <summary>
+/// The formats of a table's cells. A single cell can be ambiguous, so they are inferred from all rows.
+/// </summary>
+/// <param name="Order">The order in dates such as <c>1/12/2026</c>.</param>
+/// <param name="FieldsWithTimeOfDay">In all other fields, midnight means a date without a time.</param>
+/// <param name="Unit">The unit of durations that don't have their own.</param>
+/// <param name="FloatIdFields">Fields whose ids were all written as floats: <c>12.0</c> means 12.</param>
+sealed record TableFormats(
+    DateOrder Order,
+    IReadOnlySet<TableField> FieldsWithTimeOfDay,
+    DecimalSign Sign,
+    DurationUnit? Unit,
+    TimeZoneInfo Zone,
+    IReadOnlySet<TableField> FloatIdFields
+)
+{
+    /// <summary>Breaks without a unit are in hours if they are below this number, and otherwise in minutes.</summary>
+    public const double BreakHoursMax = 5;
+
+    /// <summary>
+    /// Whether more than about one in ten timestamps is midnight. People rarely finish work at that moment, but
+    /// programs append it to every date as soon as one row has a time of day.
+    /// </summary>
+    public bool MidnightsAreDates { get; init; }
+
+    /// <inheritdoc cref="TableMapping.NamingZone"/>
+    public required TimeZoneInfo NamingZone { get; init; }
+
+    public TableReading Reading { get; init; } = TableReading.Current;
+
+    public bool IsLegacy => Reading == TableReading.First;
+
+    /// <summary>Whether times of day are written like <c>9.00</c>, so that <c>0.30</c> isn't a part of a day.</summary>
+    public bool HasDottedTimes { get; init; }
+
+    public DurationUnit BreakUnit { get; init; } = DurationUnit.Minutes;
+
+    /// <returns>Null if the text isn't a valid time.</returns>
+    public CellTime? Time(TableField field, string text)
+    {
+        if (ClockText.Parse(field, text, Reading, HasDottedTimes) is not { } time)
+            return null;
+        var date = time.Date(Order);
+        return time.HasDate && date is null
+            ? null
+            : new CellTime(
+                date,
+                time.TimeOfDay == TimeSpan.Zero && !FieldsWithTimeOfDay.Contains(field) ? null : time.TimeOfDay,
+                time.ZoneName is { } name ? ZoneAbbreviations.OffsetOf(name, NamingZone) : time.Offset
+            )
+            {
+                MayBeAfternoon = time.MayBeAfternoon,
+            };
+    }
+
+    /// <returns>Null if the number isn't a whole number.</returns>
+    public double? Count(ParsedNumber? number) =>
+        number is { IsAmbiguousWhole: true } ambiguous ? ambiguous.Value(Sign) : number?.Whole;
+
+    /// <returns>Null if the text isn't a valid duration.</returns>
+    public double? Milliseconds(string text) =>
+        ParsedDuration.Parse(text) is { } duration && duration.Since <= Reading
+            ? duration.Milliseconds(Unit, Sign)
+            : null;
+
+    /// <summary>
+    /// A break of <c>0:30</c> or <c>1:00</c> is in hours and minutes, whatever the column's name says.
+    /// </summary>
+    /// <returns>Null if the text isn't a valid duration.</returns>
+    public double? BreakMilliseconds(string text) =>
+        text.ToLowerInvariant() is "no" or "none" or "nil" or "no break" ? 0
+        : ParsedDuration.Parse(text) is not { } duration || duration.Since > Reading ? null
+        : !duration.IsNumber
+        && duration.Milliseconds(DurationUnit.Hours, Sign) is < BreakHoursMax * 3_600_000 and var ms
+            ? ms
+        : duration.Milliseconds(duration.IsNumber ? BreakUnit : DurationUnit.Minutes, Sign);
+}
+
+/// <summary>A date, a time of day, or both.</summary>
+readonly record struct CellTime(DateOnly? Date, TimeSpan? TimeOfDay, TimeSpan? Offset)
+{
+    /// <inheritdoc cref="ParsedTime.MayBeAfternoon"/>
+    public bool MayBeAfternoon { get; init; }
+}

@@ -1,0 +1,100 @@
+using Microsoft.Extensions.Primitives;
+using Pipeline.Features.Imports.Files;
+using Pipeline.Features.Imports.Labels.Spreadsheets;
+using Pipeline.Features.Imports.Spreadsheets.Columns;
+using Pipeline.Features.Imports.Spreadsheets.History;
+using Pipeline.Features.Imports.Spreadsheets.Rows;
+
+namespace Pipeline.Features.Imports.Spreadsheets;
+
+/// <summary>Imports any table of who did what and when: a spreadsheet saved as CSV, or JSON objects.</summary>
+/// <param name="mapping">The parameters of one import.</param>
+sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
+{
+    public TableImporter()
+        : this(new TableMapping()) { }
+
+    public string Name => "table";
+
+    public string Summary =>
+        "Import a spreadsheet or other table as XLSX, CSV or JSON. Extra parameters, such as user_id=COLUMN, map its columns";
+
+    public bool CanReadLabels => true;
+
+    public Problem? Configure(IEnumerable<KeyValuePair<string, StringValues>> parameters, out IImporter configured)
+    {
+        var problem = TableMapping.Read(parameters, out var parsed);
+        configured = new TableImporter(parsed);
+        return problem;
+    }
+
+    public async Task<Problem?> ReadAsync(ImportFile file, ImportSession session, CancellationToken cancellationToken)
+    {
+        if (file.Workbook is { } workbook)
+            return await new Features.Imports.Workbooks.SheetImport(workbook, mapping, session).ReadAsync(
+                mapping.Sheet,
+                cancellationToken
+            );
+        var zones = session.DefaultZones;
+        var zoned = zones is null ? mapping : await zones.ApplyAsync(mapping, session.Tenant, cancellationToken);
+        var labels = new LabelTableImport(file, zoned, session);
+        var (plan, problem) = mapping.IsLabelsOnly
+            ? default
+            : await TablePlanner.PlanAsync(file, zoned, cancellationToken);
+        if (plan is null)
+            return await labels.ReadAsync(problem, cancellationToken);
+        session.Columns = plan.Columns;
+        session.Header = PlanText.Header(plan.Rows);
+        session.Sample = await PlanText.SampleAsync(file, plan.Rows, cancellationToken);
+        session.Format = plan.Preset?.Format ?? session.Format;
+        foreach (var (reason, detail) in plan.Warnings)
+            session.Warn(reason, detail);
+        var legacy = await TablePlanner.PlanLegacyAsync(file, plan, zoned, cancellationToken);
+        if (zones is not null)
+            plan = await zones.KeepStoredAsync(file, plan, legacy, session, cancellationToken);
+        var today = await CheckAsync(file, plan, legacy, session, cancellationToken);
+
+        // Invalid rows are rejected individually. The plan has already found any problem with the table as a whole.
+        var reader = new TableReader(
+            plan,
+            legacy,
+            file,
+            new WorkTimeline(plan.Formats.Zone, session.ReceivedAt, today)
+        );
+        var writer = new RowWriter(plan, legacy, session);
+        await foreach (var row in plan.ReadAsync(file, cancellationToken))
+            await writer.AddAsync(reader.Read(row), cancellationToken);
+        await writer.CompleteAsync(cancellationToken);
+        await labels.AddToWorkAsync(plan, cancellationToken);
+        return null;
+    }
+
+    /// <summary>Reads all rows once before any is imported, and warns about what may make the numbers wrong.</summary>
+    /// <returns>How long each user worked today. That work must end before now.</returns>
+    static async Task<IReadOnlyDictionary<string, TimeSpan>> CheckAsync(
+        ImportFile file,
+        TablePlan plan,
+        IReadOnlyList<TablePlan> legacy,
+        ImportSession session,
+        CancellationToken cancellationToken
+    )
+    {
+        var timeline = new WorkTimeline(plan.Formats.Zone, session.ReceivedAt);
+        var reader = new TableReader(plan, legacy, file, timeline);
+        var (unused, resaved) = (new UnusedColumns(plan), new ResaveCheck(plan.Formats.Zone, session));
+        var check = new CellCheck(plan);
+        await foreach (var cells in plan.ReadAsync(file, cancellationToken))
+            if (reader.Read(cells) is { Work: not null } row)
+            {
+                unused.Add(row);
+                check.Add(row);
+                resaved.Add(row);
+                if (plan.Fields.HasRowNumbers)
+                    session.Upload?.Rows.Numbered.Add(row, session);
+            }
+        foreach (var (reason, detail) in unused.Warnings().Concat(check.Warnings))
+            session.Warn(reason, detail);
+        await resaved.WarnAsync(cancellationToken);
+        return timeline.WorkedToday;
+    }
+}

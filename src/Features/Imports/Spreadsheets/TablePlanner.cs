@@ -1,0 +1,312 @@
+using Pipeline.Contracts;
+using Pipeline.Features.Imports.Files;
+using Pipeline.Features.Imports.Spreadsheets.Cells;
+using Pipeline.Features.Imports.Spreadsheets.Columns;
+using Pipeline.Features.Imports.Spreadsheets.Layout;
+using Pipeline.Features.Imports.Spreadsheets.Rows;
+
+namespace Pipeline.Features.Imports.Spreadsheets;
+
+/// <summary>How a table will be read.</summary>
+/// <param name="Columns">The explanation for the report.</param>
+sealed record TablePlan(
+    IReadOnlyList<ColumnReport> Columns,
+    TableRows Rows,
+    TableColumns Fields,
+    TableMapping Mapping,
+    TableFormats Formats,
+    RowDefaults Defaults
+)
+{
+    /// <summary>Null if the table isn't the export of a known tool.</summary>
+    public TablePreset? Preset { get; init; }
+
+    public IReadOnlyList<ImportWarning> Warnings { get; init; } = [];
+
+    /// <summary>
+    /// The names of the cells that <see cref="ReadAsync"/> returns. Columns beyond the header have an empty one.
+    /// </summary>
+    public IReadOnlyList<string> Names { get; init; } = [];
+
+    /// <summary>Null unless the table has one column per day.</summary>
+    public DayColumns? Days { get; init; }
+
+    /// <summary>Why no row can be imported, or null. Rows that earlier releases stored are still recognized.</summary>
+    public RowError? RowError { get; init; }
+
+    /// <summary>The rows that are stored in another zone than the table's, by their position from 0.</summary>
+    public Dictionary<int, TimeZoneInfo> RowZones { get; init; } = [];
+
+    public IAsyncEnumerable<TableRow> ReadAsync(ImportFile file, CancellationToken cancellationToken) =>
+        Days?.ExpandAsync(Rows.ReadAsync(file, cancellationToken)) ?? Rows.ReadAsync(file, cancellationToken);
+}
+
+/// <summary>
+/// Scans the whole file before anything is imported, because a later row can determine how the first is read.
+/// </summary>
+static class TablePlanner
+{
+    public static async Task<(TablePlan? Plan, Problem? Problem)> PlanAsync(
+        ImportFile file,
+        TableMapping mapping,
+        CancellationToken cancellationToken
+    )
+    {
+        var (plan, problem) = await PlanOneAsync(file, mapping, cancellationToken);
+        // A newly recognized column must not make a table fail that could be imported before.
+        if (
+            mapping.IsCurrent
+            && problem is { Code: "ambiguous_table" or "unreadable_column" }
+            && await PlanOneAsync(file, mapping.For(TableReading.Second), cancellationToken) is ({ } earlier, _)
+        )
+        {
+            var warning = new ImportWarning(
+                "earlier_rules",
+                $"{problem.Detail} Until then, the table is read by the rules of release 0.2.0."
+            );
+            return (earlier with { Warnings = [warning, .. earlier.Warnings] }, null);
+        }
+        return (plan, problem);
+    }
+
+    /// <returns>The earlier readings that accept the table, newest first.</returns>
+    public static async Task<IReadOnlyList<TablePlan>> PlanLegacyAsync(
+        ImportFile file,
+        TablePlan current,
+        TableMapping mapping,
+        CancellationToken cancellationToken
+    )
+    {
+        List<TablePlan> plans = [];
+        for (
+            var reading = current.Mapping.Reading - 1;
+            current.Days is null && reading >= TableReading.First;
+            reading--
+        )
+            if (await PlanOneAsync(file, mapping.For(reading), cancellationToken) is ({ } plan, _))
+                plans.Add(plan);
+        return plans;
+    }
+
+    static async Task<(TablePlan? Plan, Problem? Problem)> PlanOneAsync(
+        ImportFile file,
+        TableMapping mapping,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            var rows = await TableRows.OpenAsync(
+                file,
+                names => new TableColumns(names, mapping).Count,
+                keepsLists: false,
+                cancellationToken
+            );
+            var preset = mapping.IsLegacy ? null : TablePreset.Find(rows.Columns);
+            mapping = (preset?.Apply(mapping, rows.Columns) ?? mapping).WithZoneOf(rows.Columns);
+            // Programs write every value, so an empty cell doesn't repeat the one above.
+            if (mapping.FillDown is null && (preset is not null || rows.Header is null))
+                mapping = mapping.With(("fill_down", ""));
+            var days = mapping.IsCurrent ? DayColumns.Find(rows, mapping) : null;
+            var (plan, problem) = days?.Resolve(out mapping) is { } unclear
+                ? (null, unclear)
+                : await ScanAsync(file, rows, days, mapping, preset, cancellationToken);
+            if (problem is null)
+                return (plan, null);
+            var recognized = PlanText.Recognized(rows, new TableColumns(days?.Names ?? rows.Columns, mapping));
+            var sample = await PlanText.SampleAsync(file, rows, cancellationToken);
+            return (
+                null,
+                problem with
+                {
+                    Detail = mapping.IsCurrent && days is null ? Explain(problem, rows, mapping) : problem.Detail,
+                    Extensions = [("header", PlanText.Header(rows)), ("sample", sample), ("columns", recognized)],
+                }
+            );
+        }
+        catch (InvalidDataException e)
+        {
+            return (null, TableProblems.Invalid(e.Message));
+        }
+    }
+
+    /// <summary>Names a layout that can't be read, because the problem's parameter wouldn't help with it.</summary>
+    static string Explain(Problem problem, TableRows rows, TableMapping mapping)
+    {
+        if (DayColumns.HasSplitDays(rows))
+            return "The table has several columns under each day. Send one row per day, or one column per day.";
+        var columns = new TableColumns(rows.Columns, mapping);
+        if (columns.DurationMayBeTimeOfDay)
+            columns = new(rows.Columns, mapping.With(("duration", "")));
+        var punches = new ClockPunches(rows.Columns, columns, mapping);
+        foreach (var row in rows.Head.Where(r => r.Number > rows.Header))
+            punches.Add(row);
+        return $"{punches.Resolve()?.Detail} {problem.Detail}".TrimStart();
+    }
+
+    static async Task<(TablePlan? Plan, Problem? Problem)> ScanAsync(
+        ImportFile file,
+        TableRows rows,
+        DayColumns? days,
+        TableMapping mapping,
+        TablePreset? preset,
+        CancellationToken cancellationToken
+    )
+    {
+        if (mapping is { IsCurrent: true, DayCells: not null } && days is null)
+            return (
+                null,
+                TableProblems.MissingColumn(
+                    "day_cells",
+                    "The table has a date column, or no columns that are named after days. Remove the parameter day_cells."
+                )
+            );
+        var names = days?.Names ?? rows.Columns;
+        var columns = new TableColumns(names, mapping);
+        if (columns.Problem is { } invalid)
+            return (
+                null,
+                rows.ArrayField is { } arrayField ? WrappedArray(arrayField)
+                : invalid is { Code: "missing_column", Parameter: "timestamp" } ? UnusedDates(rows, columns) ?? invalid
+                : invalid
+            );
+        if (
+            mapping is { IsCurrent: true, Month: null }
+            && rows
+                .Head.Where(r => r.Number > rows.Header)
+                .Select(r => columns.Cell(columns.DateField, r.Cells))
+                .FirstOrDefault(date => date.Any(char.IsDigit))
+                is { } first
+            && Shorthand.WithoutYear(first) is not null
+        )
+        {
+            if (DayHeader.MonthOf(DayColumns.TitlesOf(rows, mapping)) is not { } month)
+                return (
+                    null,
+                    TableProblems.Ambiguous(
+                        "month",
+                        $"The date {first} has no year. Add a parameter such as month=2026-11 with its year and month."
+                    )
+                );
+            mapping = mapping.With(("month", $"{month.Year}-{month.Month:00}"));
+        }
+        // JSON numbers always use a decimal point, and so do the known tools.
+        var sign = rows.Header is null || preset is not null ? DecimalSign.Point : DecimalSign.Unknown;
+        var scan = new TableScan(columns, mapping, sign);
+        var (layout, punches) = (new RowLayout(names, columns, mapping), new ClockPunches(names, columns, mapping));
+        var written = rows.ReadAsync(file, cancellationToken);
+        await foreach (var source in days?.ExpandAsync(written) ?? written)
+            if (layout.Read(source) is ({ Error: null } row, null or IgnoredRows.TimeOff or IgnoredRows.Unfinished))
+            {
+                scan.Add(row);
+                punches.Add(row);
+            }
+        var problem = scan.Resolve(out var formats);
+        var revised =
+            mapping.FillDown is null && layout.FillDown.Detect() is { Count: > 0 } fields
+                ? mapping.With(("fill_down", string.Join(',', fields.Select(f => f.Parameter()))))
+                : Revise(mapping, columns, scan, formats, problem);
+        if (revised is not null)
+            return await ScanAsync(file, rows, days, revised, preset, cancellationToken);
+        problem ??= scan.HasDates ? null : UnusedDates(rows, columns);
+        if (problem is not null)
+            return (null, problem);
+        var defaults = RowDefaults.Infer(columns, mapping, formats);
+        var width = Math.Min(scan.Examples.Keys.DefaultIfEmpty().Max() + 1, TableRows.ColumnsMax);
+        names = [.. names, .. Enumerable.Repeat("", Math.Max(0, width - names.Count))];
+        var described = PlanText.DescribeColumns(names, columns, scan, formats);
+        IReadOnlyList<ColumnReport> report =
+        [
+            .. days?.Describe(described, mapping) ?? described,
+            .. PlanText.DescribeDefaults(columns, mapping, formats, defaults),
+        ];
+        var plan = new TablePlan(report, rows, columns, mapping, formats, defaults)
+        {
+            Preset = preset,
+            Names = names,
+            Days = days,
+            RowError = punches.Resolve(),
+        };
+        return (plan with { Warnings = [.. Warnings(plan, scan), .. layout.Notes.Warnings] }, null);
+    }
+
+    /// <summary>
+    /// Suggests a column of dates. It isn't chosen automatically, because it may hold dates of birth or hiring.
+    /// </summary>
+    static Problem? UnusedDates(TableRows rows, TableColumns columns)
+    {
+        bool HasDates(int index) =>
+            !columns.FieldsAt(index).Any()
+            && rows.Head.Any(row =>
+                row.Number > rows.Header
+                && ClockText.Parse(TableField.Timestamp, row.At(index), TableReading.Current, false)
+                    is { HasDate: true }
+            );
+        var choices = rows
+            .Columns.Index()
+            .Where(c => HasDates(c.Index))
+            .Take(5)
+            .Select(c => $"timestamp={(c.Item.Length > 0 ? NearNames.Shown(c.Item) : $"{c.Index + 1}")}")
+            .ToList();
+        return choices.Count == 0
+            ? null
+            : TableProblems.MissingColumn(
+                "timestamp",
+                "No column was recognized as the date of the work. To use a column that holds dates, add the "
+                    + $"parameter {string.Join(" or ", choices)}."
+            );
+    }
+
+    /// <summary>Corrects the choice of a column whose values don't fit its name. Each call settles one field.</summary>
+    /// <returns>Null if the choice stands.</returns>
+    static TableMapping? Revise(
+        TableMapping mapping,
+        TableColumns columns,
+        TableScan scan,
+        TableFormats formats,
+        Problem? problem
+    )
+    {
+        var parameter = problem?.Parameter == "duration_unit" ? TableField.Duration.Parameter() : problem?.Parameter;
+        // Without its only date, the table would be rejected with a less helpful error.
+        bool IsOptional(TableField field) =>
+            columns.IsGuessed(field) && (field != TableField.Timestamp || columns.Has(TableField.Start));
+        if (TableFields.All.Any(f => IsOptional(f) && f.Parameter() == parameter))
+            return mapping.With((parameter!, ""));
+        // Work that is measured in seconds isn't from a timesheet.
+        var isTimesheet = columns.Has(TableField.Duration)
+            ? formats.Unit is not { Milliseconds: <= 1000 }
+            : formats.FieldsWithTimeOfDay.Contains(TableField.Start);
+        if (!scan.HasHoursTypes || !isTimesheet || !MayBeHoursType(mapping, columns))
+            return null;
+        var revised = mapping.With((TableField.AnnotationType.Parameter(), ""));
+        return columns.Has(TableField.HoursType) || mapping.ColumnOf(TableField.HoursType) is not null
+            ? revised
+            : revised.With((TableField.HoursType.Parameter(), columns.NameOf(TableField.AnnotationType)));
+    }
+
+    public static bool MayBeHoursType(TableMapping mapping, TableColumns columns) =>
+        !mapping.IsLegacy
+        && mapping.ColumnOf(TableField.AnnotationType) is null
+        && columns.NormalizedName(TableField.AnnotationType) is "type" or "category" or "class";
+
+    static IEnumerable<ImportWarning> Warnings(TablePlan plan, TableScan scan)
+    {
+        if (plan.Days is { } days)
+            yield return days.Warning(plan.Mapping);
+        if (plan.RowError is { } error)
+            yield return new(error.Reason, error.Detail);
+        foreach (var field in TableFields.All.Where(plan.Fields.Has))
+            if (scan.SpellingWarning(field) is { } similar)
+                yield return new(
+                    "similar_names",
+                    $"In the column {plan.Fields.NameOf(field)}, {similar}. If they are the same, spell them alike."
+                );
+    }
+
+    static Problem WrappedArray(string arrayField) =>
+        TableProblems.Invalid(
+            $"The file is a single object whose field {NearNames.Shown(arrayField)} holds an array of rows. "
+                + "Send only the array."
+        );
+}

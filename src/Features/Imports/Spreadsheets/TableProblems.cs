@@ -1,0 +1,30 @@
+namespace Pipeline.Features.Imports.Spreadsheets;
+
+static class TableProblems
+{
+    public static Problem ZoneUnreadable { get; } =
+        new(
+            503,
+            "not_taken",
+            "The team's time zone can't be read right now, so nothing was imported. Add the parameter time_zone with "
+                + "the zone of the file's times, or try again later."
+        )
+        {
+            RetryAfter = TimeSpan.FromSeconds(5),
+        };
+
+    public static Problem Invalid(string detail) => new(400, "invalid_table", detail);
+
+    /// <param name="parameter">The parameter that resolves the ambiguity.</param>
+    public static Problem Ambiguous(string parameter, string detail) =>
+        new(400, "ambiguous_table", detail) { Parameter = parameter };
+
+    public static Problem UnknownColumn(string parameter, string detail) =>
+        new(400, "unknown_column", detail) { Parameter = parameter };
+
+    public static Problem MissingColumn(string parameter, string detail) =>
+        new(400, "missing_column", detail) { Parameter = parameter };
+
+    public static Problem UnreadableColumn(string parameter, string detail) =>
+        new(400, "unreadable_column", detail) { Parameter = parameter };
+}

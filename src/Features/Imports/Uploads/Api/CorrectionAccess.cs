@@ -1,0 +1,31 @@
+namespace Pipeline.Features.Imports.Uploads.Api;
+
+/// <summary>Applies the access rules of <c>imports</c> to the parts of <c>sources</c> that read or undo stored work.</summary>
+sealed class CorrectionAccess(IngestOptions options, AuthOptions auth)
+{
+    readonly OriginPolicy _origins = new(options.AllowedOrigins);
+
+    /// <summary>Without keys, anyone who can send events could otherwise take them back.</summary>
+    public bool IsServed => auth.IsOn || options.Operations == true;
+
+    /// <summary>Other keys may be public. A comparison would reveal hours, labels and gold answers to them.</summary>
+    public static bool SeesStoredData(Caller caller) => (caller.Scopes & (Scope.Team | Scope.Operations)) != Scope.None;
+
+    /// <returns>Null if the caller may list and correct imports.</returns>
+    public Problem? Check(HttpContext http) =>
+        !IsServed
+            ? new(
+                403,
+                "operations_disabled",
+                "Replacing an import needs API keys or the operations API (Pipeline:Ingest:Operations=true)."
+            )
+        : !SeesStoredData(http.Caller())
+            ? new(403, "scope_missing", "Replacing an import needs a key with the scope team or operations.")
+        : _origins.IsForeign(http.Request)
+            ? new(
+                403,
+                "foreign_page",
+                "A web page can replace an import only if its origin is in Pipeline:Ingest:AllowedOrigins."
+            )
+        : null;
+}

@@ -1,0 +1,70 @@
+using Npgsql;
+using Pipeline.Contracts.Events;
+using Pipeline.Features.Imports.Spreadsheets.Rows;
+using Pipeline.Features.Imports.Uploads.Api;
+using Pipeline.Sinks.Undo;
+
+namespace Pipeline.Features.Imports.Uploads.Earlier;
+
+/// <summary>Sums up the imported work that no listed upload stored, such as that of earlier releases.</summary>
+sealed class EarlierWork(NpgsqlDataSource database)
+{
+    /// <summary>The duration of the imported event <c>e</c>. Unlike a cast to JSON, a pattern can't fail.</summary>
+    public const string DurationMs = """
+        coalesce(substring(encode(e.value, 'escape') FROM '"duration":([0-9]{1,15}(?:[.][0-9]{1,6})?)')::float8, 0)
+        """;
+
+    const int ListedMax = 10_000;
+
+    /// <summary>
+    /// Events have no index by user or time. Activity shows which partitions to read, and no event is logged more than
+    /// a day before its time. A table repeats the time of a long object as heartbeats.
+    /// </summary>
+    static readonly string Select = $"""
+        WITH logs AS (
+            SELECT DISTINCT a.log_id FROM pipeline.members m CROSS JOIN LATERAL (
+                SELECT DISTINCT log_id FROM pipeline.activity
+                WHERE tenant = $1 AND user_id = m.user_id AND project_id = m.project_id
+                    AND bucket > $2 - interval '15 minutes' AND bucket < $3
+            ) a
+            WHERE m.tenant = $1 AND (m.user_id = ANY ($4) AND m.project_id = $5) IS NOT FALSE
+        )
+        SELECT tool AS source, user_id, $7 + width_bucket(occurred_at, $6) - 1 AS date,
+            round(sum(coalesce(grown_us / 1000.0, 0) + CASE WHEN event_type = {(int)EventType.Annotation}
+                AND ms > {RowEvents.HeartbeatInterval.TotalMilliseconds} THEN 0 ELSE ms END)::numeric / 3600000, 4)::float8 AS hours,
+            count(*) FILTER (WHERE is_object) AS objects, count(*) AS events
+        FROM (
+            SELECT tool, user_id, occurred_at, event_type, grown_us, {DurationMs} AS ms,
+                event_type = {(int)EventType.Annotation} AND position('"type":"create"' IN value) > 0 AS is_object
+            FROM pipeline.events e
+            WHERE EXISTS (SELECT FROM logs) AND log_id = ANY (ARRAY(TABLE logs)) AND logged_at >= $2 - {EventSql.MaxSkew}
+                AND tenant = $1 AND occurred_at >= $2 AND occurred_at < $3 AND tool IS NOT NULL
+                AND (user_id = ANY ($4) AND project_id = $5) IS NOT FALSE AND {UndoRequests.IsUnlisted}
+            OFFSET 0
+        ) e
+        GROUP BY 1, 2, 3 ORDER BY 1, 2, 3 LIMIT {ListedMax + 1}
+        """;
+
+    /// <param name="edges">The start of each day in the filter's range.</param>
+    public async Task<EarlierList> ListAsync(
+        WorkFilter filter,
+        List<DateTime> edges,
+        CancellationToken cancellationToken
+    )
+    {
+        var firstDay = DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(filter.From, filter.Zone));
+        var select = database.Command(
+            Select,
+            filter.Tenant,
+            filter.From,
+            filter.To,
+            filter.UserIds,
+            filter.ProjectId,
+            edges.ToArray(),
+            firstDay
+        );
+        select.CommandTimeout = 120;
+        var days = await select.ToListAsync<EarlierDay>(cancellationToken);
+        return new([.. days.Take(ListedMax)], days.Count > ListedMax);
+    }
+}

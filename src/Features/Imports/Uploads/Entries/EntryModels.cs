@@ -1,0 +1,68 @@
+using Pipeline.Features.Imports.Spreadsheets.Rows;
+using Pipeline.Features.Imports.Uploads.Api;
+
+namespace Pipeline.Features.Imports.Uploads.Entries;
+
+/// <param name="IsTruncated">Whether there are more. Choose a person or a shorter time to see them.</param>
+sealed record EntryList(IReadOnlyList<ImportEntry> Entries, bool IsTruncated);
+
+/// <summary>A row of an uploaded table, or a manual entry.</summary>
+/// <param name="ImportId">The first upload that has it.</param>
+/// <param name="Reason">Why a manual entry was made.</param>
+sealed record ImportEntry(
+    Guid Id,
+    Guid ImportId,
+    string Source,
+    string? File,
+    string Where,
+    string? Reason,
+    string UserId,
+    string ProjectId,
+    DateOnly Date,
+    double Hours,
+    int Objects
+);
+
+/// <summary>Hours that are entered by hand.</summary>
+/// <param name="Hours">0 together with <paramref name="Replaces"/> removes that row.</param>
+/// <param name="Objects">Default: those of the replaced row, or 0.</param>
+/// <param name="TimeZone">The zone of the date. Default: that of the replaced row, or else the team's.</param>
+/// <param name="Replaces">The id of the entry that this one corrects.</param>
+/// <param name="Resolves">The id of the uncounted work that this entry makes up for.</param>
+sealed record NewEntry(
+    string? UserId,
+    string? ProjectId,
+    DateOnly? Date,
+    double? Hours,
+    string? Reason,
+    int? Objects = null,
+    string? TimeZone = null,
+    Guid? Replaces = null,
+    Guid? Resolves = null
+)
+{
+    const int ReasonCharactersMax = 500;
+
+    internal Problem? Validate()
+    {
+        var hoursMax = WorkTimeline.DurationMax.TotalHours;
+        if (Date?.Year is not (>= 2001 and < 9999))
+            return Problem.InvalidParameter("date", "must be a day from 2001 on, such as 2026-11-03.");
+        if (!(Hours >= 0 && Hours <= hoursMax))
+            return Problem.InvalidParameter("hours", $"must be a number from 0 to {hoursMax}.");
+        if (Objects is < 0 or > RowEvents.ObjectsMax)
+            return Problem.InvalidParameter("objects", $"must be a whole number from 0 to {RowEvents.ObjectsMax}.");
+        if (Milliseconds == 0 && Objects is null or 0 && Replaces is null)
+            return Problem.InvalidParameter(
+                "hours",
+                "must be more than 0, unless the entry has objects or replaces one."
+            );
+        if (Reason?.Trim() is not { Length: > 0 and <= ReasonCharactersMax } reason || reason.Any(char.IsControl))
+            return Problem.InvalidParameter("reason", $"must be one line of 1 to {ReasonCharactersMax} characters.");
+        return WorkQuery.CheckId("user_id", UserId?.Trim() ?? "")
+            ?? WorkQuery.CheckId("project_id", ProjectId?.Trim() ?? "")
+            ?? WorkQuery.ReadZone("time_zone", TimeZone, out _);
+    }
+
+    internal double Milliseconds => Math.Round(Hours!.Value * TimeSpan.MillisecondsPerHour);
+}

@@ -1,0 +1,180 @@
+using System.Text.RegularExpressions;
+using Pipeline.Contracts.Ids;
+using Pipeline.Features.Imports.Accounting;
+using Pipeline.Features.Imports.Publishing;
+using Pipeline.Features.Imports.Spreadsheets;
+using Pipeline.Features.Imports.Spreadsheets.History;
+using Pipeline.Features.Imports.Spreadsheets.Rows;
+using Pipeline.Features.Imports.Uploads.Uncounted;
+using Pipeline.Features.People.Calendar;
+using Pipeline.Hosting.Privacy;
+using Pipeline.Sinks.Undo;
+
+namespace Pipeline.Features.Imports.Uploads.Entries;
+
+/// <summary>Imports a manual entry as an upload of one row.</summary>
+sealed class EntryWriter(
+    EntryStore entries,
+    UncountedStore uncounted,
+    UploadReplacer replacer,
+    UndoRequests undos,
+    TeamZones teamZones,
+    Pseudonyms pseudonyms,
+    IngestOptions options
+)
+{
+    /// <summary>Takes the place of a row number.</summary>
+    public const string Location = "entry";
+
+    const string Source = "manual";
+
+    static readonly Problem NotFound =
+            new(404, "no_such_entry", "No entry has this id. GET imports/entries lists the ids."),
+        AlreadyCorrected =
+            new(
+                409,
+                "already_corrected",
+                "This work has been corrected or dismissed already. Reload the list to see its current state."
+            );
+
+    /// <param name="entry">It must be valid.</param>
+    /// <returns>The id of the upload, or why there is none.</returns>
+    public async Task<(Guid? ImportId, Problem? Problem)> AddAsync(
+        Caller caller,
+        NewEntry entry,
+        CancellationToken cancellationToken
+    )
+    {
+        var (tenant, corrects) = (caller.ActsFor, entry.Replaces ?? entry.Resolves);
+        // A repeated or concurrent correction gets the same event ids, so it counts once.
+        var key = corrects is { } target
+            ? $"{target}/{await entries.CountCorrectionsAsync(tenant, target, cancellationToken)}"
+            : $"{Guid.NewGuid()}";
+        var old = entry.Replaces is { } rowId ? await entries.FindAsync(tenant, rowId, cancellationToken) : null;
+        if (entry.Replaces is not null && old is not { IsCorrected: false })
+            return (null, old is null ? NotFound : AlreadyCorrected);
+        if (
+            entry.Resolves is { } item
+            && await uncounted.IsOpenAsync(tenant, item, cancellationToken) is not true and var isOpen
+        )
+            return (null, isOpen is null ? UncountedStore.NotFound : AlreadyCorrected);
+        if (
+            entry is { Replaces: null, Resolves: { } open }
+            && await uncounted.FindPaidAsync(tenant, open, cancellationToken) is { } reason
+        )
+            return (null, AlreadyPaid(reason));
+
+        var zoneName = entry.TimeZone ?? old?.TimeZone ?? await teamZones.ReadAsync(tenant, cancellationToken);
+        var zone = ZoneNames.TryFind(zoneName ?? "UTC", out var found) ? found : TimeZoneInfo.Utc;
+        var user = IdText.Normal(entry.UserId!.Trim());
+        var objects = entry.Objects ?? (entry.Hours > 0 ? old?.Objects : null) ?? 0;
+        var work = new WorkEntry(
+            user,
+            IdText.Normal(entry.ProjectId!.Trim()),
+            new WallTime(entry.Date!.Value, null, null),
+            entry.Milliseconds,
+            objects
+        )
+        {
+            Id = key,
+            // Clock times stay, so that other work at the same time is still paid once.
+            Start =
+                old is { Start: { } start } && old.Day == entry.Date
+                    ? new WallTime(DateOnly.FromDateTime(start), start.TimeOfDay, TimeSpan.Zero)
+                    : null,
+        };
+        var ids = old?.EventIds ?? [];
+        var request = new UploadRequest(tenant, Source)
+        {
+            Sender = caller.Name,
+            Reason = pseudonyms.IsEnabled
+                ? Regex.Replace(entry.Reason!.Trim(), $"(?i)(?<![a-z0-9]){Regex.Escape(user)}(?![a-z0-9])", "…")
+                : entry.Reason!.Trim(),
+            Corrects = corrects,
+            Original =
+                old?.Source == Source
+                    ? old.Original
+                    : await uncounted.FindCorrectedRowAsync(tenant, entry.Resolves, cancellationToken) ?? corrects,
+            Replaces = old?.Source == Source ? old.Uploads : [],
+            Freed = new() { All = [.. ids] },
+        };
+        var result = await replacer.ReplaceAsync(
+            request,
+            session => ReadAsync(session, work, zone, cancellationToken),
+            old is null ? null : UndoAsync,
+            cancellationToken
+        );
+        if (result.Report?.ImportId is not { } importId)
+            return (null, result.Problem);
+        if (old is { Source: not Source })
+            await uncounted.AddCorrectedAsync(tenant, entry.Replaces!.Value, old.Uploads, importId, cancellationToken);
+        await uncounted.ResolveAsync(tenant, entry.Resolves, request.Replaces, importId, cancellationToken);
+        // The earlier entry's events are gone already. This shows it as undone.
+        if (request.Replaces is not [])
+            await replacer.UndoAsync(tenant, request.Replaces, cancellationToken);
+        return (importId, null);
+
+        async Task<UndoStatus> UndoAsync() =>
+            await undos.WaitAsync(
+                await undos.UndoEventsAsync(tenant, old.Source, ids, cancellationToken),
+                UploadReplacer.UndoTimeout,
+                cancellationToken
+            );
+    }
+
+    static Problem AlreadyPaid(string reason) =>
+        AlreadyCorrected with
+        {
+            Detail =
+                reason == LeftOutReason.OutlierCode
+                    ? "This work is no longer an outlier, so an entry would pay it twice. Dismiss the item instead."
+                    : "Another import has hours for this row, so an entry could pay them twice. Correct the row "
+                        + "instead, or send the file again and replace the earlier imports.",
+        };
+
+    async Task<Problem?> ReadAsync(
+        ImportSession session,
+        WorkEntry work,
+        TimeZoneInfo zone,
+        CancellationToken cancellationToken
+    )
+    {
+        session.Format = "Manual entry";
+        var today = new Dictionary<string, TimeSpan>
+        {
+            [work.UserId] = TimeSpan.FromMilliseconds(work.Milliseconds!.Value),
+        };
+        if (new WorkTimeline(zone, session.ReceivedAt, today).Place(work, zone, out var time) is not null)
+            return Problem.InvalidParameter("date", "must not be in the future.");
+        var row = new ReadRow(new TableRow(1, Location, []))
+        {
+            Work = work,
+            Time = time,
+            Zone = zone,
+            Key = work.Id!,
+        };
+        try
+        {
+            await session.Upload!.AddPeopleAsync([(work.UserId, time.End)], cancellationToken);
+            row = (await new DayPlanner(zone, session).PlaceAsync([row], [RowState.New], cancellationToken))[0];
+            if (row.Work is null)
+                return row.Error is { } error ? new Problem(400, error.Reason, error.Detail) : AlreadyCorrected;
+            var stated = new FileRow(row.Source.Location) { Milliseconds = work.Milliseconds, Objects = work.Objects };
+            foreach (var e in row.Events(session))
+                await session.AddAsync(e with { Row = stated, MayHavePseudonym = true }, cancellationToken);
+            await session.FlushAsync(cancellationToken);
+            return session.Rejections is [var rejected, ..] ? new Problem(400, rejected.Reason, rejected.Detail) : null;
+        }
+        catch (DeliveryFailedException e)
+        {
+            return new Problem(
+                503,
+                "not_taken",
+                $"{e.Message} Undo the unfinished entry in the list of imports, and enter it again."
+            )
+            {
+                RetryAfter = options.RetryAfter,
+            };
+        }
+    }
+}

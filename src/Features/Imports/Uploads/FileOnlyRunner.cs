@@ -1,0 +1,99 @@
+using Pipeline.Features.Imports.Labels;
+using Pipeline.Features.Imports.Notes;
+using Pipeline.Features.Imports.Publishing;
+using Pipeline.Features.Imports.Spreadsheets.History;
+
+namespace Pipeline.Features.Imports.Uploads;
+
+/// <summary>
+/// Creates the response for a caller who must learn nothing about stored data. It reads the file as if nothing were
+/// stored, and stores nothing. Its session has no upload, history or notes, so an importer has no stored data to
+/// reveal. It may use settings, such as whether labels are on, but must never look up work, labels or people.
+/// </summary>
+sealed class FileOnlyRunner(
+    IImportPublisher publisher,
+    LabelSources labelSources,
+    DurationLimit durationLimit,
+    DefaultZones defaultZones
+)
+{
+    static readonly ImportWarning NotCompared = new(
+        "not_compared",
+        "Your key can't see stored work, so this report describes only the file. Work that was imported before counts "
+            + "once, but a corrected row may count next to its earlier version. To compare the file with earlier "
+            + "imports, use a key with the scope team."
+    );
+
+    /// <summary>The usual message counts the new events.</summary>
+    const string StoppedDetail =
+        "The import stopped before the end of the file. "
+        + "Send the same data again later. Events that are already imported won't be counted twice.";
+
+    /// <param name="mode">For an import, all events of the file count against the key's rate limit.</param>
+    public async Task<UploadResult> RunAsync(
+        UploadRequest request,
+        UploadMode mode,
+        SessionReader read,
+        CancellationToken cancellationToken
+    )
+    {
+        var session = new ImportSession(request.Tenant, request.Source, ValidateAsync)
+        {
+            IsDryRun = mode == UploadMode.Preview,
+            DefaultZones = request.UsesTeamZone ? defaultZones : null,
+            ClientDisconnected = request.ClientDisconnected,
+        };
+        if (request.IsListed)
+            session.Account.LongestDuration = await durationLimit.TryReadAsync(cancellationToken);
+        if (
+            request.CanHaveLabels
+            && await labelSources.IsOnAsync(request.Tenant, request.Source, request.IsListed, cancellationToken)
+        )
+            session.TurnLabelsOn(history: null);
+        if (await read(session) is { } problem)
+            return new(session, null, problem);
+        var report = ImportReport.Of(session, mode != UploadMode.Import);
+        return new(
+            session,
+            report with
+            {
+                AlreadyKnown = null,
+                Totals = [.. report.Totals.Select(person => person with { New = null })],
+                Labels = report.Labels is { } labels ? labels with { AlreadyKnown = null } : null,
+                Warnings = request.IsListed ? [.. report.Warnings, NotCompared] : report.Warnings,
+            },
+            null
+        );
+
+        async Task ValidateAsync(ImportSession target, IReadOnlyList<ImportedEvent> chunk, CancellationToken token)
+        {
+            var batch = ImportDelivery.CreateBatch(target, chunk);
+            var isWebhook = target.IsWebhook && !request.IsListed;
+            // Charging only the new events would show their number in the header RateLimit-Remaining.
+            if (mode == UploadMode.Import && !isWebhook)
+                await publisher.WaitForRateLimitAsync(request.Sender, chunk.Count, batch.Json.Length, token);
+            // A webhook is never sent again, so it must not fail here.
+            var rejected = publisher.Validate(batch) ?? (isWebhook ? [] : throw ImportDelivery.NoMemory());
+            ImportDelivery.Reject(target, rejected, chunk);
+            target.Accepted += chunk.Count - rejected.Count;
+        }
+    }
+
+    /// <summary>Adds all that the caller may know of the real import: its id, and whether a server failed.</summary>
+    /// <param name="stored">Null if the real import failed.</param>
+    public static (ImportReport?, Problem?) AddOutcome(ImportReport report, ImportReport? stored, TimeSpan retryAfter)
+    {
+        if (stored is null)
+            return (null, new(503, "not_taken", StoppedDetail) { RetryAfter = retryAfter });
+        var outages = stored.Warnings.Where(w => w.Reason is "not_listed" or ImportNoteStore.UnavailableWarning);
+        return (
+            report with
+            {
+                // Whether a stream is listed can depend on earlier imports. Only files get that warning.
+                ImportId = report.Warnings.Contains(NotCompared) ? stored.ImportId : null,
+                Warnings = [.. report.Warnings, .. outages],
+            },
+            null
+        );
+    }
+}

@@ -1,0 +1,103 @@
+using Pipeline.Contracts;
+using Pipeline.Features.Imports.Spreadsheets.History;
+
+namespace Pipeline.Features.Imports.Uploads.Rows;
+
+/// <summary>Says what happens to changed and missing rows.</summary>
+sealed class ChangeWarnings(UploadRequest request)
+{
+    public const string AddsCode = "adds_to_earlier_rows",
+        SavedAgainCode = "saved_again";
+
+    const string UnlistedAdvice =
+        "If this is a correction, take back the earlier work by source, person and day, and send the file again.";
+
+    const string ReplaceAdvice =
+        "If this is a correction, correct the earlier row by hand, or replace its import with the whole corrected "
+        + "file. To replace it, add replace=ID, or --replace ID.";
+
+    readonly Dictionary<(bool IsAdded, bool IsUnlisted), (UploadRow First, int Rows)> _changes = [];
+
+    /// <summary>What <see cref="ResaveCheck"/> has found in the stored sums, which also cover unlisted work.</summary>
+    public ImportWarning? Resemblance { get; set; }
+
+    /// <summary>Whether the file repeats an upload for another person, project or month.</summary>
+    public bool HasMovedRows { get; set; }
+
+    /// <param name="isAdded">Whether the row has a new key, so that it counts next to its earlier version.</param>
+    public void Add(UploadRow row, bool isAdded, bool isUnlisted)
+    {
+        var (first, rows) = _changes.GetValueOrDefault((isAdded, isUnlisted), (row, 0));
+        _changes[(isAdded, isUnlisted)] = (first, rows + 1);
+    }
+
+    /// <summary>Why the replacement wouldn't take effect, or null.</summary>
+    public ImportWarning? HeldElsewhere { get; private set; }
+
+    /// <summary>Checks that a changed or missing row of a replaced upload would go with it.</summary>
+    public void CheckHolders(UploadRow row)
+    {
+        if (
+            HeldElsewhere is not null
+            || row is { Hours: 0, Objects: 0 }
+            || !row.Uploads.Intersect(request.Replaces).Any()
+        )
+            return;
+        var cause =
+            row.IsUnlisted ? "it was stored before imports were listed. Take it back by source, person and day first."
+            : row.Uploads.Except(request.Replaces).ToList() is [_, ..] others
+                ? $"other imports have it too. Replace those as well: {string.Join(", ", others)}."
+            : null;
+        if (cause is not null)
+            HeldElsewhere = new(
+                "held_elsewhere",
+                $"The earlier work of {NearNames.Shown(row.UserId)} on {row.Day:yyyy-MM-dd} can't be replaced, because {cause}"
+            );
+    }
+
+    public void Report(ImportSession session, int missingRows, bool isPartial)
+    {
+        if (HeldElsewhere is not null)
+            session.Warn(HeldElsewhere.Reason, HeldElsewhere.Detail);
+        // The stored sums still include what a replacement would take back.
+        var resemblance = request.Freed.All.Count == 0 ? Resemblance : null;
+        var isSavedAgain = resemblance?.Reason == SavedAgainCode;
+        if (resemblance is not null && (isSavedAgain || !_changes.Keys.Any(kind => kind.IsAdded)))
+            session.Warn(resemblance.Reason, resemblance.Detail);
+        foreach (var ((isAdded, isUnlisted), (first, count)) in _changes)
+        {
+            var rows =
+                $"{first.Location} ({NearNames.Shown(first.UserId)}, {first.Day:yyyy-MM-dd})"
+                + (count > 1 ? $" and {count - 1} more" : "");
+            var advice = isUnlisted ? UnlistedAdvice : ReplaceAdvice;
+            if (!isAdded)
+                session.Warn(
+                    "changed_rows",
+                    $"An earlier import has another version of {rows}. That version stays, and this one can only add "
+                        + $"to it. {advice}"
+                );
+            else if (!isSavedAgain)
+                session.Warn(
+                    AddsCode,
+                    $"An earlier import has other work for the same person and day as {rows}. Both count. {advice}"
+                );
+        }
+        if (HasMovedRows)
+            session.Warn(
+                "same_amounts",
+                "An earlier import has the same hours and objects, row by row, for another person, project or month. "
+                    + "Both count. If this file corrects that import, replace it. To replace it, add replace=ID, or "
+                    + "--replace ID."
+            );
+        else if (missingRows > 0 && request.Replaces is [] && _changes.Count == 0 && resemblance is null)
+            session.Warn(
+                "missing_rows",
+                $"This file lacks {missingRows} of the rows of an earlier import. They still count. {ReplaceAdvice}"
+            );
+        if (isPartial)
+            session.Warn(
+                "partly_compared",
+                "These files are too large for a full comparison, so changed and missing rows may go unreported."
+            );
+    }
+}

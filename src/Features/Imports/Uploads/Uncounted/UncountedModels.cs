@@ -1,0 +1,25 @@
+namespace Pipeline.Features.Imports.Uploads.Uncounted;
+
+/// <param name="IsTruncated">Whether there is more. Choose a shorter time to see it.</param>
+sealed record UncountedList(IReadOnlyList<UncountedItem> Uncounted, bool IsTruncated);
+
+/// <summary>A rejected row, or hours of a row that don't count. What couldn't be read is null.</summary>
+/// <param name="Reason">A stable code.</param>
+/// <param name="Detail">Null if the person is unknown, or if privacy rules are on.</param>
+sealed record UncountedItem(
+    Guid Id,
+    Guid ImportId,
+    string? File,
+    string Where,
+    string Reason,
+    string? Detail,
+    int Rows,
+    string? UserId,
+    string? ProjectId,
+    DateOnly? Date,
+    double? Hours,
+    int? Objects
+);
+
+/// <param name="Dismissed">The number of items that were still open.</param>
+sealed record Dismissal(int Dismissed);

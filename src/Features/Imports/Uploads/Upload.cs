@@ -1,0 +1,240 @@
+using System.Text.Json;
+using Npgsql;
+using Pipeline.Contracts.Events;
+using Pipeline.Contracts.Ids;
+using Pipeline.Features.Imports.Accounting;
+using Pipeline.Features.Imports.Publishing;
+using Pipeline.Features.Imports.Uploads.Api;
+using Pipeline.Features.Imports.Uploads.Rows;
+using Pipeline.Hosting.Privacy;
+using Pipeline.Sinks.Undo;
+
+namespace Pipeline.Features.Imports.Uploads;
+
+/// <summary>An upload in progress, or its preview, which writes nothing.</summary>
+sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms pseudonyms)
+{
+    /// <summary>The name of a file with more people isn't about one of them.</summary>
+    const int UserIdsMax = 1000;
+
+    const string Insert = """
+        INSERT INTO control.imports
+            (import_id, received_at, tenant, source, file, sender, reason, corrects, original, active_at)
+        VALUES ($1, $2, $3, $4, $5, nullif($6, ''), $7, $8, $9, clock_timestamp()) ON CONFLICT DO NOTHING
+        """;
+
+    const string Progress = """
+        UPDATE control.imports SET active_at = clock_timestamp(), first_at = $2, last_at = $3,
+            user_ids = user_ids || $4, file = CASE WHEN NOT $5 THEN file END, reason = CASE WHEN NOT $5 THEN reason END
+        WHERE import_id = $1
+        """;
+
+    const string Finish = """
+        WITH replaced AS (UPDATE control.imports SET replaced_by = $1 WHERE import_id = ANY ($5))
+        UPDATE control.imports SET active_at = NULL, finished_at = clock_timestamp(), format = $2,
+            totals = $3::text::json, rejected_rows = $4, replaced_by = NULL
+        WHERE import_id = $1
+        """;
+
+    /// <summary>An unfinished upload has been sent again if this one has all its people, days and events.</summary>
+    const string CompleteEarlier = """
+        UPDATE control.imports SET replaced_by = $1 WHERE import_id IN (
+            SELECT i.import_id FROM control.imports i JOIN control.imports own USING (tenant, source)
+            WHERE own.import_id = $1 AND i.finished_at IS NULL AND i.received_at < own.received_at
+                AND i.corrects IS NOT DISTINCT FROM own.corrects AND i.user_ids <@ own.user_ids
+                AND i.first_at > own.first_at - interval '1 day' AND i.last_at < own.last_at + interval '1 day'
+                AND NOT EXISTS (SELECT unnest(event_ids) FROM control.import_events WHERE import_id = i.import_id
+                    EXCEPT SELECT unnest(event_ids) FROM control.import_events WHERE import_id = $1)
+            FOR UPDATE OF i SKIP LOCKED)
+        """;
+
+    readonly HashSet<string> _people = [],
+        _peopleWithEvents = [],
+        _listedPeople = [];
+    bool _hasContents;
+
+    public UploadRequest Request => request;
+
+    /// <summary>Null for a preview.</summary>
+    public Guid? Id { get; private set; }
+
+    /// <summary>The times of the first and the last work so far.</summary>
+    public (DateTime First, DateTime Last)? Span { get; private set; }
+
+    public RowComparison Comparison => field ??= new(this, database);
+
+    public RowLog Rows => field ??= new(this, database, pseudonyms);
+
+    /// <summary>The freed events that the file doesn't have, so far.</summary>
+    public HashSet<Guid> LostEvents { get; } = [.. request.Freed.Events];
+
+    /// <summary>Whether the event or reservation would be gone by the time of the import.</summary>
+    public bool IsFreed(Guid id) => !request.KeepsSharedEvents && request.Freed.All.Contains(id);
+
+    public void RemoveFreed(HashSet<Guid> stored) => stored.RemoveWhere(IsFreed);
+
+    /// <summary>A manual entry may name its person by a pseudonym that was copied from a list.</summary>
+    public string StoredId(string userId) =>
+        request.Reason is null
+            ? pseudonyms.Pseudonymize(request.Tenant, IdText.Normal(userId))
+            : pseudonyms.ForLookup(request.Tenant, userId);
+
+    /// <summary>Lists the upload. Call it before any other effect.</summary>
+    /// <returns>The time of receipt for all its records.</returns>
+    public async Task<DateTimeOffset> StartAsync(DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var id = Guid.NewGuid();
+        // A file is often named after a person.
+        var file = pseudonyms.IsEnabled ? null : request.File;
+        var at = await UndoneEvents.NextReceivedAtAsync(database, now, cancellationToken);
+        while (
+            await database
+                .Command(
+                    Insert,
+                    id,
+                    at.UtcDateTime,
+                    request.Tenant,
+                    request.Source,
+                    file,
+                    request.Sender,
+                    request.Reason,
+                    request.Corrects,
+                    request.Original
+                )
+                .RunAsync(cancellationToken) == 0
+        )
+            at = at.AddMilliseconds(1);
+        Id = id;
+        return at;
+    }
+
+    /// <summary>Lists a checked upload without its events, so that timesheets show that its work is still missing.</summary>
+    public async Task AnnounceAsync(DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        await StartAsync(now, cancellationToken);
+        if (Span is var (first, _))
+            await AddPeopleAsync([.. _people.Select(id => (id, new DateTimeOffset(first)))], cancellationToken);
+    }
+
+    /// <summary>Records that the upload contains these events. Call it before looking them up in the ledger.</summary>
+    public async Task AddEventsAsync(IReadOnlyList<ImportedEvent> events, CancellationToken cancellationToken)
+    {
+        Guid[] ids = [.. events.SelectMany(e => ImportBatchWriter.IdsOf(request.Source, e))];
+        if (events is [{ Type: EventType.Label }, ..])
+        {
+            await AddLabelsAsync([.. ids.Zip(events, (id, e) => (id, e.UserId, e.At))], cancellationToken);
+            return;
+        }
+        LostEvents.ExceptWith(ids);
+        _peopleWithEvents.UnionWith(events.Select(e => e.UserId).Where(id => !SourceIds.IsNobody(id)));
+        await AddPeopleAsync([.. events.Select(e => (e.UserId, e.At))], cancellationToken);
+        await AddIdsAsync(ids, events.Select(e => e.At), cancellationToken);
+    }
+
+    /// <summary>Labels don't extend <see cref="Span"/>, which marks timesheets as incomplete during the upload.</summary>
+    public async Task AddLabelsAsync(
+        List<(Guid Id, string UserId, DateTimeOffset At)> labels,
+        CancellationToken cancellationToken
+    )
+    {
+        Guid[] ids = [.. labels.Select(label => label.Id)];
+        LostEvents.ExceptWith(ids);
+        await ListPeopleAsync(labels.ConvertAll(label => (label.UserId, label.At)), cancellationToken);
+        await AddIdsAsync(ids, labels.Select(label => label.At), cancellationToken);
+    }
+
+    /// <summary>Removes the file's name, because it may be that of an erased person whose labels are left out.</summary>
+    public Task RemoveNameAsync(CancellationToken cancellationToken) =>
+        Id is null
+            ? Task.CompletedTask
+            : database
+                .Command("UPDATE control.imports SET file = NULL WHERE import_id = $1", Id)
+                .RunAsync(cancellationToken);
+
+    public async Task AddIdsAsync(Guid[] ids, IEnumerable<DateTimeOffset> times, CancellationToken cancellationToken)
+    {
+        if (Id is not { } id || ids.Length == 0)
+            return;
+        _hasContents = true;
+        if (!await UploadContents.TryAddAsync(database, request.Tenant, id, ids, times, cancellationToken))
+            throw new DeliveryFailedException("Some of its work was undone while it was running.");
+    }
+
+    /// <summary>Records whose work the upload has, and from when. An erased person doesn't come back.</summary>
+    public async Task AddPeopleAsync(List<(string UserId, DateTimeOffset At)> work, CancellationToken cancellationToken)
+    {
+        _people.UnionWith(work.Select(w => w.UserId).Where(id => !SourceIds.IsNobody(id)));
+        foreach (var at in work.Select(w => Clamp(w.At)))
+            Span = Span is var (first, last) ? (at < first ? at : first, at > last ? at : last) : (at, at);
+        await ListPeopleAsync(work, cancellationToken);
+    }
+
+    async Task ListPeopleAsync(List<(string UserId, DateTimeOffset At)> work, CancellationToken cancellationToken)
+    {
+        if (Id is null || work.Count == 0)
+            return;
+        var added = work.Where(w =>
+                _listedPeople.Count < UserIdsMax && IdRules.IsValid(w.UserId) && _listedPeople.Add(w.UserId)
+            )
+            .ToList();
+        var erasures = await FindErasuresAsync(added.Select(w => w.UserId), cancellationToken);
+        var hasErased = added.RemoveAll(w => erasures[w.UserId].Any(e => e.IsWhole && e.Covers(w.At))) > 0;
+        await database
+            .Command(Progress, Id, Span?.First, Span?.Last, added.Select(w => StoredId(w.UserId)).ToArray(), hasErased)
+            .RunAsync(cancellationToken);
+    }
+
+    public Task<ILookup<string, PastErasure>> FindErasuresAsync(
+        IEnumerable<string> userIds,
+        CancellationToken cancellationToken
+    ) => PastErasure.FindAsync(database, pseudonyms, request.Tenant, userIds, cancellationToken);
+
+    /// <summary>Even the erasure of a whole user finds only rows with a time that an event can have.</summary>
+    public static DateTime Clamp(DateTimeOffset time) =>
+        new(Math.Clamp(time.UtcTicks, TimeLimits.Beginning.Ticks, TimeLimits.End.AddDays(-1).Ticks), DateTimeKind.Utc);
+
+    public async Task FinishAsync(ImportReport report, CancellationToken cancellationToken)
+    {
+        var (rows, hours, objects) = report.Reconciliation.Counted;
+        foreach (var known in report.Reconciliation.LeftOut.Where(w => w.Reason == LeftOutReason.AlreadyImported.Code))
+            (rows, hours, objects) = (rows + known.Rows, hours + known.Hours, objects + known.Objects);
+        var totals = new UploadTotals(
+            rows,
+            _peopleWithEvents.Count,
+            Math.Round(hours, 6),
+            objects,
+            report.Accepted + (report.AlreadyKnown ?? 0)
+        )
+        {
+            Labels = report.Labels?.Counted is > 0 and var labels ? labels : null,
+        };
+        // The name of a sheet may be that of a person.
+        var format = report.Format?.Split(", sheet ", 2) is [var kind, _] ? $"{kind})" : report.Format;
+        await database
+            .Command(
+                Finish,
+                Id,
+                format,
+                JsonSerializer.Serialize(totals, ApiJson.Options),
+                report.Refused,
+                request.Replaces
+            )
+            .RunAsync(cancellationToken);
+        await database.Command(CompleteEarlier, Id).RunAsync(cancellationToken);
+    }
+
+    /// <summary>Marks the upload as unfinished, or removes it from the list if it had no effect.</summary>
+    public async Task StopAsync(bool staysListed = false)
+    {
+        var change =
+            _hasContents || staysListed ? "UPDATE control.imports SET active_at = NULL" : "DELETE FROM control.imports";
+        try
+        {
+            await database.Command($"{change} WHERE import_id = $1", Id).RunAsync(CancellationToken.None);
+        }
+        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        {
+            // The list shows it as unfinished once it has been idle for a while, as after a crash.
+        }
+    }
+}

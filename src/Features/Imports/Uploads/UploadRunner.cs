@@ -1,0 +1,127 @@
+using Npgsql;
+using Pipeline.Features.Imports.Labels;
+using Pipeline.Features.Imports.Notes;
+using Pipeline.Features.Imports.Publishing;
+using Pipeline.Features.Imports.Spreadsheets.History;
+using Pipeline.Features.Imports.Uploads.Uncounted;
+using Pipeline.Hosting.Privacy;
+
+namespace Pipeline.Features.Imports.Uploads;
+
+enum UploadMode
+{
+    Import,
+    Preview,
+
+    /// <summary>Stores nothing, but fails wherever the import would. A preview lets some parameters be missing.</summary>
+    Check,
+}
+
+/// <summary>Adds the work of a file or entry to the session, and flushes it.</summary>
+/// <returns>Null, or why the import stopped.</returns>
+delegate Task<Problem?> SessionReader(ImportSession session);
+
+/// <summary>Has either a report or a problem.</summary>
+sealed record UploadResult(ImportSession Session, ImportReport? Report, Problem? Problem);
+
+/// <summary>Runs an import between the steps that list it and compare it with earlier uploads.</summary>
+sealed class UploadRunner(
+    NpgsqlDataSource database,
+    Pseudonyms pseudonyms,
+    ImportDelivery delivery,
+    ImportNoteStore notes,
+    TableHistoryStore tableHistory,
+    DefaultZones defaultZones,
+    UncountedWriter uncounted,
+    LabelSources labelSources,
+    LabelHistory labelHistory,
+    IngestOptions options,
+    TimeProvider clock
+)
+{
+    public async Task<UploadResult> RunAsync(
+        UploadRequest request,
+        UploadMode mode,
+        SessionReader read,
+        CancellationToken cancellationToken
+    )
+    {
+        var upload = request.IsListed ? new Upload(request, database, pseudonyms) : null;
+        ImportSession? session = null;
+        var isFinished = false;
+        try
+        {
+            // 1. List the upload. After a crash it stays listed as unfinished, and can be undone.
+            var receivedAt =
+                upload is not null && mode == UploadMode.Import
+                    ? await upload.StartAsync(clock.GetUtcNow(), cancellationToken)
+                    : clock.GetUtcNow();
+            // 2. Record and publish its events, chunk by chunk.
+            session = CreateSession(request, mode, upload, receivedAt);
+            if (
+                request.CanHaveLabels
+                && await labelSources.IsOnAsync(request.Tenant, request.Source, request.IsListed, cancellationToken)
+            )
+                session.TurnLabelsOn(labelHistory);
+            if (await read(session) is { } problem)
+                return new(session, null, problem);
+            // 3. Compare it with earlier uploads, and store its uncounted work and its totals.
+            var changes = upload is null ? null : await upload.Comparison.CompleteAsync(session, cancellationToken);
+            var report = ImportReport.Of(session, mode != UploadMode.Import) with
+            {
+                ImportId = upload?.Id,
+                Changes = changes,
+            };
+            if (upload?.Id is not null)
+            {
+                await uncounted.SaveAsync(session, cancellationToken);
+                await upload.FinishAsync(report, cancellationToken);
+            }
+            isFinished = true;
+            return new(session, report, null);
+        }
+        catch (Exception e)
+            when (upload is not null
+                && !cancellationToken.IsCancellationRequested
+                && !request.ClientDisconnected.IsCancellationRequested
+                && StoreFilter.IsUnavailable(e)
+            )
+        {
+            // A listed upload must not publish events that it can't record, because no undo would find them.
+            if (upload.Id is not null || request is not { Replaces: [], Reason: null })
+            {
+                session ??= CreateSession(request, mode, null, clock.GetUtcNow());
+                return new(session, null, ImportRunner.Stopped(session, "PostgreSQL is unavailable.", options));
+            }
+            return await RunAsync(request with { IsListed = false }, mode, ReadUnlistedAsync, cancellationToken);
+        }
+        finally
+        {
+            if (upload?.Id is not null && !isFinished)
+                await upload.StopAsync();
+        }
+
+        Task<Problem?> ReadUnlistedAsync(ImportSession unlisted)
+        {
+            unlisted.Warn(
+                "not_listed",
+                "PostgreSQL is unavailable, so this file isn't checked for changed rows and won't be in the list of "
+                    + "imports. Its work can only be taken back by source, person and day."
+            );
+            return read(unlisted);
+        }
+    }
+
+    ImportSession CreateSession(UploadRequest request, UploadMode mode, Upload? upload, DateTimeOffset receivedAt) =>
+        new(request.Tenant, request.Source, mode == UploadMode.Import ? delivery.DeliverAsync : delivery.PreviewAsync)
+        {
+            IsDryRun = mode == UploadMode.Preview,
+            ReceivedAt = receivedAt,
+            Upload = upload,
+            TableHistory = tableHistory.Open(isDryRun: mode != UploadMode.Import),
+            DefaultZones = request.UsesTeamZone ? defaultZones : null,
+            ClientDisconnected = request.ClientDisconnected,
+            ApiKeyName = request.IsReportWithheld ? null : request.Sender,
+            Notes = notes with { IsReadOnly = mode != UploadMode.Import },
+        };
+}

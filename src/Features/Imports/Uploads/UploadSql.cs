@@ -1,0 +1,30 @@
+using Pipeline.Sinks.Undo;
+
+namespace Pipeline.Features.Imports.Uploads;
+
+/// <summary>SQL conditions on uploads and their rows.</summary>
+static class UploadSql
+{
+    /// <summary>The upload is neither undone nor being undone.</summary>
+    public static string Remains(string importId) =>
+        $"NOT EXISTS (SELECT FROM control.undos u WHERE u.import_id = {importId} AND u.state <> 'rejected')";
+
+    /// <summary>
+    /// A row of <c>upload_rows</c> hasn't been taken back, with its upload or otherwise. Its first event stands for all,
+    /// and may have two ids.
+    /// </summary>
+    public static string Counts(string row) =>
+        $"""
+            (NOT EXISTS (SELECT FROM control.undos u WHERE u.import_id = {row}.import_id AND u.state = 'done')
+                AND NOT {UndoneEvents.Covers($"{row}.tenant", $"{row}.event_ids[1]", $"{row}.received_at")}
+                AND NOT {UndoneEvents.Covers($"{row}.tenant", $"{row}.event_ids[2]", $"{row}.received_at")})
+            """;
+
+    /// <summary>A manual entry of the tenant <c>$1</c> has taken the place of the row.</summary>
+    /// <param name="ignored">An array of the entries that don't count.</param>
+    public static string IsCorrected(string rowId, string ignored = "'{}'") =>
+        $"""
+            EXISTS (SELECT FROM control.imports c WHERE {rowId} IN (c.corrects, c.original) AND c.tenant = $1
+                AND c.finished_at IS NOT NULL AND c.import_id <> ALL ({ignored}) AND {Remains("c.import_id")})
+            """;
+}

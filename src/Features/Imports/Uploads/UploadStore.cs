@@ -1,0 +1,61 @@
+using Npgsql;
+using Pipeline.Features.Imports.Uploads.Api;
+
+namespace Pipeline.Features.Imports.Uploads;
+
+/// <summary>Reads the list of uploads.</summary>
+sealed class UploadStore(NpgsqlDataSource database)
+{
+    public static readonly Problem NotFound = new(
+        404,
+        "no_such_import",
+        "No import has this id. pipeline imports list shows the ids."
+    );
+
+    /// <summary>An upload that has been idle for five minutes has crashed.</summary>
+    const string Select = """
+        SELECT i.import_id AS id, file, i.source, format, received_at AS imported_at, sender, reason,
+            CASE WHEN u.state = 'done' THEN 'undone' WHEN u.state = 'pending' THEN 'undoing'
+                WHEN i.finished_at IS NOT NULL THEN 'imported'
+                WHEN active_at > clock_timestamp() - interval '5 minutes' THEN 'importing'
+                ELSE 'unfinished' END AS state,
+            CASE WHEN u.state = 'done' THEN u.finished_at END AS undone_at,
+            CASE WHEN u.state <> 'done' THEN u.error END AS undo_error,
+            u.events_removed, u.events_kept, replaced_by, totals::text AS stored_totals, rejected_rows
+        FROM control.imports i LEFT JOIN LATERAL (
+            SELECT * FROM control.undos WHERE import_id = i.import_id ORDER BY requested_at DESC LIMIT 1) u ON true
+        WHERE i.tenant = $1
+        """;
+
+    /// <returns>Newest first.</returns>
+    public Task<List<ListedImport>> ListAsync(
+        string tenant,
+        string? source,
+        DateTime? before,
+        int limit,
+        CancellationToken cancellationToken
+    ) =>
+        database
+            .Command(
+                $"""
+                {Select} AND i.source = coalesce($2, i.source) AND received_at < coalesce($3::timestamptz, 'infinity')
+                ORDER BY received_at DESC LIMIT $4
+                """,
+                tenant,
+                source,
+                before,
+                limit
+            )
+            .ToListAsync<ListedImport>(cancellationToken);
+
+    /// <returns>Oldest first.</returns>
+    public Task<List<ListedImport>> FindAsync(string tenant, Guid[] ids, CancellationToken cancellationToken) =>
+        database
+            .Command($"{Select} AND i.import_id = ANY ($2) ORDER BY received_at", tenant, ids)
+            .ToListAsync<ListedImport>(cancellationToken);
+
+    public async Task<ListedImport?> FindAsync(string tenant, string id, CancellationToken cancellationToken) =>
+        Guid.TryParse(id, out var parsed)
+            ? (await FindAsync(tenant, new[] { parsed }, cancellationToken)).FirstOrDefault()
+            : null;
+}

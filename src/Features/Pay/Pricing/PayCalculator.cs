@@ -1,0 +1,152 @@
+using Pipeline.Contracts.Ids;
+using Pipeline.Features.Pay.Rates;
+using Pipeline.Features.Statistics.PayableHours;
+using Pipeline.Sinks.Queries;
+
+namespace Pipeline.Features.Pay.Pricing;
+
+/// <summary>Computes what is due, and the adjustments. See "Statements" in docs/team.md.</summary>
+/// <param name="userIds">All ids of the people to include. Null for everyone.</param>
+sealed class PayCalculator(PayTransaction pay, string[]? userIds)
+{
+    readonly List<PayMonth> _unchanged = [];
+
+    /// <summary>The lines of an open month. The next one to close also has the adjustments.</summary>
+    public async Task<List<PayLine>> OpenLinesAsync(PayMonth month, CancellationToken cancellationToken)
+    {
+        List<PayMonth> months = [month];
+        foreach (var closed in month.Month == pay.Terms.NextMonth ? pay.Terms.Closed : [])
+            (await IsUnchangedAsync(closed, cancellationToken) ? _unchanged : months).Add(closed);
+        return PayLine.Subtract(
+            await DueAsync(months, pay.Terms, cancellationToken),
+            await pay.ReadBookedAsync(months, userIds, cancellationToken),
+            pay.Terms.People
+        );
+    }
+
+    /// <summary>Call this after freezing everyone's <see cref="OpenLinesAsync"/>, which leaves no month with adjustments.</summary>
+    public async Task StoreFingerprintsAsync(PayMonth closedNow, CancellationToken cancellationToken)
+    {
+        foreach (var month in pay.Terms.Closed.Append(closedNow).Except(_unchanged))
+            await pay.Command(
+                    "UPDATE control.pay_months SET fingerprint = $3 WHERE tenant = $1 AND month = $2",
+                    month.Month,
+                    await MonthFingerprint.ReadAsync(pay, month, cancellationToken)
+                )
+                .RunAsync(cancellationToken);
+    }
+
+    /// <summary>The adjustments that other rates or merges would add for these months.</summary>
+    public async Task<List<PayLine>> EffectAsync(
+        IReadOnlyList<PayMonth> months,
+        PayTerms changed,
+        CancellationToken cancellationToken
+    ) =>
+        PayLine.Subtract(
+            await DueAsync(months, changed, cancellationToken),
+            await DueAsync(months, pay.Terms, cancellationToken),
+            changed.People
+        );
+
+    public async Task<List<PayLine>> DueAsync(
+        IReadOnlyList<PayMonth> months,
+        PayTerms terms,
+        CancellationToken cancellationToken
+    )
+    {
+        var work = await pay.ReadErasedAsync(pendingErasure: null, userIds, cancellationToken);
+        work.RemoveAll(line => !months.Any(month => month.Month == line.WorkMonth));
+        foreach (var month in months)
+            work.AddRange(await ReadWorkAsync(month, terms, cancellationToken));
+        return PayLine
+            .Sum(work, terms.People)
+            .ConvertAll(line =>
+                line with
+                {
+                    Amount = PayUnit.Amount(line.Unit, line.Rate ?? 0, line.Quantity, terms.Decimals),
+                }
+            );
+    }
+
+    /// <summary>Computing one person's month is faster than reading the team's fingerprint.</summary>
+    async Task<bool> IsUnchangedAsync(PayMonth month, CancellationToken cancellationToken) =>
+        userIds is null
+        && month.Fingerprint is { } stored
+        && stored == await MonthFingerprint.ReadAsync(pay, month, cancellationToken);
+
+    /// <returns>Quantities with their rates, but without amounts.</returns>
+    async Task<List<PayLine>> ReadWorkAsync(PayMonth month, PayTerms terms, CancellationToken cancellationToken)
+    {
+        var (edges, days) = month.SplitAt(terms.Rates);
+        var edgesMs = Array.ConvertAll(edges, edge => (edge - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMillisecond);
+        var reader = new WorkReader(
+            pay.Session,
+            new MetricsQuery(pay.Tenant, null, null) { Edges = edges, Users = userIds }
+        );
+        var units = terms.Rates.UnitsOn(days);
+        List<PayLine> lines = [];
+
+        foreach (var (person, time) in await reader.ReadTimeAsync(terms.People, cancellationToken))
+        {
+            var shares = time.Share(edgesMs, (project, period) =>
+                Priority(terms.Rates.Find(person, project, days[period]))
+            );
+            foreach (var ((project, period), ms) in shares)
+                Add(person, project, period, PayUnit.Hour, ms / 1000m);
+        }
+        foreach (var unit in units.Union(units.SelectMany(PayUnit.NotMeasuredBy)).Except([PayUnit.Hour]))
+        await foreach (var (user, project, period, count) in reader.ReadCountsAsync(unit, cancellationToken))
+            Add(terms.People.PersonOf(user), project, period, unit, count);
+        if (month.ListsUnpaid)
+            await AddUnlistedObjectsAsync();
+        return lines;
+
+        // A sheet can state objects without hours, which only a rate per object would put on the statement.
+        async Task AddUnlistedObjectsAsync()
+        {
+            var listed = lines
+                .Where(line => line.Quantity > 0)
+                .Select(line => (line.UserId, line.ProjectId))
+                .ToHashSet();
+            await foreach (
+                var (user, project, period, count) in reader.ReadCountsAsync(PayUnit.Annotation, cancellationToken)
+            )
+                if (
+                    terms.People.PersonOf(user) is var person
+                    && !SourceIds.IsNobody(person)
+                    && !listed.Contains((person, project))
+                )
+                    lines.Add(
+                        new(month.Month, person, project, PayUnit.Annotation, Rate: null, count, Amount: 0)
+                        {
+                            RateUnit = terms.Rates.Find(person, project, days[period])?.Unit,
+                        }
+                    );
+        }
+
+        void Add(string person, string project, int period, string unit, decimal quantity)
+        {
+            if (SourceIds.IsNobody(person))
+                return;
+            var rate = terms.Rates.Find(person, project, days[period]);
+            var line = new PayLine(month.Month, person, project, unit, Rate: null, quantity, Amount: 0);
+            if (rate is null)
+            {
+                if (unit == PayUnit.Hour || units.Contains(unit))
+                    lines.Add(line);
+            }
+            else if (rate.Unit == unit)
+                lines.Add(line with { Rate = rate.Amount });
+            else if (month.ListsUnpaid && PayUnit.NotMeasuredBy(rate.Unit).Contains(unit))
+                lines.Add(line with { RateUnit = rate.Unit });
+        }
+    }
+
+    static decimal Priority(Rate? rate) =>
+        rate switch
+        {
+            { Unit: PayUnit.Hour, Amount: { } hourly } => hourly,
+            not null => -1,
+            null => -2,
+        };
+}

@@ -1,0 +1,84 @@
+using Pipeline.Features.Common;
+
+namespace Pipeline.Features.Statistics.Completeness;
+
+/// <summary>Work that has not reached PostgreSQL yet. The host knows about Kafka, the processors and the connectors.</summary>
+interface IPendingWork
+{
+    Task<List<IncompleteReason>> FindAsync(CompletenessScope scope, CancellationToken cancellationToken);
+}
+
+/// <summary>
+/// Finds the reasons why the status, a timesheet, a forecast or the attention list may lack work. When in doubt, it
+/// reports a reason.
+/// </summary>
+/// <remarks>
+/// Run it before reading the response's data. It checks the stages in the order in which an event passes them, so an
+/// event that moves on meanwhile may be reported as missing, but is never overlooked.
+/// </remarks>
+sealed class CompletenessCheck(
+    IPendingWork pendingWork,
+    TaskBacklogReader tasks,
+    MissingWorkReader missingWork,
+    ImportGapReader imports,
+    TimeProvider clock
+)
+{
+    public async Task<List<IncompleteReason>> RunAsync(CompletenessScope scope, CancellationToken cancellationToken)
+    {
+        var pending = await pendingWork.FindAsync(scope, cancellationToken);
+        // The pending work was checked on the primary, which may have stored more since the request began.
+        await ReplicaReads.CatchUpAgainAsync(scope.Http);
+
+        List<IncompleteReason> reasons = [];
+        if (scope.IsPeriodTotal && scope.Until > clock.GetUtcNow().UtcDateTime)
+            reasons.Add(IncompleteReason.PeriodNotOver);
+        reasons.AddRange(pending);
+        if (await imports.FindUndoAsync(scope, cancellationToken) is { } undo)
+            reasons.Add(undo);
+        reasons.AddRange(await tasks.FindAsync(scope, cancellationToken));
+        reasons.AddRange(await missingWork.FindIncidentsAsync(cancellationToken));
+        if (await missingWork.HasDroppedAsync(scope, cancellationToken))
+            reasons.Add(IncompleteReason.EventsDropped);
+        // The state at a moment depends on all earlier work. An operator can close old dead letters.
+        var deadLetterScope = scope is { IsPeriodTotal: false, Query: { } recent }
+            ? scope with
+            {
+                Query = recent with { Edges = [TimeLimits.Beginning, scope.Until] },
+            }
+            : scope;
+        if (await missingWork.CountDeadLettersAsync(deadLetterScope, cancellationToken) is > 0 and var deadLetters)
+        {
+            // Some may belong to projects that the caller must not learn about.
+            var isCountVisible = scope.Http.Caller().SeesAllProjects;
+            reasons.Add(IncompleteReason.OpenDeadLetters with { Count = isCountVisible ? deadLetters : null });
+        }
+        if (
+            scope is { IsPeriodTotal: true, Query: { } period }
+            && await imports.ReadUncountedAsync(period, cancellationToken) is { Rows: > 0 } uncounted
+        )
+            reasons.Add(IncompleteReason.UncountedWork with { Count = uncounted.Rows });
+        if (
+            scope is { IsPeriodTotal: true, Query: not null }
+            && await imports.FindUnfinishedAsync(scope.Query, cancellationToken) is { } unfinished
+        )
+            reasons.Add(unfinished);
+        if (
+            scope is { NeedsVerdicts: true, Query: { } query }
+            && await missingWork.CountAwaitingReviewAsync(query, cancellationToken) is > 0 and var submissions
+        )
+            reasons.Add(IncompleteReason.AwaitingReview with { Count = submissions });
+        return reasons;
+    }
+}
+
+static class CompletenessServices
+{
+    /// <summary>The host must also register an <see cref="IPendingWork"/>.</summary>
+    public static IServiceCollection AddCompleteness(this IServiceCollection services) =>
+        services
+            .AddOnQueryPool<TaskBacklogReader>()
+            .AddOnQueryPool<MissingWorkReader>()
+            .AddOnQueryPool<ImportGapReader>()
+            .AddSingleton<CompletenessCheck>();
+}

@@ -1,0 +1,32 @@
+using Pipeline.Features.Statistics.Workloads;
+using Pipeline.Sinks.Queries;
+
+namespace Pipeline.Features.Statistics.PayableHours;
+
+/// <param name="Values">Holds only what <see cref="PersonWorkload.Values"/> does.</param>
+sealed record PersonPay(string UserId, string? UserName, MetricValues Values, decimal PayableSeconds);
+
+/// <summary>Reads everything that people can be paid by, for a query with one bucket.</summary>
+sealed class PayReader(MemberReader members, PayableTimeReader payableTime, WorkloadReader workloads)
+{
+    public async Task<(List<PersonPay> People, long StatedOutliers)> ReadAsync(
+        MetricsQuery query,
+        CancellationToken cancellationToken
+    )
+    {
+        query = await members.ResolveSpellingAsync(query, cancellationToken);
+        var payable = await payableTime.ReadAsync(query, cancellationToken);
+        // With a low outlier limit, stated time can lie in a window that has no active time.
+        var paid = payable.Seconds.Where(p => p.Value[0] > 0).Select(p => p.Key).ToHashSet();
+        var work = await workloads.ReadAsync(query, cancellationToken, paid);
+        return (
+            work.ConvertAll(p => new PersonPay(
+                p.UserId,
+                p.UserName,
+                p.Values,
+                payable.SecondsOf(p.UserId, 0, p.Values)
+            )),
+            payable.StatedOutliers
+        );
+    }
+}

@@ -1,0 +1,80 @@
+using Pipeline.Sinks.Postgres.Days;
+using Pipeline.Sinks.Queries;
+
+namespace Pipeline.Features.Statistics.PayableHours;
+
+/// <param name="Seconds">By bucket, for people with stated rows. Everyone else is paid their active time.</param>
+/// <param name="StatedOutliers">The duration outliers in stated rows, which don't reduce the pay.</param>
+sealed record PayableTime(IReadOnlyDictionary<string, decimal[]> Seconds, long StatedOutliers)
+{
+    /// <param name="values">The person's metrics in that bucket.</param>
+    public decimal SecondsOf(string userId, int bucket, MetricValues values) =>
+        Seconds.TryGetValue(userId, out var seconds) ? seconds[bucket] : (decimal)values.ActiveTimeS!.Value;
+
+    /// <summary>Divides whole numbers, so that 7.33 stated hours give the same double as the literal 7.33.</summary>
+    public static double Hours(decimal seconds) => (long)(seconds * 1_000_000) / (double)TimeSpan.MicrosecondsPerHour;
+}
+
+/// <summary>
+/// Reads payable time: the union of stated clock times and the active time of all other events, plus the time of rows
+/// that have only a date. It takes at most two statements for any number of people.
+/// </summary>
+sealed class PayableTimeReader(NpgsqlDataSource database)
+{
+    public async Task<PayableTime> ReadAsync(MetricsQuery query, CancellationToken cancellationToken)
+    {
+        var sql = new QuerySql(query);
+        var stated = sql.Command(database, StatedTimeSql.Stated(sql)).StreamAsync<StatedRows>(cancellationToken);
+        var (people, outliers) = (new Dictionary<string, Person>(), 0L);
+        await foreach (var rows in stated)
+        {
+            // One user's rows can be stored under several ids.
+            var user = query.PersonOf(rows.UserId);
+            people.TryAdd(user, new Person(new(), new(query)));
+            if (rows.IsDateOnly)
+                people[user].DateOnly.Add(rows);
+            else
+                people[user].Clocked.AddStated(rows.Times);
+            outliers += rows.Outliers;
+        }
+        if (people.Count > 0)
+            await AddMeasuredAsync(query with { Users = [.. people.Keys] }, people, cancellationToken);
+        return new PayableTime(people.ToDictionary(p => p.Key, p => p.Value.Seconds(query.Edges)), outliers);
+    }
+
+    /// <summary>Holds the slots of one person at a time.</summary>
+    async Task AddMeasuredAsync(
+        MetricsQuery query,
+        Dictionary<string, Person> people,
+        CancellationToken cancellationToken
+    )
+    {
+        var sql = new QuerySql(query);
+        var rows = sql.Command(database, StatedTimeSql.Slots(sql, TimeKind.Measured))
+            .StreamAsync<(string, DateTime, byte[])>(cancellationToken);
+        var slots = new SlotUnion();
+        string? user = null;
+        await foreach (var (storedId, bucket, bits) in rows)
+        {
+            if (user != (query.UserId ?? storedId))
+                EndUser();
+            user = query.UserId ?? storedId;
+            slots.Add(bucket, bits);
+        }
+        EndUser();
+
+        void EndUser()
+        {
+            if (user is not null)
+                people[user].Clocked.AddActive(slots.GetRuns(query.GapSeconds));
+            slots.Clear();
+        }
+    }
+
+    /// <summary>Invented clock times are kept apart, because their overlap with real ones means nothing.</summary>
+    sealed record Person(PaidIntervals Clocked, DateOnlyTime DateOnly)
+    {
+        public decimal[] Seconds(IReadOnlyList<DateTime> edges) =>
+            [.. Clocked.Seconds(edges).Zip(DateOnly.Seconds(), decimal.Add)];
+    }
+}

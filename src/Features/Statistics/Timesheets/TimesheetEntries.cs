@@ -1,0 +1,75 @@
+using System.Runtime.CompilerServices;
+using Pipeline.Features.People.Names;
+using Pipeline.Features.Statistics.PayableHours;
+using Pipeline.Features.Statistics.Workloads;
+using Pipeline.Sinks.Queries;
+
+namespace Pipeline.Features.Statistics.Timesheets;
+
+/// <summary>Adds projects, reviewing and payable time to each person's metrics, and omits empty buckets.</summary>
+sealed class TimesheetEntries(
+    PeopleMetricsReader people,
+    WorkDayReader workDays,
+    TimesheetReader timesheets,
+    PayableTimeReader payableTime,
+    MemberReader members,
+    NameStore names
+)
+{
+    const string Separator = ", ";
+    const double SecondsPerHour = 3600;
+
+    public async IAsyncEnumerable<IEnumerable<TimesheetRow>> PagesAsync(
+        MetricsQuery query,
+        TimeZoneInfo zone,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        query = await members.ResolveSpellingAsync(query, cancellationToken);
+        string[] StoredIds(PersonRow row) => query.UserId is null ? query.People.IdsOf(row.UserId) : query.UserIds;
+        var timeAndTasks = query with { HasSessions = false, HasAllSums = false };
+        await foreach (var page in people.PagesAsync(timeAndTasks, cancellationToken))
+        {
+            var ofPage = query with { Users = [.. page.Rows.SelectMany(StoredIds).Distinct()] };
+            var payable = await payableTime.ReadAsync(ofPage, cancellationToken);
+            var days = await workDays.ReadAsync(ofPage, withHistograms: false, cancellationToken);
+            var work = days.ToLookup(day => (query.UserId ?? day.UserId, day.Day));
+            IEnumerable<WorkDay> WorkOf(PersonRow row) => work[(row.UserId, row.Bucket)];
+            bool HasEvents(PersonRow row) => WorkOf(row).Any(day => day.Events > 0);
+            decimal PayableSeconds(PersonRow row) => payable.SecondsOf(row.UserId, row.Bucket, row.Values);
+            var rows = page.Rows.Where(r => HasEvents(r) || r.Values.ActiveTimeS > 0 || PayableSeconds(r) > 0).ToList();
+            var users = rows.SelectMany(StoredIds).Distinct().ToArray();
+            var reviewing = await timesheets.ReadReviewSecondsAsync(query, users, cancellationToken);
+            var projectNames = await names.ReadAsync(
+                query.Tenant,
+                NamedKind.Project,
+                days.Select(day => day.ProjectId).Distinct(),
+                cancellationToken
+            );
+            yield return from row in rows
+            let ids = WorkOf(row).Select(day => day.ProjectId).Distinct().Order(StringComparer.Ordinal).ToList()
+            select new TimesheetRow(
+                DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(query.Edges[row.Bucket], zone)),
+                row.UserId,
+                row.UserName,
+                row.Values.ActiveTimeS!.Value / SecondsPerHour,
+                row.Values.TasksSubmitted,
+                row.Values.TasksSkipped,
+                row.Values.TasksAccepted,
+                row.Values.TasksFixed,
+                row.Values.TasksReturned,
+                HasEvents(row) ? WorkOf(row).Sum(day => day.Completed) : 0,
+                row.Values.TasksReviewed,
+                row.Values.ReviewsAccepted,
+                row.Values.ReviewsFixed,
+                row.Values.ReviewsReturned,
+                StoredIds(row).Sum(id => reviewing.GetValueOrDefault((id, row.Bucket))) / SecondsPerHour,
+                ids.Count > 0 ? string.Join(Separator, ids) : query.ProjectId,
+                ids.Any(projectNames.ContainsKey)
+                    ? string.Join(Separator, ids.Select(id => projectNames.GetValueOrDefault(id) ?? id))
+                    : null,
+                PayableTime.Hours(PayableSeconds(row))
+            );
+        }
+    }
+}

@@ -1,8 +1,0 @@
-namespace Pipeline.Sinks.Names;
-
-/// <summary>Applies the host's privacy settings to names before they are stored.</summary>
-interface INameFilter
-{
-    /// <summary>Leaves out the names of people if pseudonyms are on.</summary>
-    List<NamedId> Filter(IEnumerable<NamedId> names);
-}

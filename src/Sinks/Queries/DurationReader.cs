@@ -1,0 +1,55 @@
+using Npgsql;
+using Pipeline.Contracts.Events;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Sinks.Queries;
+
+/// <summary>
+/// Reads individual durations from the stored events. No index supports this, so the cost grows with the weeks that are
+/// scanned.
+/// </summary>
+sealed class DurationReader(NpgsqlDataSource database)
+{
+    /// <summary>No event occurs more than a day after it is logged, so PostgreSQL can skip earlier weeks.</summary>
+    const string Sql = $"""
+        SELECT value, grown_us, occurred_at FROM pipeline.events
+        WHERE tenant = $1 AND event_type = 1
+            AND ($2::text IS NULL OR project_id = $2) AND ($3::text IS NULL OR user_id = $3)
+            AND occurred_at >= $4 AND occurred_at < $5 AND logged_at >= $4 - {EventSql.MaxSkew}
+            AND grown_us IS DISTINCT FROM 0
+        ORDER BY occurred_at, event_id LIMIT $6
+        """;
+
+    sealed record Row(byte[] Value, long? GrownUs, DateTime OccurredAt);
+
+    /// <summary>
+    /// Reads the durations of annotation events in milliseconds, in the order in which the events occurred. For a
+    /// running total, the duration is its increase. A duration that is marked as unknown is NaN.
+    /// </summary>
+    public async Task<(DateTime OccurredAt, double Ms)[]> ReadAsync(
+        string tenant,
+        string? projectId,
+        string? userId,
+        (DateTime From, DateTime To) window,
+        int limit,
+        CancellationToken cancellationToken
+    )
+    {
+        var command = database.Command(Sql, tenant, projectId, userId, window.From, window.To, limit);
+        command.CommandTimeout = 0;
+        return await command
+            .StreamAsync<Row>(cancellationToken)
+            .Select(row => (row.OccurredAt, row.GrownUs / 1000.0 ?? DurationMs(row.Value)))
+            .ToArrayAsync(cancellationToken);
+    }
+
+    /// <summary>Uses the event parser, because the stored bytes are the sender's, who may quote a number.</summary>
+    static double DurationMs(byte[] value)
+    {
+        var parsed = default(ParsedEvent);
+        var fault = EventParser.Parse(value, ref parsed);
+        return fault.Exists
+            ? throw new InvalidDataException($"A stored event cannot be read: {fault.Detail}")
+            : parsed.DurationMs(parsed.Text(value));
+    }
+}

@@ -1,0 +1,30 @@
+using Npgsql;
+using Pipeline.Sinks.Postgres;
+using Pipeline.Sinks.Postgres.Events;
+
+namespace Pipeline.Sinks.Queries;
+
+/// <summary>
+/// The longest event duration that counts as work. All processors share it: each batch reads it in its transaction.
+/// </summary>
+sealed class LongestDuration(NpgsqlDataSource database)
+{
+    public static readonly TimeSpan Default = TimeSpan.FromMilliseconds(CountingRules.DefaultLimitMs),
+        Min = TimeSpan.FromMilliseconds(CountingRules.MinLimitMs),
+        Max = TimeSpan.FromMilliseconds(CountingRules.MaxLimitMs);
+
+    /// <summary>The value that was last read, or the default.</summary>
+    public TimeSpan Last { get; private set; } = Default;
+
+    public async Task<TimeSpan> ReadAsync(CancellationToken cancellationToken) =>
+        Last = TimeSpan.FromMilliseconds(
+            await database.Command("SELECT duration_max_ms FROM control.counting").SingleAsync<int>(cancellationToken)
+        );
+
+    /// <summary>Applies from the next batch of each partition. Stored events are not recounted.</summary>
+    /// <param name="longest">From <see cref="Min"/> to <see cref="Max"/>.</param>
+    public Task SetAsync(TimeSpan longest, CancellationToken cancellationToken) =>
+        database
+            .Command("UPDATE control.counting SET duration_max_ms = $1", (int)longest.TotalMilliseconds)
+            .RunAsync(cancellationToken);
+}

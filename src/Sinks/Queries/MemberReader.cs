@@ -1,0 +1,76 @@
+using Npgsql;
+using Pipeline.Sinks.Postgres;
+
+namespace Pipeline.Sinks.Queries;
+
+/// <summary>A user with at least one event in a project.</summary>
+sealed record Member(string ProjectId, string UserId);
+
+/// <summary>
+/// Reads members page by page, in byte order of project and user. Paging is by key, so new members do not shift later
+/// pages.
+/// </summary>
+sealed class MemberReader(NpgsqlDataSource database)
+{
+    /// <summary>
+    /// Picks one spelling of the ids for a list: the normalized one if it is known, otherwise the caller's.
+    /// </summary>
+    public async Task<MetricsQuery> ResolveSpellingAsync(MetricsQuery query, CancellationToken cancellationToken)
+    {
+        if ((query.RawUserId ?? query.RawProjectId) is null)
+            return query;
+        var isKnown = (await ReadAsync(query, null, 1, cancellationToken)).Count > 0;
+        return query with
+        {
+            UserId = isKnown ? query.UserId : query.RawUserId ?? query.UserId,
+            RawUserId = null,
+            ProjectId = isKnown ? query.ProjectId : query.RawProjectId ?? query.ProjectId,
+            RawProjectId = null,
+        };
+    }
+
+    /// <summary>Reads the stored ids, without merges.</summary>
+    /// <param name="projectId">Null for all.</param>
+    /// <param name="userId">Null for all.</param>
+    /// <param name="after">Null for the first page.</param>
+    public Task<IReadOnlyList<Member>> ReadAsync(
+        string tenant,
+        string? projectId,
+        string? userId,
+        Member? after,
+        int limit,
+        CancellationToken cancellationToken
+    ) => ReadAsync(new MetricsQuery(tenant, userId, projectId), after, limit, cancellationToken);
+
+    /// <summary>Lists a person once per project. It ignores the query's window and its raw spellings.</summary>
+    public async Task<IReadOnlyList<Member>> ReadAsync(
+        MetricsQuery query,
+        Member? after,
+        int limit,
+        CancellationToken cancellationToken
+    )
+    {
+        var command = database.CreateCommand();
+        var where = new WhereClause(command.Parameters);
+        where.Compare("tenant =", query.Tenant);
+        where.Compare("project_id =", query.ProjectId);
+        if (query.HasSeveralIds)
+            where.And($"user_id = ANY({where.Bind((query with { RawUserId = null }).UserIds)})");
+        else
+            where.Compare("user_id =", query.UserId);
+        if (query.UserId is null)
+            where.And(PeopleSql.Only("user_id"));
+        if (query.IdsOfUsers is { } ids)
+            where.And($"user_id = ANY({where.Bind(ids)})");
+        var person = query.HasSeveralIds ? where.Bind(query.UserId!) : query.People.PersonSql("user_id", where.Bind);
+        if (after is not null)
+            where.And($"(project_id, {person}) > ({where.Bind(after.ProjectId)}, {where.Bind(after.UserId)})");
+        // The index of activity starts with the user, and that of members with the project.
+        var table = query is { UserId: not null, ProjectId: null } ? "activity" : "members";
+        command.CommandText = $"""
+            SELECT DISTINCT project_id, {person} AS user_id FROM pipeline.{table}{where}
+            ORDER BY 1, 2 LIMIT {where.Bind(limit)}
+            """;
+        return await command.ToListAsync<Member>(cancellationToken);
+    }
+}

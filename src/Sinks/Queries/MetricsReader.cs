@@ -1,0 +1,161 @@
+using System.Data;
+using System.Diagnostics;
+using Npgsql;
+using Pipeline.Metrics;
+using Pipeline.Sinks.Postgres;
+using Pipeline.Sinks.Postgres.Days;
+using WorkByPartAndBucket = System.Collections.Generic.Dictionary<(string, int), Pipeline.Metrics.WorkSums>;
+
+namespace Pipeline.Sinks.Queries;
+
+/// <summary>Reads metrics from the aggregates. The cost grows with the hours worked, not with the events.</summary>
+sealed class MetricsReader(NpgsqlDataSource database)
+{
+    const string TaskSnapshotSql = """
+        SELECT complete_from, complete_to, EXISTS (SELECT FROM pipeline.all_task_states) AS has_tasks FROM pipeline.followed
+        """;
+
+    /// <summary>Every query needs the status of the tasks, which changes slowly.</summary>
+    static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(1);
+
+    /// <param name="HasTasks">Whether any task exists. If not, queries skip the tables of tasks.</param>
+    sealed record TaskSnapshot(DateTime? CompleteFrom, DateTime? CompleteTo, bool HasTasks)
+    {
+        public long ReadAt { get; } = Stopwatch.GetTimestamp();
+
+        public TaskCompleteness Completeness => new(CompleteFrom, CompleteTo);
+    }
+
+    volatile TaskSnapshot? _taskSnapshot;
+
+    public async Task<TaskCompleteness> ReadTaskCompletenessAsync(CancellationToken cancellationToken) =>
+        (await ReadTaskSnapshotAsync(cancellationToken)).Completeness;
+
+    /// <summary>Whether any event of the query's user is stored, or of its project if it has no user.</summary>
+    public async Task<bool> IsKnownAsync(MetricsQuery query, CancellationToken cancellationToken)
+    {
+        await using var batch = database.CreateBatch();
+        batch.BatchCommands.Add(MetricsSql.Known(query));
+        return (bool)(await batch.ExecuteScalarAsync(cancellationToken))!;
+    }
+
+    public async Task<MetricsResult> ReadAsync(MetricsQuery query, CancellationToken cancellationToken)
+    {
+        var tasks = await ReadTaskSnapshotAsync(cancellationToken);
+        await using var batch = database.CreateBatch();
+        AddStatements(batch, query, withTasks: tasks.HasTasks || !query.HasAllSums);
+        return await ExecuteAsync(batch, query, cancellationToken) with { Tasks = tasks.Completeness };
+    }
+
+    /// <summary>Separate from <see cref="ExecuteAsync"/>, so that the replay diff can rewrite the statements.</summary>
+    internal static void AddStatements(NpgsqlBatch batch, MetricsQuery query, bool withTasks)
+    {
+        batch.BatchCommands.Add(MetricsSql.Known(query));
+        if (query.HasTime)
+            batch.BatchCommands.Add(MetricsSql.Slots(query));
+        if (query.HasAllSums)
+            batch.BatchCommands.Add(MetricsSql.Work(query));
+        foreach (var statement in withTasks ? TaskMetricsSql.Statements(query) : [])
+            batch.BatchCommands.Add(statement);
+    }
+
+    internal static async Task<MetricsResult> ExecuteAsync(
+        NpgsqlBatch batch,
+        MetricsQuery query,
+        CancellationToken cancellationToken
+    )
+    {
+        await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
+        var known = (await reader.ToListAsync<bool>(cancellationToken)).Single();
+        var time = query.HasTime ? await ReadTimeAsync(reader, query, cancellationToken) : null;
+        var work = new WorkByPartAndBucket();
+        do await AddWorkAsync(reader, work, cancellationToken);
+        while (await reader.NextResultAsync(cancellationToken));
+        return new MetricsResult(known, work, time);
+    }
+
+    /// <returns>An empty array for NULL.</returns>
+    internal static byte[] Bytes(NpgsqlDataReader reader, int column) =>
+        reader.IsDBNull(column) ? [] : reader.GetFieldValue<byte[]>(column);
+
+    async Task<TaskSnapshot> ReadTaskSnapshotAsync(CancellationToken cancellationToken) =>
+        _taskSnapshot is { } cached && Stopwatch.GetElapsedTime(cached.ReadAt) < CacheTime
+            ? cached
+            : _taskSnapshot = await database.Command(TaskSnapshotSql).SingleAsync<TaskSnapshot>(cancellationToken);
+
+    /// <summary>Streams the slots of one user after another, and then moves to the next result set.</summary>
+    static async Task<Dictionary<(string, int), TimeSums>> ReadTimeAsync(
+        NpgsqlDataReader reader,
+        MetricsQuery query,
+        CancellationToken cancellationToken
+    )
+    {
+        var time = new UserTime(query);
+        var (user, start, isWork) = (
+            reader.GetOrdinal("user_id"),
+            reader.GetOrdinal("start"),
+            reader.GetOrdinal("is_work")
+        );
+        var (slots, work, other) = (
+            reader.GetOrdinal("slots"),
+            reader.GetOrdinal("work_slots"),
+            reader.GetOrdinal("other_slots")
+        );
+        while (await reader.ReadAsync(cancellationToken))
+            if (reader.IsDBNull(isWork))
+                time.AddDay(
+                    reader.GetString(user),
+                    reader.GetDateTime(start),
+                    Bytes(reader, work),
+                    Bytes(reader, other)
+                );
+            else
+                time.Add(
+                    reader.GetString(user),
+                    reader.GetDateTime(start),
+                    reader.GetBoolean(isWork),
+                    Bytes(reader, slots)
+                );
+        await reader.NextResultAsync(cancellationToken);
+        return time.End();
+    }
+
+    /// <summary>Adds each column after <c>part</c> and <c>bucket</c> to the sum with the same name.</summary>
+    static async Task AddWorkAsync(
+        NpgsqlDataReader reader,
+        WorkByPartAndBucket work,
+        CancellationToken cancellationToken
+    )
+    {
+        var columns = Enumerable.Range(2, reader.FieldCount - 2).Select(i => ColumnReader(reader, i)).ToArray();
+        while (await reader.ReadAsync(cancellationToken))
+        {
+            var key = (reader.GetString("part"), reader.GetInt32("bucket"));
+            if (!work.TryGetValue(key, out var sums))
+                work[key] = sums = new WorkSums();
+            foreach (var addTo in columns)
+                addTo(sums);
+        }
+    }
+
+    static Action<WorkSums> ColumnReader(NpgsqlDataReader reader, int column)
+    {
+        var name = reader.GetName(column);
+        if (Array.Find(SumColumn.Work, c => c.Name == name) is { } sum)
+            return sums => sum.Add(sums, reader.GetInt64(column));
+        if (Array.Find(SumColumn.Histograms, h => h.Name == name).Get is { } histogram)
+            return sums => histogram(sums).Add(Bytes(reader, column));
+        int[] Seconds() => reader.IsDBNull(column) ? [] : reader.GetFieldValue<int[]>(column);
+        return name switch
+        {
+            "task_times" => sums => Array.ForEach(Seconds(), sums.TaskTimes.Add),
+            "review_times" => sums => Array.ForEach(Seconds(), sums.ReviewTimes.Add),
+            "measured_times" => sums => sums.ObjectTimes.Measured.Add(Bytes(reader, column)),
+            "assisted_times" => sums => sums.ObjectTimes.Assisted.Add(Bytes(reader, column)),
+            "manual_times" => sums => sums.ObjectTimes.Manual.Add(Bytes(reader, column)),
+            "untimed_objects" => sums => sums.ObjectTimes.Untimed += reader.GetInt64(column),
+            RollupColumns.LastAnnotation => sums => sums.LastAnnotation = reader.GetFieldValue<DateTime?>(column),
+            _ => throw new InvalidOperationException($"{nameof(WorkSums)} has no property for the column {name}."),
+        };
+    }
+}

@@ -1,0 +1,97 @@
+using Npgsql;
+using Pipeline.Metrics;
+using Pipeline.Sinks.Postgres.Days;
+
+namespace Pipeline.Sinks.Queries;
+
+/// <summary>The statements that read the aggregates for a <see cref="MetricsQuery"/>.</summary>
+static class MetricsSql
+{
+    /// <summary>Whether any event of the user, or else of the project, was ever stored.</summary>
+    public static NpgsqlBatchCommand Known(MetricsQuery query)
+    {
+        var sql = new QuerySql(query);
+        var tenant = $"tenant = {sql.Bind(query.Tenant)}";
+        var rows = query.UserId is null
+            ? $"pipeline.members WHERE {tenant}{sql.AndProject()}"
+            : $"pipeline.activity WHERE {tenant}{sql.AndUser()}{sql.And("project_id", query.BoundProjectId)}";
+        return sql.InBatch($"SELECT EXISTS (SELECT FROM {rows})");
+    }
+
+    /// <summary>
+    /// <see cref="RollupColumns.Sums"/> by part and bucket. Groups without events are left out: a long event also
+    /// writes rows that hold only slots.
+    /// </summary>
+    /// <param name="bucketSums">More aggregates, which need the 15-minute rows instead of rollups.</param>
+    public static NpgsqlBatchCommand Work(MetricsQuery query, string? bucketSums = null)
+    {
+        var sql = new QuerySql(query);
+        var part = query.Split switch
+        {
+            MetricsSplit.User => sql.Person("r.user_id"),
+            MetricsSplit.Project => "r.project_id",
+            MetricsSplit.Tool => "r.tool",
+            MetricsSplit.AnnotationType => "r.annotation_type",
+            _ => "''",
+        };
+        var window = (From: query.Edges[0], To: query.Edges[^1]);
+        var days = (From: RollupSql.Ceiling(window.From), To: window.To.Date);
+        var columns = $"user_id, project_id, bucket AS at, {RollupColumns.FromActivity}";
+        var sums = bucketSums is null ? RollupColumns.Sums : $"{RollupColumns.Sums}, {bucketSums}";
+        string rows;
+        // Rollups have no tool and no annotation type, and a day must lie within one bucket.
+        if (
+            bucketSums is null
+            && query.HasTime
+            && days.From < days.To
+            && query.Edges.Skip(1).SkipLast(1).All(e => e == e.Date)
+        )
+            rows = RollupSql.From(sql, columns, $"user_id, project_id, day AS at, {RollupColumns.Names}", window, days);
+        else
+        {
+            var filters = sql.And("tool", query.Tool) + sql.And("annotation_type", query.AnnotationType);
+            rows = $"(SELECT tool, annotation_type, time_kind, {columns} FROM {sql.Activity(filters)}) AS r";
+        }
+        return sql.InBatch(
+            $"""
+            SELECT {part} AS part, {sql.BucketOf("at")} AS bucket, {sums} FROM {rows}
+            GROUP BY 1, 2 HAVING sum(r.events) > 0
+            """
+        );
+    }
+
+    /// <summary>
+    /// Occupied slots, ordered by user. A 15-minute bucket has <c>is_work</c> and <c>slots</c>, and a rolled-up day has
+    /// <c>work_slots</c> and <c>other_slots</c>. The caller merges the rows, because sorting a project's rows for that
+    /// costs PostgreSQL 50 % more than sending them. The range extends beyond the window by the longest gap, and at its
+    /// end also by the slots that a row holds from before its bucket.
+    /// </summary>
+    public static NpgsqlBatchCommand Slots(MetricsQuery query)
+    {
+        var sql = new QuerySql(query);
+        var margin = TimeSpan.FromSeconds(TimeLimits.SessionGapSeconds) + TimeSpan.FromMinutes(15);
+        var (from, to) = (query.Edges[0] - margin, query.Edges[^1] + margin + TimeSpan.FromMinutes(30));
+        var other = query.HasSessions ? "other_slots" : "NULL::bytea";
+        var rows = RollupSql.From(
+            sql,
+            "user_id, bucket, event_type <= 4, substring(bit_send(slots) FROM 5), NULL, NULL",
+            $"user_id, day AS start, NULL::boolean AS is_work, NULL::bytea AS slots, work_slots, {other} AS other_slots",
+            (from, to),
+            (from.Date, RollupSql.Ceiling(to))
+        );
+        return sql.InBatch($"SELECT r.* FROM {rows}{RollupSql.OrderByPerson(query)}");
+    }
+
+    /// <summary>Annotation events and completions by 15-minute bucket.</summary>
+    public static NpgsqlBatchCommand AnnotationsByBucket(MetricsQuery query)
+    {
+        var sql = new QuerySql(query);
+        return sql.InBatch(
+            $"""
+            SELECT bucket, coalesce(sum(events) FILTER (WHERE event_type = 1), 0)::bigint AS annotations,
+                coalesce(sum(completed), 0) AS completed
+            FROM {sql.Activity()} GROUP BY 1
+            """
+        );
+    }
+}

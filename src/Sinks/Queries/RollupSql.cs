@@ -1,0 +1,80 @@
+namespace Pipeline.Sinks.Queries;
+
+/// <summary>
+/// Combines the two tables of aggregates without counting anything twice. Rolled-up days come from
+/// <c>activity_days</c>. The rest comes from <c>activity</c>: the ends of the window, unfinished days, and days that
+/// changed after their rollup. It is one statement, so one snapshot decides which table holds a day.
+/// </summary>
+static class RollupSql
+{
+    /// <summary>Rounds up to midnight UTC.</summary>
+    public static DateTime Ceiling(DateTime time) => time == time.Date ? time : time.Date.AddDays(1);
+
+    /// <param name="activityColumns">The select list for <c>activity</c>.</param>
+    /// <param name="dayColumns">The matching select list for <c>activity_days</c>, which names the columns.</param>
+    /// <param name="window">The range to read from <c>activity</c>.</param>
+    /// <param name="days">The range of whole days to read. It may extend beyond the window.</param>
+    /// <returns>The text after FROM. The rows are <c>r</c>. Without a single user, the members are <c>m</c>.</returns>
+    public static string From(
+        QuerySql sql,
+        string activityColumns,
+        string dayColumns,
+        (DateTime From, DateTime To) window,
+        (DateTime From, DateTime To) days
+    )
+    {
+        var isOneUser = sql.Query.UserId is not null;
+        string Owner(string t) =>
+            isOneUser
+                ? $"{t}.tenant = {sql.Bind(sql.Query.Tenant)}"
+                    + sql.AndUser($"{t}.user_id")
+                    + sql.AndProject($"{t}.project_id")
+                : $"{t}.tenant = m.tenant AND {t}.user_id = m.user_id AND {t}.project_id = m.project_id";
+        var (ofDay, ofChange, ofBucket) = (Owner("d"), Owner("c"), Owner("a"));
+        var firstDay = sql.Bind(days.From);
+        var lastDay = $"least({sql.Bind(days.To)}, (SELECT added_up_before FROM pipeline.days_state))";
+        var start = window.From > days.From ? sql.Bind(window.From) : firstDay;
+        var rows = $"""
+            SELECT {dayColumns} FROM pipeline.activity_days d
+            WHERE {ofDay} AND d.day >= {firstDay} AND d.day < {lastDay} AND NOT EXISTS (
+                SELECT FROM pipeline.changed_days c
+                WHERE c.tenant = d.tenant AND c.user_id = d.user_id AND c.project_id = d.project_id AND c.day = d.day)
+            UNION ALL
+            SELECT {activityColumns} FROM (
+                SELECT DISTINCT c.tenant, c.user_id, c.project_id, c.day FROM pipeline.changed_days c
+                WHERE {ofChange} AND c.day >= {firstDay} AND c.day < {lastDay}) AS changed (t, u, p, d)
+            JOIN pipeline.activity a ON a.tenant = t AND a.user_id = u AND a.project_id = p
+                AND a.bucket >= d AND a.bucket < d + interval '24 hours'
+            UNION ALL
+            SELECT {activityColumns} FROM pipeline.activity a
+            WHERE {ofBucket} AND a.bucket >= greatest({start}, {lastDay}) AND a.bucket < {sql.Bind(window.To)}
+            """;
+        if (window.From < days.From)
+            rows += $"""
+                 UNION ALL SELECT {activityColumns} FROM pipeline.activity a
+                WHERE {ofBucket} AND a.bucket >= {sql.Bind(window.From)} AND a.bucket < {firstDay}
+                """;
+        // OFFSET 0 keeps the planner from turning this into a full scan.
+        return isOneUser
+            ? $"({rows}) AS r"
+            : $"{Members(sql)} m CROSS JOIN LATERAL ({rows} OFFSET 0) AS r WHERE {sql.Members()}";
+    }
+
+    /// <summary>Like <see cref="From"/>, for sums over exactly this window. Both tables must have the columns.</summary>
+    public static string Within(QuerySql sql, string columns, DateTime from, DateTime to) =>
+        Ceiling(from) < to.Date
+            ? From(sql, columns, columns, (from, to), (Ceiling(from), to.Date))
+            : $"(SELECT {columns} FROM {sql.Activity(from, to)}) AS r";
+
+    /// <summary>Follows <see cref="From"/>, and keeps each person's rows together.</summary>
+    public static string OrderByPerson(MetricsQuery query) =>
+        query.UserId is not null ? ""
+        : query.People.IsEmpty ? " ORDER BY m.user_id"
+        : " ORDER BY m.person_id";
+
+    /// <summary>No index has the order of people, and sorting the members is cheaper than sorting their rows.</summary>
+    static string Members(QuerySql sql) =>
+        sql.Query.People.IsEmpty
+            ? "pipeline.members"
+            : $"(SELECT *, {sql.Person("user_id")} AS person_id FROM pipeline.members ORDER BY person_id)";
+}

@@ -1,0 +1,80 @@
+using Npgsql;
+using Pipeline.Metrics;
+
+namespace Pipeline.Sinks.Queries;
+
+/// <summary>
+/// The statements that read the sums of annotation tasks, by part and bucket. Each column is named after its property
+/// of <see cref="WorkSums"/>.
+/// </summary>
+static class TaskMetricsSql
+{
+    public static IEnumerable<NpgsqlBatchCommand> Statements(MetricsQuery query)
+    {
+        // Tasks have no annotation type.
+        if (query.AnnotationType is not null)
+            yield break;
+        foreach (var statement in Counts(query))
+            yield return statement;
+        // A task's times count at its first submission. A time of 0 means that none was measured.
+        if (query.HasTime && query.HasAllSums)
+            yield return Select(
+                query,
+                """
+                array_agg(annotated_s) FILTER (WHERE annotated_s > 0) AS task_times,
+                array_agg(reviewed_s) FILTER (WHERE reviewed_s > 0) AS review_times
+                """,
+                ("all_task_states", "submitted_at", "submitted_by", "submitted_tool")
+            );
+    }
+
+    /// <summary>Submissions, skips and reviews, without the times of tasks.</summary>
+    public static IEnumerable<NpgsqlBatchCommand> Counts(MetricsQuery query)
+    {
+        // Submissions and skips count when they happen.
+        yield return Select(
+            query,
+            $"""
+            count(*) FILTER (WHERE outcome IS DISTINCT FROM {(int)TaskOutcome.Skipped}) AS submissions,
+            {Count(TaskOutcome.Skipped)} AS tasks_skipped, {Count(TaskOutcome.Accepted)} AS tasks_accepted,
+            {Count(TaskOutcome.Fixed)} AS tasks_fixed, {Count(TaskOutcome.Returned)} AS tasks_returned
+            """,
+            ("task_outcomes", "at", "user_id", "tool")
+        );
+        // Reviews count at the verdict.
+        yield return Select(
+            query,
+            $"""
+            {Count(TaskOutcome.Accepted)} AS reviews_accepted, {Count(TaskOutcome.Fixed)} AS reviews_fixed,
+            {Count(TaskOutcome.Returned)} AS reviews_returned
+            """,
+            ("task_outcomes", "judged_at", "judged_by", "judged_tool")
+        );
+    }
+
+    static NpgsqlBatchCommand Select(
+        MetricsQuery query,
+        string columns,
+        (string Table, string Time, string User, string Tool) source
+    )
+    {
+        var sql = new QuerySql(query);
+        var (table, time, user, tool) = source;
+        var part = query.Split switch
+        {
+            MetricsSplit.User => sql.Person(user),
+            MetricsSplit.Project => "project_id",
+            MetricsSplit.Tool => tool,
+            _ => "''",
+        };
+        var filters = sql.AndUser(user) + sql.AndProject() + sql.And(tool, query.Tool) + sql.AndUsers(user);
+        return sql.InBatch(
+            $"""
+            SELECT {part} AS part, {sql.BucketOf(time)} AS bucket, {columns} FROM pipeline.{table}
+            WHERE {sql.InWindow(time)} AND {user} IS NOT NULL{filters} GROUP BY 1, 2
+            """
+        );
+    }
+
+    static string Count(TaskOutcome outcome) => $"count(*) FILTER (WHERE outcome = {(int)outcome})";
+}

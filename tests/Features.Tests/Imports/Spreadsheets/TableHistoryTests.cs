@@ -1,0 +1,198 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using Npgsql;
+using Pipeline.Contracts.Events;
+using Pipeline.Features.Imports;
+using Pipeline.Features.Imports.Files;
+using Pipeline.Features.Imports.Publishing;
+using Pipeline.Features.Imports.Spreadsheets.History;
+using Pipeline.Hosting.Privacy;
+using Pipeline.Operations.Erasure;
+using Pipeline.Operations.Erasure.Postgres;
+using Pipeline.Support;
+using static Pipeline.Features.Tests.Imports.Spreadsheets.TableUnderTest;
+
+namespace Pipeline.Features.Tests.Imports.Spreadsheets;
+
+/// <summary>How a table is compared with earlier imports whose events may not be stored yet.</summary>
+public sealed class TableHistoryTests
+{
+    const string Header = "Name,Project,Date,Hours\n",
+        Streets = "ada,streets,2026-12-01,3\n",
+        Parks = "ada,parks,2026-12-01,4\n";
+
+    static ITableHistory History(NpgsqlDataSource database, bool isDryRun = false, string? key = null) =>
+        new TableHistoryStore(database, new Pseudonyms(new PrivacyOptions { PseudonymKey = key ?? "" })).Open(isDryRun);
+
+    [Fact]
+    public async Task Hours_without_a_time_add_up_across_concurrent_and_repeated_files()
+    {
+        await using var store = await Store.MigratedAsync();
+        Task<Imported> SendAsync(string rows, string query = "") =>
+            ImportAsync(Header + rows, query, history: History(store.Pool));
+        var files = await Task.WhenAll(
+            SendAsync(Streets),
+            SendAsync(Parks, "time_zone=Europe/Berlin"),
+            SendAsync("ada,lanes,2026-12-01,0.5"),
+            SendAsync(Streets)
+        );
+        Assert.Equal(7.5, Imported.HoursOf(files));
+        Assert.Equal(files[0].Text, files[3].Text);
+        var grown = await SendAsync("ada,yards,2026-12-01,1\n" + Parks + Streets);
+        Assert.Equal(8.5, Imported.HoursOf([grown, .. files]));
+        Assert.Equal("too_long", Assert.Single((await SendAsync("ada,roofs,2026-12-01,8")).Session.Rejections).Reason);
+    }
+
+    [Fact]
+    public async Task Hours_that_are_added_today_end_before_now()
+    {
+        await using var store = await Store.MigratedAsync();
+        var now = new DateTimeOffset(2026, 12, 1, 12, 0, 0, TimeSpan.Zero);
+        var first = await ImportAsync(Header + Streets, now: now, history: History(store.Pool));
+        var second = await ImportAsync(Header + Parks, now: now, history: History(store.Pool));
+        Assert.Equal(7, Imported.HoursOf(first, second));
+        Assert.All(second.Events, e => Assert.True(e.At <= now));
+    }
+
+    [Fact]
+    public async Task A_dry_run_reserves_nothing_and_an_erasure_removes_reservations_under_the_pseudonym()
+    {
+        await using var store = await Store.MigratedAsync();
+        var (key, now) = (new string('5', 64), DateTimeOffset.UtcNow.AddHours(-1));
+        const string Table = Header + "ada,streets,2025-12-01,3";
+        await ImportAsync(Table, now: now, history: History(store.Pool, isDryRun: true, key));
+        Assert.Equal(0, await store.CountAsync("control.imported_rows"));
+        await ImportAsync(Table, now: now, history: History(store.Pool, key: key));
+        var user = await store.Database.ValueAsync<string>("SELECT user_id FROM control.imported_rows");
+        Assert.StartsWith("p_", user, StringComparison.Ordinal);
+
+        var requests = new ErasureRequests(store.Pool);
+        await requests.CreateAsync("default", user, null, null, default);
+        var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, default));
+        var erasure = new PostgresErasure(store.Sessions);
+        Assert.Equal("control.imported_rows", Assert.Single(await erasure.FindAsync(request, default)).Key);
+        await erasure.EraseAsync(request, default);
+        // An import that started before the erasure doesn't bring the user back.
+        await ImportAsync(Table, now: now, history: History(store.Pool, key: key));
+        Assert.Equal(0, await store.CountAsync("control.imported_rows"));
+    }
+
+    [Fact]
+    public async Task Without_a_usable_database_the_table_is_imported_with_a_warning()
+    {
+        await using var store = await Store.EmptyAsync();
+        var result = await ImportAsync(Header + Streets + Parks, history: History(store.Pool));
+        Assert.Equal(7, Imported.HoursOf(result));
+        Assert.Equal(["history_unavailable"], result.Warnings);
+    }
+
+    /// <summary>
+    /// The ids in the fixture come from running the first release with table imports. Never edit them.
+    /// </summary>
+    [Fact]
+    public async Task Nothing_that_the_first_release_imported_is_added_again()
+    {
+        await using var store = await Store.MigratedAsync();
+        var path = TestServers.Fixture("legacy-table-ids.ndjson");
+        foreach (var line in await File.ReadAllLinesAsync(path, Encoding.UTF8))
+        {
+            var pinned = JsonNode.Parse(line)!;
+            var (table, rows) = ((string)pinned["table"]!, (int)pinned["read_differently"]!);
+            var ids = pinned["ids"]!.AsArray().Select(id => Guid.Parse((string)id!)).ToArray();
+            await store.ExecuteAsync("DELETE FROM pipeline.event_ledger");
+            await StoreAsync(store, ids);
+            var result = await ImportAsync(table, (string)pinned["query"]!, history: History(store.Pool));
+            var added = result.Events.Count(e => !ImportBatchWriter.IdsOf("table", e).Any(ids.Contains));
+            Assert.Equal(
+                (table, null, 0, 0, rows, rows > 0),
+                (
+                    table,
+                    result.Problem?.Code,
+                    added,
+                    result.Session.Rejected,
+                    result.Session.LegacyRows,
+                    result.Warnings.Contains("earlier_reading_kept")
+                )
+            );
+            Assert.NotEmpty(ImportReport.Of(result.Session, isDryRun: true).Totals);
+        }
+    }
+
+    /// <summary>The ids in the fixture come from running release 0.2.0. Never edit them.</summary>
+    [Fact]
+    public async Task Only_the_rows_that_the_second_release_left_out_are_added()
+    {
+        await using var store = await Store.MigratedAsync();
+        foreach (var line in await File.ReadAllLinesAsync(TestServers.Fixture("table-ids-0.2.0.ndjson"), Encoding.UTF8))
+        {
+            var pinned = JsonNode.Parse(line)!;
+            Guid[] Ids(string name) => [.. pinned[name]!.AsArray().Select(id => Guid.Parse((string)id!))];
+            var (table, ids, hours) = ((string)pinned["table"]!, Ids("ids"), (double)pinned["hours_added"]!);
+            await StoreAsync(store, ids);
+            await store.ExecuteAsync(
+                """
+                INSERT INTO control.imported_rows
+                    (tenant, received_at, row_id, user_id, day, begins_at, ends_at, is_reservation)
+                SELECT $2, now(), unnest($1::uuid[]), 'ada', now(), now(), now(), false
+                """,
+                Ids("recorded_rows"),
+                "default"
+            );
+            var bytes = EncodingNames.Find((string?)pinned["encoding"] ?? "utf-8")!.GetBytes(table);
+            var result = await ImportAsync(bytes, (string)pinned["query"]!, history: History(store.Pool));
+            var added = result with
+            {
+                Events = [.. result.Events.Where(e => !ImportBatchWriter.IdsOf("table", e).Any(ids.Contains))],
+            };
+            Assert.Equal(
+                (table, null, 0, (int)pinned["read_differently"]!, hours, hours > 0),
+                (
+                    table,
+                    result.Problem?.Code,
+                    result.Session.Rejected,
+                    result.Session.LegacyRows,
+                    Imported.HoursOf(added),
+                    added.Events.Count > 0
+                )
+            );
+        }
+    }
+
+    [Theory]
+    [InlineData("images annotated")]
+    [InlineData("数量")]
+    public async Task A_row_with_an_id_that_this_release_imported_can_still_grow(string count)
+    {
+        await using var store = await Store.MigratedAsync();
+        var row = $"id,user,project,finished at,hours,{count}\n7,ada,streets,2026-12-01 12:00,2,";
+        var first = await ImportAsync(row + "3", history: History(store.Pool));
+        await StoreAsync(store, [.. first.Events.Select(e => EventIdentity.OfSource("table", e.SourceKey))]);
+        var grown = await ImportAsync(row + "5", history: History(store.Pool));
+        Assert.Equal((5, 0), (grown.Objects.Count(), grown.Session.LegacyRows));
+    }
+
+    [Fact]
+    public async Task A_task_of_a_skipped_row_still_gets_its_verdict()
+    {
+        await using var store = await Store.MigratedAsync();
+        const string Row = "task,user,project,date,hours,images,status\n7,ada,streets,2026-12-01,1,30,";
+        var legacy = await ImportAsync(Row + "submitted", "count=");
+        Guid IdOf(ImportedEvent e) => EventIdentity.OfSource("table", e.SourceKey);
+        await StoreAsync(store, [.. legacy.Events.Select(IdOf)]);
+        var result = await ImportAsync(Row + "approved", history: History(store.Pool));
+        Assert.Equal(
+            "mark_valid",
+            $"{Assert.Single(result.Events.ExceptBy(legacy.Events.Select(IdOf), IdOf)).Data["type"]}"
+        );
+    }
+
+    static Task StoreAsync(Store store, Guid[] ids) =>
+        store.ExecuteAsync(
+            """
+            INSERT INTO pipeline.event_ledger (event_id, "offset", logged_at, log_id, tenant, digest)
+            SELECT unnest($1::uuid[]), 0, now(), 1, $2, ''
+            """,
+            ids,
+            "default"
+        );
+}

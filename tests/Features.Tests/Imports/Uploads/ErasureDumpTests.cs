@@ -1,0 +1,265 @@
+using System.Text;
+using System.Text.Json;
+using Pipeline.Features.Tests.Labels;
+using Pipeline.Features.Tests.Pay.Statements;
+using Pipeline.Support;
+using static Pipeline.Features.Tests.Labels.LabelCalls;
+using static Pipeline.Features.Tests.Pay.Statements.PayCalls;
+
+namespace Pipeline.Features.Tests.Imports.Uploads;
+
+/// <summary>Searches the whole database for an erased id, without the tables' declarations.</summary>
+[Slow]
+public sealed class ErasureDumpTests
+{
+    /// <summary>The merged id and the display name contain it too.</summary>
+    const string Eve = "evelyn",
+        Labels = "project,worker,task,label\n";
+
+    /// <summary>Each of these is in "Limits of erasure" in docs/storage.md.</summary>
+    static readonly string[] Kept =
+    [
+        // Cached analysis results stay until they expire.
+        "control.cached_results.result",
+        // Another person's metadata, which the receipt counts under kept.
+        "pipeline.events.value",
+        "rev_1.events.packed",
+    ];
+
+    /// <summary>These show that the test has used the features, and that the search works.</summary>
+    static readonly string[] Planted =
+    [
+        "control.imports.file",
+        "control.imports.reason",
+        "control.imports.user_ids",
+        "control.keys.user_id",
+        "control.label_results.user_ids",
+        "control.names.name",
+        "control.pay_lines.user_id",
+        "control.pay_rates.user_id",
+        "control.people.team",
+        "control.tasks.result",
+        "control.uncounted_work.detail",
+        "control.uncounted_work.project_id",
+        "control.upload_rows.user_id",
+        "rev_1.activity_days.user_id",
+        "rev_1.dead_letters.value",
+        "rev_1.labels.user_id",
+        "rev_1.task_steps.assignee",
+    ];
+
+    [Fact]
+    public async Task After_every_feature_was_used_an_erased_id_is_only_where_the_limits_say()
+    {
+        await using var queues = RabbitQueues.Create(consumer: "analysis");
+        await using var stores = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
+        await stores.Database.RowsAsync(
+            "INSERT INTO control.keys (id, hash, name, role, made_by) VALUES ($1, $2, 'lead', 'admin', 'a test')",
+            _ => 0,
+            TeamHosts.Keys["admin"].Id,
+            TeamHosts.Keys["admin"].Hash
+        );
+        var engine = await stores.StartProcessorsAsync([
+            .. queues.Settings,
+            ("Pipeline__Processors__Roles", "events-postgres,analysis,results-postgres,failures"),
+            ("Pipeline__Processors__DaysInterval", "00:00:01"),
+            ("Pipeline__Analysis__Python", "off"),
+            ("Pipeline__Analysis__CacheFrom", "00:00:00"),
+            ("Pipeline__Analysis__SharedCacheFrom", "00:00:00"),
+        ]);
+        var ingest = await stores.StartIngestAsync(
+            ("Pipeline__Auth__Mode", "Keys"),
+            ("Pipeline__Analysis__Engines__0", engine.Url.ToString())
+        );
+        var team = new Team(stores, ingest.Url, "default");
+        await SendEventsAsync(team);
+        await ImportAndCorrectAsync(team);
+        await ManageAndPayAsync(team);
+        await AnalyzeAsync(team);
+        var before = await SearchAsync(stores.Database, Eve);
+
+        var erasure = await team.OkAsync("DELETE", $"events/events/{Eve}");
+        var receipt = await Until.DoneAsync(
+            "the erasure is done",
+            () => team.OkAsync("GET", $"erasures/{erasure["erasure_id"]}"),
+            r => (string?)r["status"] == "done"
+        );
+
+        var (after, uncounted) = (await SearchAsync(stores.Database, Eve), await team.ListAsync("imports/uncounted"));
+        Assert.Multiple(
+            () => Assert.Empty(Planted.Except(before)),
+            () => Assert.True(Kept.SequenceEqual(after), $"The id is in {string.Join(", ", after)}."),
+            () =>
+                Assert.Equal("""{"events":1}""", Assert.Single(receipt["stores"]!.AsArray())!["kept"]!.ToJsonString()),
+            // Another person's rejected row is still listed as unpaid.
+            () => Assert.Contains(uncounted, item => (string?)item["user_id"] == "ben")
+        );
+    }
+
+    [Fact]
+    public async Task What_an_earlier_release_missed_is_removed_when_a_processor_starts()
+    {
+        await using var stores = await PipelineUnderTest.CreateAsync(1);
+        var ingest = await stores.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
+        var team = new Team(stores, ingest.Url, "default");
+        await team.OkAsync("PUT", "label-sources/table");
+        string[] people = ["labeler", "shifted", "quoted", "stays"];
+        await team.ChangeAsync("POST", "sources?file_name=labeler.csv", Labels + "p,labeler,1,cat");
+        await team.ChangeAsync(
+            "POST",
+            "sources?file_name=stays.csv",
+            Team.Hours
+                + "a,p,2025-11-01,1\na,p,2025-11-02,1\na,p,2025-11-03,1\n"
+                + "2025-11-03,shifted,p,2\na,p,2025-11-04,ask quoted"
+        );
+        foreach (var user in people[..^1])
+            await team.ChangeAsync("DELETE", $"events/events/{user}");
+        // Release 0.3.0 finished these erasures without changing any of the rows.
+        await stores.Database.RowsAsync("UPDATE control.erasures SET finished_at = now(), user_id = NULL", _ => 0);
+        Assert.Equal(people, await FoundAsync());
+
+        await stores.StartProcessorsAsync();
+
+        await Until.DoneAsync("the ids are gone", FoundAsync, found => found is ["stays"]);
+
+        async Task<string[]> FoundAsync()
+        {
+            var rows = await stores.Database.ValueAsync<string>(
+                """
+                SELECT concat((SELECT json_agg(i) FROM control.imports i),
+                    (SELECT json_agg(w) FROM control.uncounted_work w))
+                """
+            );
+            return [.. people.Where(id => rows.Contains(id, StringComparison.Ordinal))];
+        }
+    }
+
+    static async Task SendEventsAsync(Team team)
+    {
+        var at = At("11-06 09:00");
+        await team.WorkAsync("11-06 08:00", 5, Eve, "p");
+        await team.WorkAsync("11-07 08:00", 5, $"{Eve}2", "p");
+        await team.TrackAsync(
+            Event(
+                "ben",
+                "p",
+                at,
+                "task_status",
+                new
+                {
+                    type = "assign",
+                    taskId = "t",
+                    assignee = Eve,
+                }
+            ),
+            Box(Eve, "p", at.AddMinutes(1), "car"),
+            Step(Eve, "p", at.AddMinutes(2), "submit", "t"),
+            Step("ben", "p", at.AddMinutes(3), "submit", "u"),
+            Step(Eve, "p", at.AddMinutes(4), "mark_valid", "u"),
+            Event("ben", "p", at, "user_interaction", new { action = "click", metadata = new { helper = Eve } }),
+            Choice(1, "cat").By(Eve),
+            Choice(1, "dog").By("ben")
+        );
+        await team.Stores.Topic.PublishAsync([
+            new(Encoding.UTF8.GetBytes(Eve), JsonSerializer.SerializeToUtf8Bytes(Event(Eve, "p", at, "annotation", 7))),
+        ]);
+    }
+
+    static async Task ImportAndCorrectAsync(Team team)
+    {
+        await team.OkAsync("PUT", "label-sources/table");
+        await team.ImportAsync(Labels + $"pets,{Eve},1,cat\npets,ben,1,cat", $"file_name=labels-{Eve}.csv");
+        await team.ImportAsync(Labels + $"pets,{Eve}2,2,cat", $"file_name={Eve}2.csv");
+        await team.ImportAsync(Team.Hours + $"{Eve},p,2025-11-03,1\n{Eve},p,2025-11-04,lots", $"file_name={Eve}.csv");
+        await team.ImportAsync(
+            Team.Hours
+                + "ben,p,2025-11-01,1\nben,p,2025-11-02,1\nben,p,2025-11-03,1\n"
+                + $"2025-11-03,{Eve},p,2\nben,p,2025-11-04,ask {Eve}",
+            "file_name=From_Evelyn.csv"
+        );
+        await team.UndoAsync(await team.ImportAsync(Team.Hours + $"{Eve},p,2025-11-10,2", $"file_name={Eve}-old.csv"));
+        await team.ImportUnlistedAsync(Team.Hours + $"{Eve},p,2025-11-11,2");
+        await team.OkAsync(
+            "POST",
+            "imports/earlier/undo",
+            new
+            {
+                source = "table",
+                from = "2025-11-11",
+                to = "2025-11-12",
+                user_id = Eve,
+            }
+        );
+        foreach (var user in (string[])[Eve, "ben"])
+            await team.OkAsync(
+                "POST",
+                "imports/entries",
+                Team.Entry(1, ("user_id", user), ("date", "2025-11-13"), ("reason", $"Training with {Eve}"))
+            );
+    }
+
+    static async Task ManageAndPayAsync(Team team)
+    {
+        await team.ChangeAsync("PUT", $"team/people/{Eve}", new { user_name = "Evelyn Ng", team = "Evelyn's team" });
+        await team.MergeAsync($"{Eve}2", into: Eve);
+        await team.ChangeAsync("PUT", "projects/p/plan", new { total_tasks = 10 });
+        await team.ChangeAsync("POST", $"ops/keys?name={Eve}&role=reader&tenant=default&user_id={Eve}");
+        await team.ChangeAsync("POST", $"access/annotators?user_id={Eve}");
+        var invitation = await team.OkAsync("POST", $"access/annotators?user_id={Eve}");
+        var redeemed = await team.OkAsync("POST", "access/redemption", new { secret = (string?)invitation["secret"] });
+        await team.OkAsync("PUT", "pay/currency", new { currency = "EUR" });
+        await team.SetRateAsync(20);
+        await team.SetRateAsync(30, $"user_id={Eve}");
+        await team.RolledUpAsync();
+        await team.CloseAsync(11);
+        var own = team with { Key = (string?)redeemed["key"] };
+        await own.OkAsync("GET", "pay/me/2025-11");
+        (await own.SendAsync("PUT", "pay/currency", new { currency = "USD" })).IsProblem(403, "scope_missing");
+    }
+
+    static async Task AnalyzeAsync(Team team)
+    {
+        await team.AgreementAsync();
+        var request = new { algorithm = "dawid_skene", input = new { labels = new { project_id = "p" } } };
+        await team.OkAsync("GET", $"task/{(await team.OkAsync("POST", "compute", request))["task_id"]}?wait=30");
+        string[][] labels =
+        [
+            ["1", Eve, "cat"],
+            ["1", "ben", "cat"],
+            ["2", Eve, "dog"],
+            ["2", "ben", "cat"],
+        ];
+        await team.OkAsync("POST", "analyze", new { algorithm = "dawid_skene", input = new { labels } });
+        await Until.DoneAsync(
+            "a result is cached",
+            () => team.Stores.Database.ValueAsync<long>("SELECT count(*) FROM control.cached_results"),
+            results => results > 0
+        );
+    }
+
+    /// <returns>The columns of all tables, and of the unpacked events, that have the id as text or as bytes.</returns>
+    static async Task<List<string>> SearchAsync(TestDatabase database, string id)
+    {
+        var tables = await database.RowsAsync(
+            """
+            SELECT n.nspname || '.' || c.relname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+            WHERE c.relkind IN ('r', 'p', 'm') AND NOT c.relispartition
+                AND n.nspname NOT IN ('pg_catalog', 'information_schema')
+            """,
+            row => row.GetString(0)
+        );
+        var cells = tables
+            .Append("pipeline.events")
+            .Select(table =>
+                $"SELECT '{table}.' || c.key AS name, c.value FROM {table} t, json_each_text(to_json(t)) c"
+            );
+        return await database.RowsAsync(
+            $"""
+            SELECT DISTINCT name COLLATE "C" FROM ({string.Join(" UNION ALL ", cells)}) cells
+            WHERE value ILIKE '%' || $1 || '%' OR strpos(value, encode(convert_to($1, 'UTF8'), 'hex')) > 0 ORDER BY 1
+            """,
+            row => row.GetString(0),
+            id
+        );
+    }
+}

@@ -1,0 +1,159 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Pipeline.Hosting.Access;
+using Pipeline.Support;
+using Pipeline.Support.Http;
+
+[assembly: AssemblyFixture(typeof(Pipeline.Features.Tests.Imports.Uploads.TeamHosts))]
+
+namespace Pipeline.Features.Tests.Imports.Uploads;
+
+/// <summary>The processors and an Ingest that requires keys. Each test has its own tenant in them.</summary>
+public sealed class TeamHosts : IAsyncDisposable
+{
+    internal static readonly Dictionary<string, NewKeyText> Keys = (
+        (string[])["admin", "producer", "events,team"]
+    ).ToDictionary(role => role, _ => NewKeyText.Make());
+
+    internal static readonly Lazy<Task<(PipelineUnderTest Stores, Uri Url)>> Shared = new(async () =>
+    {
+        var stores = await PipelineUnderTest.CreateAsync(2);
+        foreach (var (role, key) in Keys)
+            await stores.Database.RowsAsync(
+                "INSERT INTO control.keys (id, hash, name, role, made_by) VALUES ($1, $2, $3, $3, 'a test')",
+                _ => 0,
+                key.Id,
+                key.Hash,
+                role
+            );
+        stores.LaunchProcessors(
+            ("Pipeline__Processors__Roles", "events-postgres"),
+            ("Pipeline__Processors__DaysInterval", "00:00:01")
+        );
+        return (stores, (await stores.StartIngestAsync(("Pipeline__Auth__Mode", "Keys"))).Url);
+    });
+
+    public async ValueTask DisposeAsync()
+    {
+        if (Shared.IsValueCreated && Shared.Value.IsCompletedSuccessfully)
+            await (await Shared.Value).Stores.DisposeAsync();
+    }
+}
+
+/// <summary>One tenant's view of the API.</summary>
+sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role = "admin")
+{
+    public const string Hours = "Name,Project,Date,Hours\n",
+        WithIds = "id,user,project,date,hours,objects\n",
+        Shifts = "user,project,start,end,objects\n",
+        November = "from=2025-11-01&to=2025-11-30";
+
+    /// <summary>Replaces the key of the role.</summary>
+    public string? Key { get; init; }
+
+    public static async Task<Team> CreateAsync()
+    {
+        var (stores, url) = await TeamHosts.Shared.Value;
+        return new(stores, url, $"{Guid.NewGuid():N}");
+    }
+
+    /// <param name="body">Text, bytes, or an object to serialize.</param>
+    public async Task<Answer> SendAsync(string method, string path, object? body = null)
+    {
+        using var request = new HttpRequestMessage(new(method), new Uri(Url, $"api/v1/{path}"));
+        request.Headers.Add("X-API-Key", Key ?? TeamHosts.Keys[Role].Text);
+        request.Headers.Add("X-Tenant", Tenant);
+        if (body is byte[] file)
+            request.Content = new ByteArrayContent(file);
+        else if (body is not null)
+            request.Content = new StringContent(
+                body as string ?? JsonSerializer.Serialize(body),
+                Encoding.UTF8,
+                "application/json"
+            );
+        using var response = await PipelineUnderTest.Http.SendAsync(request);
+        return await Answer.OfAsync(response);
+    }
+
+    /// <summary>Sends a request that must succeed, and waits until its events are stored.</summary>
+    public async Task<JsonNode> OkAsync(string method, string path, object? body = null)
+    {
+        var response = await Until.DoneAsync(
+            "no undo is pending",
+            async () =>
+            {
+                var sent = await SendAsync(method, path, body);
+                return (sent.Status, sent.Text);
+            },
+            r =>
+                (r.Status != 202 || !r.Text.Contains("\"undoing\"", StringComparison.Ordinal))
+                && !r.Text.Contains("\"undo_pending\"", StringComparison.Ordinal)
+        );
+        Assert.True(response.Status < 300, $"{method} {path}: {response.Status} {response.Text}");
+        if (method == "POST" && !path.Contains("dry_run", StringComparison.Ordinal))
+            await Stores.StoredToTheEndAsync();
+        return JsonNode.Parse(response.Text)!;
+    }
+
+    public Task<JsonNode> PreviewAsync(string file, string query = "") =>
+        OkAsync("POST", $"sources?dry_run=true&{query}", file);
+
+    /// <returns>The import's id.</returns>
+    public async Task<string> ImportAsync(string file, string query = "")
+    {
+        var report = await OkAsync("POST", $"sources?{query}", file);
+        Assert.True(report["import_id"] is not null, $"{report}");
+        return (string)report["import_id"]!;
+    }
+
+    /// <summary>Leaves the events without any record of their upload, as earlier releases did.</summary>
+    public async Task ImportUnlistedAsync(string file)
+    {
+        var id = Guid.Parse(await ImportAsync(file));
+        foreach (var table in (string[])["imports", "import_events", "upload_rows"])
+            await Stores.Database.RowsAsync($"DELETE FROM control.{table} WHERE import_id = $1", _ => 0, id);
+    }
+
+    public Task<JsonNode> UndoAsync(string id) => OkAsync("DELETE", $"imports/{id}");
+
+    /// <summary>The array in a list's response.</summary>
+    public async Task<JsonNode[]> ListAsync(string path) =>
+        [.. (await OkAsync("GET", path)).AsObject().First().Value!.AsArray().OfType<JsonNode>()];
+
+    public async Task<double> HoursAsync(string window = November) =>
+        (double)(await OkAsync("GET", $"stats/timesheet/summary?{window}"))["total"]!["payable_hours"]!;
+
+    public async Task<bool> HasUnfinishedAsync() =>
+        (await OkAsync("GET", $"stats/timesheet/summary?{November}"))["incomplete_reasons"]!
+            .AsArray()
+            .Any(reason => (string?)reason!["code"] == "import_unfinished");
+
+    public static JsonObject Entry(double hours, params (string Field, JsonNode? Value)[] fields)
+    {
+        var entry = new JsonObject
+        {
+            ["user_id"] = "ada",
+            ["project_id"] = "streets",
+            ["date"] = "2025-11-03",
+            ["hours"] = hours,
+            ["reason"] = "Training for Ada",
+        };
+        foreach (var (field, value) in fields)
+            entry[field] = value?.DeepClone();
+        return entry;
+    }
+
+    /// <summary>The values of some fields, with spaces between them.</summary>
+    public static string Fields(JsonNode? node, string names) =>
+        string.Join(' ', names.Split(' ').Select(name => node![name]?.ToString() ?? "null"));
+
+    public static string Warnings(JsonNode report) =>
+        string.Join(' ', report["warnings"]!.AsArray().Select(w => w!["reason"]));
+
+    public static string Counts(JsonNode report) =>
+        Fields(report["changes"], "new_rows unchanged_rows changed_rows missing_rows");
+
+    public static string Proposed(JsonNode report) =>
+        string.Join(',', report["changes"]!["replaces"]!.AsArray().Select(upload => upload!["id"]));
+}

@@ -1,0 +1,181 @@
+using System.Text.Json.Nodes;
+using Pipeline.Support;
+using static Pipeline.Features.Tests.Imports.Uploads.Team;
+
+namespace Pipeline.Features.Tests.Imports.Uploads;
+
+[Slow]
+public sealed class UncountedWorkTests
+{
+    const string Good = Hours + "bob,streets,2025-11-03,2\n",
+        Sheet = Good + "ada,streets,2025-11-03,80\n";
+
+    /// <summary>The open items, which the timesheet must count too.</summary>
+    static async Task<JsonNode[]> OpenAsync(Team team)
+    {
+        var items = await team.ListAsync($"imports/uncounted?{November}");
+        Assert.Equal(
+            items.Length,
+            (int)(await team.OkAsync("GET", $"stats/timesheet/summary?{November}"))["uncounted"]!["rows"]!
+        );
+        return items;
+    }
+
+    [Fact]
+    public async Task A_rejected_row_is_listed_once_while_any_upload_has_it_and_stays_dismissed()
+    {
+        var team = await CreateAsync();
+        var (first, second) = (await team.ImportAsync(Sheet), await team.ImportAsync(Sheet));
+        Assert.Equal(
+            "row 3 too_long ada 2025-11-03 80",
+            Fields(Assert.Single(await OpenAsync(team)), "where reason user_id date hours")
+        );
+        Assert.Empty(await team.ListAsync("imports/uncounted?user_id=bob"));
+        await team.UndoAsync(second);
+        Assert.Single(await OpenAsync(team));
+        await team.UndoAsync(first);
+        Assert.Empty(await OpenAsync(team));
+
+        await team.ImportAsync(Sheet);
+        await team.OkAsync("DELETE", $"imports/uncounted/{Assert.Single(await OpenAsync(team))["id"]}");
+        var grown = await team.ImportAsync(Sheet + "cy,streets,2025-11-04,80");
+        Assert.Equal("1", Fields(await team.OkAsync("DELETE", $"imports/{grown}/uncounted"), "dismissed"));
+        Assert.Empty(await OpenAsync(team));
+    }
+
+    [Theory]
+    [InlineData("ada,streets,2025-11-03,lots")]
+    [InlineData("ada,streets,someday,8")]
+    [InlineData("ada,streets,2062-11-03,8")]
+    public async Task The_fixed_row_or_an_entry_closes_it_until_that_is_undone(string rejected)
+    {
+        var team = await CreateAsync();
+        await team.ImportAsync(Good + rejected);
+        await team.ImportAsync(Good + "cy,streets,2025-11-03,8");
+        var item = Assert.Single(await OpenAsync(team));
+        var fix = await team.ImportAsync(Good + "ada,streets,2025-11-03,8");
+        Assert.Empty(await OpenAsync(team));
+        await team.UndoAsync(fix);
+        Assert.Single(await OpenAsync(team));
+
+        var entry = Entry(8, ("resolves", item["id"]));
+        await team.OkAsync("POST", "imports/entries", entry);
+        (await team.SendAsync("POST", "imports/entries", entry)).IsProblem(409, "already_corrected");
+        await team.ImportAsync(Good + rejected);
+        Assert.Empty(await OpenAsync(team));
+        Assert.Equal("adds_to_earlier_rows", Warnings(await team.PreviewAsync(Good + "ada,streets,2025-11-03,8")));
+    }
+
+    [Fact]
+    public async Task Other_work_of_the_same_day_closes_nothing()
+    {
+        var team = await CreateAsync();
+        const string Morning = Hours + "cy,streets,2025-11-03,4";
+        await team.ImportAsync(Morning);
+        await team.ImportAsync(Sheet + "cy,streets,2025-11-03,lots");
+        await team.ImportAsync(Morning);
+        await team.ImportAsync(Hours + "ada,streets,2025-11-03,0.5");
+        Assert.Equal(2, (await OpenAsync(team)).Length);
+    }
+
+    [Fact]
+    public async Task Rows_without_a_person_stay_apart_and_an_undo_ends_their_dismissal()
+    {
+        var team = await CreateAsync();
+        static string File(string note) =>
+            $"Name,Project,Date,Hours,Note\n,streets,2025-11-03,8,{note}\nbob,streets,2025-11-03,2,";
+        var id = await team.ImportAsync(File("north"));
+        await team.ImportAsync(File("south"));
+        await team.OkAsync("DELETE", $"imports/{id}/uncounted");
+        Assert.Single(await OpenAsync(team));
+        await team.UndoAsync(id);
+        await team.ImportAsync(File("north"));
+        Assert.Equal(2, (await OpenAsync(team)).Length);
+    }
+
+    static string WithHours(string hours, int objects, string colleague = "bo") =>
+        WithIds + $"1,ada,streets,2025-11-03,{hours},{objects}\n2,{colleague},streets,2025-11-03,1,5";
+
+    [Theory]
+    [InlineData(30, 9, 0, 409)]
+    [InlineData(100, 1, 1, 201)]
+    public async Task A_row_that_gets_its_hours_closes_its_item_if_they_count(
+        int objects,
+        int hours,
+        int open,
+        int status
+    )
+    {
+        var team = await CreateAsync();
+        await team.ImportAsync(WithHours("", objects));
+        var entry = Entry(8, ("resolves", Assert.Single(await OpenAsync(team))["id"]));
+        await team.UndoAsync(await team.ImportAsync(WithHours("8", objects)));
+        Assert.Single(await OpenAsync(team));
+        await team.ImportAsync(WithHours("8", objects));
+        Assert.Equal((hours, open), (await team.HoursAsync(), (await OpenAsync(team)).Length));
+        Assert.Equal(status, (await team.SendAsync("POST", "imports/entries", entry)).Status);
+        await team.Stores.StoredToTheEndAsync();
+        Assert.Equal(9, await team.HoursAsync());
+    }
+
+    [Theory]
+    [InlineData(100, "bo")]
+    [InlineData(30, "ada")]
+    public async Task A_row_whose_hours_count_in_part_stays_open_until_it_is_corrected(int objects, string colleague)
+    {
+        var team = await CreateAsync();
+        await team.ImportAsync(WithHours("", 30, colleague));
+        await team.ImportAsync(WithHours("8", objects, colleague));
+        var entry = Entry(8, ("resolves", Assert.Single(await OpenAsync(team))["id"]));
+        (await team.SendAsync("POST", "imports/entries", entry)).IsProblem(409, "already_corrected");
+        var row = (await team.ListAsync($"imports/entries?{November}")).Single(r => Fields(r, "where") == "row 2");
+        await team.OkAsync("POST", "imports/entries", Entry(8, ("replaces", row["id"])));
+        Assert.Equal((9, 0), (await team.HoursAsync(), (await OpenAsync(team)).Length));
+    }
+
+    [Fact]
+    public async Task An_outlier_that_a_replay_has_counted_cannot_be_resolved()
+    {
+        await using var stores = await PipelineUnderTest.CreateAsync(2);
+        await stores.StartProcessorsAsync();
+        var ingest = await stores.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
+        var team = new Team(stores, ingest.Url, "default");
+        await team.ImportAsync(
+            """
+            [{"id":1,"project":1,"data":{},"annotations":[
+              {"id":1,"completed_by":2,"result":[],"lead_time":3600,"created_at":"2025-11-03T18:00:00Z",
+                "draft_created_at":"2025-11-03T10:00:00Z"},
+              {"id":2,"completed_by":2,"result":[],"lead_time":9000,"created_at":"2025-11-04T10:00:00Z"}]}]
+            """
+        );
+        var items = await OpenAsync(team);
+        await team.OkAsync("POST", "ops/replays?name=longer&longest_duration_s=7200");
+        await Until.DoneAsync(
+            "the replay is promoted",
+            async () => (await team.SendAsync("POST", "ops/replays/longer/promotion?force=true")).Status,
+            status => status == 200
+        );
+        var paid = Entry(1, ("resolves", items[0]["id"]));
+        (await team.SendAsync("POST", "imports/entries", paid)).IsProblem(409, "already_corrected");
+        await team.OkAsync("POST", "imports/entries", Entry(2.5, ("resolves", items[1]["id"])));
+        Assert.Equal(3.5, await team.HoursAsync(), 0.01);
+    }
+
+    [Fact]
+    public async Task Work_during_a_written_break_is_listed_until_an_entry_pays_it()
+    {
+        const string File = """
+            Name,Project,Date,Start,Lunch start,Lunch end,End
+            ada,streets,2025-11-03,09:00,12:00,13:00,17:00
+            ada,training,2025-11-03,12:00,,,13:00
+            """;
+        var team = await CreateAsync();
+        var preview = await team.PreviewAsync(File);
+        await team.ImportAsync(File);
+        Assert.Equal(("7", 7), (Fields(preview["reconciliation"]!["counted"], "hours"), await team.HoursAsync()));
+        var item = Assert.Single(await OpenAsync(team));
+        Assert.Equal("overlap 1", Fields(item, "reason hours"));
+        await team.OkAsync("POST", "imports/entries", Entry(1, ("resolves", item["id"])));
+        Assert.Equal(8, await team.HoursAsync());
+    }
+}

@@ -1,0 +1,122 @@
+using System.Globalization;
+using System.IO.Compression;
+using System.Text.Json;
+using MathNet.Numerics.Distributions;
+using Pipeline.Cli.Demo.Simulation;
+using Pipeline.Contracts.Events;
+using Pipeline.Features.Progress.Plans;
+using Pipeline.Support;
+
+namespace Pipeline.Features.Tests.Progress.Plans;
+
+/// <summary>
+/// Stops a project on a past day, takes the work of the following weeks as what is left, and checks whether the 80 %
+/// range holds the day on which that work was really finished. docs/metrics.md quotes the results.
+/// </summary>
+public sealed class BacktestTests(ITestOutputHelper output)
+{
+    const int Seed = 1;
+
+    static readonly DateOnly Monday = new(2026, 1, 5);
+
+    /// <summary>
+    /// Each line of the fixture is a public repository's commits: its first date, and its events on each day from then
+    /// on. The trace has no tasks, so an event counts as one.
+    /// </summary>
+    [Fact, Slow]
+    public void The_range_holds_about_80_percent_of_the_true_dates_of_the_public_trace()
+    {
+        using var file = File.OpenRead(TestServers.Fixture("activity-by-day.csv.gz"));
+        using var text = new StreamReader(new GZipStream(file, CompressionMode.Decompress));
+        var projects = text.ReadToEnd()
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => line.Split(','))
+            .Select(cells => new Work(
+                DateOnly.Parse(cells[0], CultureInfo.InvariantCulture),
+                [.. cells.Skip(1).Select(count => long.Parse(count, CultureInfo.InvariantCulture))]
+            ))
+            .ToList();
+        foreach (var weeks in (int[])[2, 4, 8])
+            Assert.InRange(Coverage(projects, weeks, firstStop: 28, step: 30), 0.72, 0.88);
+    }
+
+    [Fact, Slow]
+    public void The_range_holds_about_80_percent_of_the_true_dates_of_simulated_teams()
+    {
+        const int days = 180;
+        var options = new SimulationOptions
+        {
+            Users = 90,
+            Projects = 30,
+            Days = days,
+            Rate = 20,
+            Seed = Seed,
+            Until = new DateTimeOffset(Monday.AddDays(days), TimeOnly.MinValue, TimeSpan.Zero),
+        };
+        var projects = new Dictionary<string, Work>();
+        foreach (var simulated in new SimulatedWork(options).Events().Where(e => e.Type == EventType.TaskStatus))
+        {
+            using var json = JsonDocument.Parse(simulated.Bytes);
+            if (json.RootElement.GetProperty("data").GetProperty("type").GetString() is not ("mark_valid" or "skip"))
+                continue;
+            var id = json.RootElement.GetProperty("project_id").GetString()!;
+            projects.TryAdd(id, new Work(Monday, new long[days]));
+            projects[id].Days[(simulated.OccurredAtMs - options.FromMs) / 86_400_000]++;
+        }
+        foreach (var weeks in (int[])[2, 4, 8])
+            Assert.InRange(Coverage(projects.Values, weeks, firstStop: 28, step: 9), 0.75, 0.90);
+    }
+
+    [Theory]
+    [InlineData(9, 4)]
+    [InlineData(28, 2)]
+    [InlineData(28, 4)]
+    [InlineData(28, 8)]
+    public void The_range_holds_about_80_percent_with_independent_days(int historyDays, int weeks)
+    {
+        var random = new Random(Seed);
+        long Tasks(int day) => day % 7 < 5 ? (long)(40 * LogNormal.Sample(random, 0, 0.3)) : 0;
+        var projects = Enumerable
+            .Range(0, 400)
+            .Select(_ => new Work(Monday, [.. Enumerable.Range(0, historyDays + (7 * weeks)).Select(Tasks)]));
+        Assert.InRange(Coverage(projects, weeks, historyDays, step: 1), 0.75, 0.90);
+    }
+
+    /// <returns>The share of the forecasts whose range holds the true date.</returns>
+    double Coverage(IEnumerable<Work> projects, int weeks, int firstStop, int step)
+    {
+        var random = new Random(Seed);
+        var (within, early, late, withoutForecast) = (0, 0, 0, 0);
+        foreach (var (first, days) in projects)
+            for (var stop = firstStop; stop + (7 * weeks) <= days.Length; stop += step)
+            {
+                var future = days[stop..(stop + (7 * weeks))];
+                var lastDay = Array.FindLastIndex(future, tasks => tasks > 0);
+                if (lastDay < 0)
+                    continue;
+                // A project ends at some time during its last day.
+                var left = future.Sum() - random.NextInt64(future[lastDay]);
+                var today = first.AddDays(stop);
+                long[] finished = [.. days[..stop], 0];
+                var history = new ProjectHistory("p", null, new((int)left), false, true, 0, 0, [0], finished, -1);
+                var forecast = new ProjectOutlook(history, today).Progress().Forecast;
+                if (forecast.Code != "ok")
+                    withoutForecast++;
+                else if (today.AddDays(lastDay) < forecast.FinishP10)
+                    early++;
+                else if (today.AddDays(lastDay) > forecast.FinishP90)
+                    late++;
+                else
+                    within++;
+            }
+        var count = within + early + late;
+        output.WriteLine(
+            $"Seed {Seed}, {weeks} weeks: {within / (double)count:P0} of {count} within, {early} early, {late} late, "
+                + $"{withoutForecast} without a forecast"
+        );
+        Assert.True(count >= 300, $"Only {count} forecasts.");
+        return within / (double)count;
+    }
+
+    sealed record Work(DateOnly First, long[] Days);
+}
