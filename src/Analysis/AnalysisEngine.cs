@@ -17,7 +17,7 @@ sealed class AnalysisEngine(
     TieredResultCache cache,
     StoredInputs? storedEvents = null,
     AnalysisMetrics? metrics = null,
-    StoredLabelInputs? labels = null
+    IStoredLabels? labels = null
 ) : IAnalysisEngine
 {
     readonly CostCorrections _costCorrections = new();

@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Http;
-using Pipeline.Analysis.Labels;
 using Pipeline.Analysis.Python;
 using Pipeline.Hosting;
 using Pipeline.Sinks.Queries;
@@ -43,8 +42,7 @@ static class AnalysisHost
             .AddSingleton<MetricsReader>()
             .AddSingleton<MemberReader>()
             .AddSingleton<DurationReader>()
-            .AddSingleton<StoredInputs>()
-            .AddSingleton<StoredLabelInputs>();
+            .AddSingleton<StoredInputs>();
         services.AddSingleton<AnalysisMetrics>();
         services
             .AddSingleton<AnalysisEngine>()

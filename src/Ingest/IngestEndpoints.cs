@@ -3,15 +3,7 @@ using Pipeline.Analysis.Gateway;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Replays;
 using Pipeline.Features;
-using Pipeline.Features.Connectors.Api;
-using Pipeline.Features.Imports;
-using Pipeline.Features.Imports.Uploads.Api;
-using Pipeline.Features.Labels;
-using Pipeline.Features.Labels.Agreement;
-using Pipeline.Features.Pay;
 using Pipeline.Features.People.Calendar;
-using Pipeline.Features.People.Team;
-using Pipeline.Features.Progress.Plans;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
@@ -25,8 +17,6 @@ using Pipeline.Ingest.Limits;
 using Pipeline.Ingest.Status;
 using Pipeline.Ingest.Web;
 using Pipeline.Operations;
-using Pipeline.Operations.Audit;
-using Pipeline.Operations.Keys;
 
 namespace Pipeline.Ingest;
 
@@ -69,36 +59,14 @@ static class IngestEndpoints
         var events = api.MapGroup("").Needs(Scope.Events);
         // A page that sends beacons never sees a response, so rejecting its origin would lose events unnoticed.
         events.MapGroup("").AcceptsAnyOrigin().MapEvents();
-        events.MapImporters(ActivatorUtilities.CreateInstance<AuditFilter>(app.Services));
         api.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyRateLimiter.AnalysisFilter>().MapEngines();
         var strict = api.MapGroup("").CheckQuery();
         strict.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyRateLimiter.AnalysisFilter>().MapJobs();
-        strict.MapGroup("").Needs(Scope.Figures).MapReporting();
-        strict.MapAuditedGroup("").MapPlanChanges();
-        if (app.Services.GetRequiredService<CorrectionAccess>().IsServed)
-            MapLeadRoutes(strict, app.Services);
         var hasOperations = options.Operations ?? auth.IsOn;
+        api.MapFeatures(hasOperations);
         strict.MapIdentity(auth, hasOperations);
         if (hasOperations)
             MapOperations(api, strict, auth);
-    }
-
-    /// <summary>Maps the routes for team leads. Without API keys, they require the operations API to be on.</summary>
-    static void MapLeadRoutes(RouteGroupBuilder strict, IServiceProvider services)
-    {
-        var audited = strict.MapAuditedGroup("");
-        audited.MapTeam();
-        audited.MapPay();
-        audited.MapCalendar();
-        audited.MapLabelSettings();
-        audited.MapLabelSources();
-        audited.MapUploads(ActivatorUtilities.CreateInstance<ReadAuditFilter>(services));
-        // Without keys, anyone could create a key that becomes valid when keys are turned on.
-        if (services.GetRequiredService<AuthOptions>().IsOn)
-        {
-            audited.MapGrants();
-            strict.MapRedemption();
-        }
     }
 
     static void MapOperations(RouteGroupBuilder api, RouteGroupBuilder strict, AuthOptions auth)
@@ -109,7 +77,6 @@ static class IngestEndpoints
         allTenants.MapLag();
         allTenants.MapTopics();
         allTenants.MapStatus();
-        strict.MapAuditedGroup("").MapConnectors();
         // Not audited, so the result cache can be cleared while PostgreSQL is unavailable.
         strict.MapGroup("ops").Needs(Scope.Operations, forAllTenants: true).MapCache();
     }

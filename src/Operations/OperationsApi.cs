@@ -1,4 +1,3 @@
-using Pipeline.Features.People.Names;
 using Pipeline.Operations.Advisor;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.DeadLetters;
@@ -44,15 +43,7 @@ static class OperationsApi
         // user_id would be recorded without being hashed.
         var strict = api.MapGroup("").CheckQuery(namesOnly: true);
 
-        var changes = strict
-            .MapGroup("")
-            .AddEndpointFilter<StoreFilter>()
-            .AddEndpointFilter<AuditFilter>()
-            .CheckQuery()
-            .Needs(Scope.Operations);
-        changes.MapErasures();
-        changes.MapNaming();
-
+        api.MapChangeGroup().MapErasures();
         // The dead-letter routes check their own queries.
         MapAuditedGroup(api).MapDeadLetters();
 
@@ -70,6 +61,16 @@ static class OperationsApi
         allTenants.MapInstances();
         return (anyTenant, allTenants);
     }
+
+    /// <summary>An audited group for operators' routes outside <c>ops</c>.</summary>
+    public static RouteGroupBuilder MapChangeGroup(this RouteGroupBuilder api) =>
+        api.MapGroup("")
+            .CheckQuery(namesOnly: true)
+            .MapGroup("")
+            .AddEndpointFilter<StoreFilter>()
+            .AddEndpointFilter<AuditFilter>()
+            .CheckQuery()
+            .Needs(Scope.Operations);
 
     /// <summary>The store filter comes first, so a change that cannot be audited fails with 503.</summary>
     public static RouteGroupBuilder MapAuditedGroup(this RouteGroupBuilder api, string prefix = "ops") =>

@@ -4,8 +4,11 @@ using Npgsql;
 using Pipeline.Analysis;
 using Pipeline.Analysis.Grpc;
 using Pipeline.Analysis.Http;
-using Pipeline.Analysis.Labels.Projects;
 using Pipeline.Analysis.Schedules;
+using Pipeline.Features;
+using Pipeline.Features.Imports;
+using Pipeline.Features.Labels;
+using Pipeline.Features.Progress;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
@@ -116,6 +119,7 @@ static class ProcessorsHost
             services.AddSingleton<IQueueRetention>(_ => RabbitMqRetention.FromConfiguration(configuration));
         services.AddMissingServers(roles, withRabbitMq, withInflux);
         builder.AddRoles(roles, withRabbitMq, withInflux);
+        services.AddFeatureWorkers(roles, withInflux);
         if (withInflux && (roles.Contains(Roles.EventsInflux) || roles.Contains(Roles.Schedules)))
             services.AddInflux();
         services.AddHealth();
@@ -150,11 +154,26 @@ static class ProcessorsHost
             builder.ConfigureForLargeBodies();
         }
         if (roles.Contains(Roles.Analysis))
-            services.AddLabelAnalysis().AddAnalysisJobs(withRabbitMq);
+            services.AddAnalysisJobs(withRabbitMq);
         if (roles.Contains(Roles.ResultsPostgres))
             services.AddResultsPostgres();
         if (roles.Contains(Roles.Schedules))
             services.AddScheduledJobs(roles, withInflux);
+    }
+
+    static void AddFeatureWorkers(this IServiceCollection services, IReadOnlySet<string> roles, bool hasInflux)
+    {
+        services.AddSingleton(AllFeatures.Catalog);
+        services.AddLabelInputs();
+        if (roles.Contains(Roles.EventsPostgres))
+        {
+            services.AddImportWorkers();
+            services.AddForecastWorker();
+        }
+        if (roles.Contains(Roles.EventsInflux) && hasInflux)
+            services.AddPointUndo();
+        if (roles.Contains(Roles.Analysis))
+            services.AddLabelScoring();
     }
 
     static void MapProcessors(this WebApplication app)

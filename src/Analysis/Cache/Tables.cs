@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Analysis;
+
+static partial class AnalysisTables
 {
     static TableDeclaration CachedResults =>
         new("control.cached_results", TableKind.Derived, "Analysis results that all engines share")
@@ -9,6 +11,6 @@ static partial class DeclaredTables
             Erasure = ErasureRule.Keep("only a request with the same input gets a result"),
             IsBackedUp = false,
             InUseFilter = null,
-            Retention = RetentionRule.By("CacheCleanupWorker", "`Analysis:CacheFor`"),
+            Retention = RetentionRule.InCode("`Analysis:CacheFor`"),
         };
 }

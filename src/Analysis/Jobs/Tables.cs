@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Analysis;
+
+static partial class AnalysisTables
 {
     static TableDeclaration AnalysisJobs =>
         new("control.tasks", TableKind.Derived, "Analysis jobs and their results")
@@ -23,6 +25,6 @@ static partial class DeclaredTables
                 ReportsZero = true,
                 Order = 20,
             },
-            Retention = RetentionRule.By("JobResultStore", "`Analysis:TasksFor`"),
+            Retention = RetentionRule.InCode("`Analysis:TasksFor`"),
         };
 }

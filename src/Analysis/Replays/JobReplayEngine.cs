@@ -16,7 +16,7 @@ sealed class JobReplayEngine(
     PythonEngine python,
     StoredInputs stored,
     TimeProvider clock,
-    StoredLabelInputs? labels = null
+    IStoredLabels? labels = null
 )
 {
     /// <summary>After this long, a replayed job starts even though live ones are running.</summary>

@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Analysis;
+
+static partial class AnalysisTables
 {
     static TableDeclaration RequestReplays =>
         new("control.request_replays", TableKind.State, "Replays of analysis jobs");

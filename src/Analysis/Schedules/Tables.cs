@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Analysis;
+
+static partial class AnalysisTables
 {
     static TableDeclaration ScheduledRuns =>
         new("control.scheduled_runs", TableKind.State, "The analysis jobs that schedules created")
@@ -21,6 +23,6 @@ static partial class DeclaredTables
                 ReportsZero = true,
                 Order = 30,
             },
-            Retention = RetentionRule.By("ScheduledRunCleanupWorker", "`Analysis:TasksFor`"),
+            Retention = RetentionRule.InCode("`Analysis:TasksFor`"),
         };
 }

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Npgsql;
 using Pipeline.Cli.Hosts;
+using Pipeline.Features;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.Backups;
 
@@ -101,10 +102,12 @@ static class BackupCommands
             var time = TimeProvider.System.GetUtcNow().ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
             var file = isFile ? destination : Path.Combine(folder, $"pipeline-{time}{Extension}");
             var entry = await TryAuditAsync(hostDb, file, cancellationToken);
-            var revision = await new Backup(database, hostDb.Settings, Console.Error.WriteLine).WriteAsync(
-                file,
-                cancellationToken
-            );
+            var revision = await new Backup(
+                database,
+                hostDb.Settings,
+                AllFeatures.Catalog,
+                Console.Error.WriteLine
+            ).WriteAsync(file, cancellationToken);
             if (entry is { } entryId)
                 await hostDb.RecordSuccessAsync(entryId);
             result = new JsonObject
@@ -153,16 +156,10 @@ static class BackupCommands
             throw new BackupException(
                 $"The list of erasures {erasuresFile} does not exist. Restoring without it would bring back users who were erased after the backup. Specify its path with --erasures, or use --without-erasures to restore anyway."
             );
-        var restored = await new BackupRestorer(hostDb.Source, hostDb.Settings, hostDb.Cipher)
+        var restored = await new BackupRestorer(hostDb.Source, hostDb.Settings, AllFeatures.Catalog, hostDb.Cipher)
         {
             Replaces = parsed.GetValue(Replace),
-            ReportDiscarded = closing =>
-                Console.Error.WriteLine(
-                    string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"pipeline: the restore discards the closing of {closing.Month} for the tenant {TerminalText.Escape(closing.Tenant)}, made on {closing.ClosedAt:yyyy-MM-dd} at a total of {closing.Total} {closing.Currency}. Tell the team's lead."
-                    )
-                ),
+            ReportWarning = warning => Console.Error.WriteLine($"pipeline: {TerminalText.Escape(warning)}"),
             RecordAudit = session =>
                 hostDb.Audit.RecordAsync(
                     session,

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Pipeline.Cli.Api;
 using Pipeline.Cli.Hosts;
 using Pipeline.Contracts;
+using Pipeline.Features.Connectors;
 using Pipeline.Hosting;
 using Pipeline.Operations.Doctor;
 
@@ -69,7 +70,9 @@ static class DoctorCommand
                 if (await processorsHealth is null && MustRespond(givenUrl, await instances))
                     dead.Add(processors);
                 InstanceFindings.RemoveEngines(await ingestHealth, dead);
-                findings.AddRange(Findings.OfIngest(await ingestHealth, await delivery));
+                findings.AddRange(
+                    Findings.OfIngest(await ingestHealth, await delivery, ConnectorFindings.Of(await delivery))
+                );
                 findings.AddRange(
                     GetProcessorFindings(await processorsHealth, await servers, await instances, givenUrl)
                 );

@@ -1,18 +1,4 @@
-using Pipeline.Features.Labels.Agreement;
-using Pipeline.Features.Progress.AnnotationTasks;
-using Pipeline.Features.Progress.Attention;
-using Pipeline.Features.Progress.Plans;
-using Pipeline.Features.Statistics.Completeness;
-using Pipeline.Features.Statistics.Efficiency;
-using Pipeline.Features.Statistics.Insights;
-using Pipeline.Features.Statistics.PayableHours;
-using Pipeline.Features.Statistics.Quality;
-using Pipeline.Features.Statistics.Reports;
-using Pipeline.Features.Statistics.Timesheets;
-using Pipeline.Features.Statistics.UserActivity;
-using Pipeline.Features.Statistics.Workloads;
 using Pipeline.Hosting.Health;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Common;
 
@@ -22,39 +8,6 @@ namespace Pipeline.Features.Common;
 /// </summary>
 static class ReplicaReads
 {
-    /// <summary>They only read, and use no locks or temporary tables. Other services always use the primary.</summary>
-    static readonly Type[] Readers =
-    [
-        typeof(AgreementReader),
-        typeof(AnnotationTaskReader),
-        typeof(AttentionFinder),
-        typeof(CompletenessCheck),
-        typeof(DirectoryReader),
-        typeof(EfficiencyReader),
-        typeof(ErrorMessageReader),
-        typeof(ImportGapReader),
-        typeof(MemberMetricsReader),
-        typeof(MemberReader),
-        typeof(MetricsReader),
-        typeof(MissingWorkReader),
-        typeof(OpenTaskReader),
-        typeof(PayableTimeReader),
-        typeof(PeopleMetricsReader),
-        typeof(ProgressReader),
-        typeof(QualityReader),
-        typeof(RawCountsReader),
-        typeof(TaskBacklogReader),
-        typeof(TeamHistoryReader),
-        typeof(ThroughputReader),
-        typeof(TimelineReader),
-        typeof(TimesheetEntries),
-        typeof(TimesheetReader),
-        typeof(VerdictCommentReader),
-        typeof(WorkDayReader),
-        typeof(WorkloadReader),
-        typeof(WorkPatternReader),
-    ];
-
     /// <summary>Adds nothing unless a replica is configured.</summary>
     public static void AddReplicaReads(this IServiceCollection services, IConfiguration configuration)
     {
@@ -68,13 +21,23 @@ static class ReplicaReads
         );
         services.AddSingleton<ReadReplica>();
         services.AddDependency(ReadReplica.Key, p => p.GetRequiredService<ReadReplica>().ProbeAsync);
-        foreach (var reader in Readers)
-            services.AddKeyedSingleton(reader, ReadReplica.Key, (p, _) =>
-            {
-                var parameters = reader.GetConstructors().Single().GetParameters();
-                var ofReplica = parameters.Select(x => p.GetKeyedService(x.ParameterType, ReadReplica.Key));
-                return ActivatorUtilities.CreateInstance(p, reader, [.. ofReplica.OfType<object>()]);
-            });
+    }
+
+    /// <summary>
+    /// Adds a service that can run on the query pool or on the replica. It must only read, and use no locks or temporary
+    /// tables. Other services always use the primary.
+    /// </summary>
+    public static IServiceCollection AddReader<T>(this IServiceCollection services)
+        where T : class =>
+        services
+            .AddSingleton(p => Create<T>(p, QueryPool.Key))
+            .AddKeyedSingleton(ReadReplica.Key, (p, _) => Create<T>(p, ReadReplica.Key));
+
+    static T Create<T>(IServiceProvider services, string pool)
+    {
+        var parameters = typeof(T).GetConstructors().Single().GetParameters();
+        var onPool = parameters.Select(p => services.GetKeyedService(p.ParameterType, pool));
+        return ActivatorUtilities.CreateInstance<T>(services, [.. onPool.OfType<object>()]);
     }
 
     /// <summary>
@@ -91,7 +54,8 @@ static class ReplicaReads
                     return next;
                 var readers = factory
                     .MethodInfo.GetParameters()
-                    .Where(p => Readers.Contains(p.ParameterType))
+                    .Where(p => p.ParameterType != typeof(NpgsqlDataSource))
+                    .Where(p => services.GetKeyedService(p.ParameterType, ReadReplica.Key) is not null)
                     .ToDictionary(
                         p => p.Position,
                         p => services.GetRequiredKeyedService(p.ParameterType, ReadReplica.Key)

@@ -70,7 +70,12 @@ sealed class SyncState
 }
 
 /// <summary>The counts of both sides. While they stay the same, another comparison would find nothing new.</summary>
-sealed record Comparison(long? ToolTasks, long? ToolToDo, Features.Connectors.Syncing.TaskCounts Ours, DateTimeOffset At);
+sealed record Comparison(
+    long? ToolTasks,
+    long? ToolToDo,
+    Features.Connectors.Syncing.TaskCounts Ours,
+    DateTimeOffset At
+);
 
 /// <param name="Phase"><c>pulling</c>, <c>storing</c> (waiting for the processors) or <c>comparing</c>.</param>
 /// <param name="Unit">What <paramref name="Done"/> and <paramref name="Total"/> count.</param>

@@ -1,10 +1,6 @@
 using System.Globalization;
-using Pipeline.Features.Imports.Notes;
-using Pipeline.Features.Imports.Pending;
 using Pipeline.Features.Imports.Publishing;
-using Pipeline.Features.Imports.Spreadsheets.History;
 using Pipeline.Features.Imports.Uploads.Api;
-using Pipeline.Features.Labels;
 
 namespace Pipeline.Features.Imports;
 
@@ -12,24 +8,6 @@ namespace Pipeline.Features.Imports;
 static class ImportEndpoints
 {
     /// <summary>The host must also register an <see cref="IImportPublisher"/>.</summary>
-    public static IServiceCollection AddImporters(this IServiceCollection services) =>
-        services
-            .AddUploads()
-            .AddLabelImports()
-            .AddSingleton<StoredEventIds>()
-            .AddSingleton<DurationLimit>()
-            .AddSingleton<FileOnlyRunner>()
-            .AddSingleton<ImportNoteStore>()
-            .AddSingleton<EarlierTableImports>()
-            .AddSingleton<PendingBatchStore>()
-            .AddSingleton<ImportDelivery>()
-            .AddSingleton<TableHistoryStore>()
-            .AddSingleton<DefaultZones>()
-            .AddSingleton<ImportRunner>()
-            .AddSingleton<ImportRequestHandler>()
-            .AddSingleton<PendingBatchWorker>()
-            .AddHostedService(p => p.GetRequiredService<PendingBatchWorker>());
-
     /// <param name="audit">Records a request in the audit log. Other imports must work without PostgreSQL, so it runs
     /// only for replacements.</param>
     public static void MapImporters(this IEndpointRouteBuilder events, IEndpointFilter audit)

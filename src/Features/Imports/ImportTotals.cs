@@ -107,7 +107,10 @@ sealed class ImportTotals(string systemUser)
     /// <summary>A table reports the time of a long object a second time as heartbeats, and only those count.</summary>
     public static double Duration(ImportedEvent e) =>
         double.TryParse(e.Data["duration"]?.ToJsonString(), CultureInfo.InvariantCulture, out var ms)
-        && !(e.Type == EventType.Annotation && ms > Features.Imports.Spreadsheets.Rows.RowEvents.HeartbeatInterval.TotalMilliseconds)
+        && !(
+            e.Type == EventType.Annotation
+            && ms > Features.Imports.Spreadsheets.Rows.RowEvents.HeartbeatInterval.TotalMilliseconds
+        )
             ? ms
             : 0;
 

@@ -30,12 +30,6 @@ static class LabelSourceEndpoints
         ) listed ORDER BY source
         """;
 
-    public static IServiceCollection AddLabelImports(this IServiceCollection services) =>
-        services
-            .AddSingleton<LabelHistory>()
-            .AddSingleton<LabelSources>()
-            .AddHostedService(p => p.GetRequiredService<LabelSources>());
-
     /// <param name="audited">A group that records changes in the audit log.</param>
     public static void MapLabelSources(this IEndpointRouteBuilder audited)
     {

@@ -1,9 +1,10 @@
 using Pipeline.Features.Pay.Pricing;
+using Pipeline.Features.People.Team;
 
 namespace Pipeline.Features.Pay;
 
 /// <summary>Guards merging and its undo, which change what people are paid and whose statement they see.</summary>
-sealed class MergeFilter(PayDatabase database) : IEndpointFilter
+sealed class MergeFilter(PayDatabase database) : IMergeGuard
 {
     public async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {

@@ -1,5 +1,6 @@
 using Pipeline.Features.Pay.Pricing;
 using Pipeline.Features.Statistics.PayableHours;
+using Pipeline.Operations.Erasure;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Features.Pay;
@@ -8,37 +9,45 @@ namespace Pipeline.Features.Pay;
 /// Keeps an erasure from causing adjustments, by storing what it changes in closed months. Both steps can be repeated.
 /// The table declarations anonymize the lines of a person who is erased entirely.
 /// </summary>
-sealed class PayErasure(NpgsqlDataSource database, ErasureRequest request)
+sealed class PayErasure : IErasureStep
 {
     /// <summary>Marks the first step as done, even if nothing was due.</summary>
     static readonly PayLine Marker = new(new DateOnly(2000, 1, 1), "", "", "", null, 0, 0);
 
-    readonly PayDatabase _database = new(database);
-
-    bool IsRange => request is not { From: null, To: null };
-
     /// <summary>Records what is due. Its lock also waits for a month that is being closed without this erasure.</summary>
-    public async Task BeforeAsync(CancellationToken cancellationToken)
+    public async Task BeforeEventsAsync(
+        NpgsqlDataSource database,
+        ErasureRequest request,
+        CancellationToken cancellationToken
+    )
     {
-        await using var pay = await _database.BeginChangeAsync(request.Tenant, cancellationToken);
+        await using var pay = await new PayDatabase(database).BeginChangeAsync(request.Tenant, cancellationToken);
         if (pay.Terms.Closed is [] || await pay.ReadErasedAsync(request.Id, null, cancellationToken) is not [])
             return;
-        await pay.AddErasedAsync(request.Id, [Marker, .. await DueAsync(pay, cancellationToken)], cancellationToken);
+        await pay.AddErasedAsync(
+            request.Id,
+            [Marker, .. await DueAsync(pay, request, cancellationToken)],
+            cancellationToken
+        );
         await pay.CommitAsync(cancellationToken);
     }
 
-    /// <summary>Call this before the person's rates and merges are erased.</summary>
-    public async Task AfterAsync(CancellationToken cancellationToken)
+    /// <summary>Stores the difference. This needs the person's rates and merges, which are erased next.</summary>
+    public async Task AfterEventsAsync(
+        NpgsqlDataSource database,
+        ErasureRequest request,
+        CancellationToken cancellationToken
+    )
     {
-        await using var pay = await _database.BeginChangeAsync(request.Tenant, cancellationToken);
+        await using var pay = await new PayDatabase(database).BeginChangeAsync(request.Tenant, cancellationToken);
         if (await pay.ReadErasedAsync(request.Id, null, cancellationToken) is not [_, ..] before)
             return;
-        var ownIds = OwnIds(pay);
+        var ownIds = OwnIds(pay, request);
         var changes = PayLine
-            .Subtract(before, await DueAsync(pay, cancellationToken), pay.Terms.People)
+            .Subtract(before, await DueAsync(pay, request, cancellationToken), pay.Terms.People)
             .FindAll(removed =>
                 ownIds.Contains(removed.UserId)
-                    ? IsRange && removed.Quantity != 0
+                    ? request is not { From: null, To: null } && removed.Quantity != 0
                     // An object whose first completion is erased counts for the next person who completed it.
                     : removed is { Unit: PayUnit.Annotation, Quantity: < 0 }
             );
@@ -48,12 +57,13 @@ sealed class PayErasure(NpgsqlDataSource database, ErasureRequest request)
         await pay.CommitAsync(cancellationToken);
     }
 
-    string[] OwnIds(PayTransaction pay) => [.. request.PerSpelling.SelectMany(id => pay.Terms.People.IdsOf(id.UserId))];
+    static string[] OwnIds(PayTransaction pay, ErasureRequest request) =>
+        [.. request.PerSpelling.SelectMany(id => pay.Terms.People.IdsOf(id.UserId))];
 
-    Task<List<PayLine>> DueAsync(PayTransaction pay, CancellationToken cancellationToken)
+    static Task<List<PayLine>> DueAsync(PayTransaction pay, ErasureRequest request, CancellationToken cancellationToken)
     {
         var affectsOthers = pay.Terms.Rates.All.Any(rate => rate.Unit == PayUnit.Annotation);
-        return new PayCalculator(pay, affectsOthers ? null : OwnIds(pay)).DueAsync(
+        return new PayCalculator(pay, affectsOthers ? null : OwnIds(pay, request)).DueAsync(
             pay.Terms.Closed,
             pay.Terms,
             cancellationToken

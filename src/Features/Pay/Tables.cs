@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Features;
+
+static partial class FeatureTables
 {
     static TableDeclaration PayCurrencies =>
         new("control.pay_currencies", TableKind.Decision, "Each tenant's currency");
@@ -30,5 +32,12 @@ static partial class DeclaredTables
         {
             Users = ["user_id"],
             Erasure = ErasureRule.Delete,
+        };
+
+    static TableDeclaration Restores =>
+        new("control.restores", TableKind.State, "When backups were restored, and the closings that this discarded")
+        {
+            InUseFilter = null,
+            AfterRestore = new("The restore is added"),
         };
 }

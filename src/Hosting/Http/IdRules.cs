@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Pipeline.Contracts.Events;
+using Pipeline.Contracts.Ids;
 
 namespace Pipeline.Hosting.Http;
 
@@ -13,5 +14,22 @@ static class IdRules
         return !JsonStrings
             .CheckKey(new Token(0, bytes.Length, JsonTokenType.String, Escaped: false), bytes, "")
             .Exists;
+    }
+
+    /// <returns>Null if each id is null or valid.</returns>
+    public static Problem? Check(params ReadOnlySpan<string?> ids)
+    {
+        foreach (var id in ids)
+            if (id is not null && !IsValid(IdText.Normal(id)))
+                return new Problem(400, "invalid_id", "An id must have 1 to 128 characters and no control characters.");
+        return null;
+    }
+
+    /// <summary>Decodes and normalizes the id of a route that has one more segment after it.</summary>
+    /// <returns>Null if the id is valid.</returns>
+    public static Problem? ReadProjectId(HttpContext http, ref string projectId)
+    {
+        projectId = IdText.Normal(http.GetRawSegment(fromEnd: 1) ?? projectId);
+        return Check(projectId);
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Pipeline.Features.Connectors;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Health;
@@ -64,7 +65,7 @@ sealed class FindingsReader(
         }
         var ownHealth = ToJson(health.Describe());
         InstanceFindings.RemoveEngines(ownHealth, instances?.DeadAddresses ?? []);
-        var findings = Findings.OfIngest(ownHealth, delivery).Select(Describe);
+        var findings = Findings.OfIngest(ownHealth, delivery, ConnectorFindings.Of(delivery)).Select(Describe);
         return new FindingList(
             [.. findings, .. instances?.Findings ?? []],
             delivery is not null && !delivery.ContainsKey("code")

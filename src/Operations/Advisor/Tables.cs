@@ -1,13 +1,15 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Operations;
+
+static partial class OperationsTables
 {
     static TableDeclaration Snapshots =>
         new("control.snapshots", TableKind.State, "What each process measured about itself")
         {
             IsBackedUp = false,
             InUseFilter = null,
-            Retention = RetentionRule.By("SnapshotStore", "`Advisor:KeepFor`"),
+            Retention = RetentionRule.InCode("`Advisor:KeepFor`"),
         };
 
     static TableDeclaration TuningSteps =>
@@ -15,7 +17,7 @@ static partial class DeclaredTables
         {
             IsBackedUp = false,
             InUseFilter = null,
-            Retention = RetentionRule.By("SnapshotStore", "`Advisor:KeepFor`"),
+            Retention = RetentionRule.InCode("`Advisor:KeepFor`"),
         };
 
     static TableDeclaration Baseline =>

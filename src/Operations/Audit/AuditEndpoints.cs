@@ -1,4 +1,3 @@
-using Pipeline.Features.Statistics.Windows;
 using Pipeline.Hosting;
 
 namespace Pipeline.Operations.Audit;
@@ -31,7 +30,7 @@ static class AuditEndpoints
         [Description("The tenant of user_id. Default: the tenant of this request.")] string? tenant
     )
     {
-        if (WindowQuery.CheckIds(userId) is { } invalidId)
+        if (IdRules.Check(userId) is { } invalidId)
             return invalidId;
         limit ??= 50;
         var user = userId is null

@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Operations;
+
+static partial class OperationsTables
 {
     static TableDeclaration Audit =>
         new("control.audit", TableKind.Decision, "The audit log")
@@ -9,6 +11,6 @@ static partial class DeclaredTables
             Erasure = ErasureRule.Keep("it names operators, and users only by a keyed hash"),
             // The log also records backups, and failed logins with keys that are valid only after the restore.
             InUseFilter = "method NOT IN ('LOGIN', 'COMMAND', '')",
-            Retention = RetentionRule.By("AuditAppender", "400 days"),
+            Retention = RetentionRule.InCode("400 days"),
         };
 }

@@ -16,6 +16,7 @@ namespace Pipeline.Operations.Backups;
 sealed class Backup(
     NpgsqlDataSource database,
     NpgsqlConnectionStringBuilder settings,
+    DataCatalog catalog,
     Action<string> report,
     TimeSpan? retryDelay = null
 )
@@ -63,6 +64,8 @@ sealed class Backup(
                     ?? throw new BackupException(
                         "No revision is live, because a restore into this database has not finished."
                     );
+                if (await catalog.CheckDeclaredAsync(connection, cancellationToken) is { } error)
+                    throw new BackupException(error);
                 // A unique application name identifies the dump's session.
                 var name = $"pipeline-backup-{Guid.NewGuid():N}"[..24];
                 var dump = new PostgresTools(connection, settings, name).RunAsync(
@@ -86,7 +89,7 @@ sealed class Backup(
     }
 
     /// <summary>Uses the fastest compression. The default takes three times as long and saves only a sixth.</summary>
-    static IEnumerable<string> Arguments(string snapshot, string revision, string file) =>
+    IEnumerable<string> Arguments(string snapshot, string revision, string file) =>
         [
             "--format=custom",
             "--compress=1",
@@ -98,7 +101,7 @@ sealed class Backup(
             $"--snapshot={snapshot}",
             "--schema=control",
             $"--schema={revision}",
-            .. DeclaredTables.All.Where(t => !t.IsBackedUp).Select(t => $"--exclude-table-data={t.NameIn(revision)}"),
+            .. catalog.Tables.Where(t => !t.IsBackedUp).Select(t => $"--exclude-table-data={t.NameIn(revision)}"),
             $"--file={file}",
         ];
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Pipeline.Operations.Erasure;
@@ -23,6 +22,7 @@ sealed record RestoreResult(string Revision, int Erasures, IReadOnlyList<string>
 sealed partial class BackupRestorer(
     NpgsqlDataSource database,
     NpgsqlConnectionStringBuilder settings,
+    DataCatalog catalog,
     DeadLetterCipher? cipher = null
 )
 {
@@ -41,14 +41,7 @@ sealed partial class BackupRestorer(
 
         """;
 
-    /// <summary>Pay statements warn about the restores in this table.</summary>
-    const string RecordRestore =
-        "INSERT INTO control.restores (restored_at, discarded_closings) VALUES (now(), $1::jsonb)";
-
-    static readonly JsonSerializerOptions SnakeCase = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
-
-    /// <summary>Called as soon as a closing is dropped, because a resumed restore can no longer find it.</summary>
-    public Action<DiscardedClosing> ReportDiscarded { get; init; } = _ => { };
+    public Action<string> ReportWarning { get; init; } = _ => { };
 
     /// <summary>Records the restore in the restored audit log, in the final transaction.</summary>
     public Func<NpgsqlConnection, Task> RecordAudit { get; init; } = _ => Task.CompletedTask;
@@ -64,22 +57,22 @@ sealed partial class BackupRestorer(
         var (hash, isChecked) = await BackupFile.VerifyAsync(file, cancellationToken);
         string revision;
         IReadOnlyCollection<JsonObject> erasures;
-        List<DiscardedClosing> discarded;
-        await using (var target = await RestoreTarget.LockAsync(database, cancellationToken))
+        List<RestorePlan> plans = [];
+        await using (var target = await RestoreTarget.LockAsync(database, catalog, cancellationToken))
         {
             var tools = new PostgresTools(target.Session, settings, "pipeline-restore");
             revision = await RevisionAsync(tools, file, cancellationToken);
             var id = list is not null || Replaces ? await DatabaseIdAsync(tools, file, cancellationToken) : null;
             erasures = list is null ? [] : await ErasureList.ReadAsync(list, id, cancellationToken);
-            discarded = Replaces
-                ? await DiscardedClosing.FindAsync(target.Session, tools, file, cancellationToken)
-                : [];
+            foreach (var step in catalog.Steps<IRestoreStep>())
+                plans.Add(await step.PlanAsync(Replaces ? target.Session : null, tools, file, cancellationToken));
             // 2. Restore the tables in one transaction, so a running Ingest sees all of them or none.
             var name = $"{Path.GetFileName(file)} {hash[..HashDigits]}";
             var listed = list is null ? null : erasures.Select(ErasureList.IdOf);
             if (await target.ClearAsync(name, Replaces ? id : null, listed, cancellationToken))
             {
-                discarded.ForEach(ReportDiscarded);
+                foreach (var warning in plans.SelectMany(plan => plan.Warnings))
+                    ReportWarning(warning);
                 var cleanUp = CleanUp.In(revision, name.Replace("'", "''", StringComparison.Ordinal));
                 await tools.RestoreAsync(file, Begin, cleanUp, cancellationToken);
             }
@@ -89,19 +82,24 @@ sealed partial class BackupRestorer(
         // 4. Repeat later erasures, so no host serves erased data. The processors verify them and erase the other
         // stores.
         await using var session = await database.OpenConnectionAsync(cancellationToken);
+        if (await catalog.CheckDeclaredAsync(session, cancellationToken) is { } error)
+            throw new BackupException($"{error} Then run the same command again to finish the restore.");
         await Migrations.RunAsync(session, "ANALYZE", cancellationToken);
         int restored;
         await using (var refresh = await session.BeginTransactionAsync(cancellationToken))
         {
             foreach (var sql in Corrections(revision))
                 await Migrations.RunAsync(session, sql, cancellationToken);
-            restored = await new ErasureRestorer(session, revision, cipher).RestoreAsync(erasures, cancellationToken);
+            restored = await new ErasureRestorer(session, catalog, revision, cipher).RestoreAsync(
+                erasures,
+                cancellationToken
+            );
             await refresh.CommitAsync(cancellationToken);
         }
         foreach (
             var erasure in await new ErasureRequests(database).PendingAsync(ErasureRequests.Postgres, cancellationToken)
         )
-            await new PostgresErasure(database, cipher: cipher).EraseAsync(erasure, cancellationToken);
+            await new PostgresErasure(database, catalog, cipher: cipher).EraseAsync(erasure, cancellationToken);
         // 5. Make the revision live. This commit completes the restore.
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         await Migrations.RunAsync(
@@ -109,9 +107,8 @@ sealed partial class BackupRestorer(
             $"INSERT INTO control.live (revision) VALUES ('{revision}'); COMMENT ON SCHEMA control IS NULL",
             cancellationToken
         );
-        await session
-            .Command(RecordRestore, JsonSerializer.Serialize(discarded, SnakeCase))
-            .RunAsync(cancellationToken);
+        foreach (var plan in plans)
+            await plan.CompleteAsync(session);
         await RecordAudit(session);
         await transaction.CommitAsync(cancellationToken);
         return new RestoreResult(
@@ -123,10 +120,10 @@ sealed partial class BackupRestorer(
     }
 
     /// <summary>The statements that correct what is outdated in a backup.</summary>
-    static IEnumerable<string> Corrections(string revision)
+    IEnumerable<string> Corrections(string revision)
     {
         // Like a batch, lock the revision's rows before those in control.
-        foreach (var table in DeclaredTables.All.OrderByDescending(t => t.IsInRevision))
+        foreach (var table in catalog.Tables.OrderByDescending(t => t.IsInRevision))
         {
             if (table.RevisionColumn is { } column)
                 yield return $"DELETE FROM {table.FullName} WHERE {column} <> '{revision}'";

@@ -11,7 +11,7 @@ namespace Pipeline.Operations.Backups;
 /// who is listed only by hash is looked up among the users in the database. If there is no match, nothing needs
 /// deleting, and the tombstone blocks the user's events when they are read from Kafka again.
 /// </summary>
-sealed class ErasureRestorer(NpgsqlConnection session, string revision, DeadLetterCipher? cipher)
+sealed class ErasureRestorer(NpgsqlConnection session, DataCatalog catalog, string revision, DeadLetterCipher? cipher)
 {
     const string Insert = $"""
         WITH next AS ({Tombstones.IncrementVersion} RETURNING version),
@@ -67,7 +67,7 @@ sealed class ErasureRestorer(NpgsqlConnection session, string revision, DeadLett
     async Task<HashSet<string>> DeclaredUsersAsync(string tenant, CancellationToken cancellationToken)
     {
         var users = new HashSet<string>();
-        foreach (var table in DeclaredTables.All)
+        foreach (var table in catalog.Tables)
         foreach (var column in table.Users)
         {
             var ids = $"SELECT {column.Ids} AS id FROM {table.NameIn(revision)} WHERE {table.TenantFilter}";

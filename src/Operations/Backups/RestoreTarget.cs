@@ -8,7 +8,7 @@ namespace Pipeline.Operations.Backups;
 /// asks to replace it.
 /// </summary>
 /// <param name="session">Holds the migration lock until it is disposed, so starting hosts wait.</param>
-sealed class RestoreTarget(NpgsqlConnection session) : IAsyncDisposable
+sealed class RestoreTarget(NpgsqlConnection session, DataCatalog catalog) : IAsyncDisposable
 {
     const string Schemas =
         @"SELECT nspname::text FROM pg_namespace WHERE nspname IN ('control', 'pipeline') OR nspname ~ '^rev_\d+$'";
@@ -38,9 +38,13 @@ sealed class RestoreTarget(NpgsqlConnection session) : IAsyncDisposable
     /// <summary>How long to wait for readers of the schemas that are dropped.</summary>
     const int LockTimeoutMs = 10_000;
 
-    public static async Task<RestoreTarget> LockAsync(NpgsqlDataSource database, CancellationToken cancellationToken)
+    public static async Task<RestoreTarget> LockAsync(
+        NpgsqlDataSource database,
+        DataCatalog catalog,
+        CancellationToken cancellationToken
+    )
     {
-        var target = new RestoreTarget(await database.OpenConnectionAsync(cancellationToken));
+        var target = new RestoreTarget(await database.OpenConnectionAsync(cancellationToken), catalog);
         await target.RunAsync(
             $"SET idle_session_timeout = 0; SELECT pg_advisory_lock({Migrations.AdvisoryLock}); "
                 + $"SELECT pg_advisory_lock({RestoreLock}); SELECT pg_advisory_unlock({RestoreLock})",
@@ -118,7 +122,7 @@ sealed class RestoreTarget(NpgsqlConnection session) : IAsyncDisposable
         foreach (var (schema, name) in await session.Command(Tables).ToListAsync<(string, string)>(cancellationToken))
         {
             // A table without a declaration, such as a week of events, must be empty.
-            var declared = DeclaredTables.All.FirstOrDefault(t =>
+            var declared = catalog.Tables.FirstOrDefault(t =>
                 t.IsInRevision == (schema != "control") && t.NameIn(schema) == name
             );
             if ((declared is null ? "true" : declared.InUseFilter) is { } filter)

@@ -18,7 +18,12 @@ static class Findings
     const double ClockSkewMaxS = 5;
 
     /// <param name="delivery">The response of <c>/health/delivery</c>.</param>
-    public static IEnumerable<Finding> OfIngest(JsonObject? health, JsonObject? delivery)
+    /// <param name="ofFeatures">Included only if Ingest responds and shows its details.</param>
+    public static IEnumerable<Finding> OfIngest(
+        JsonObject? health,
+        JsonObject? delivery,
+        IEnumerable<Finding> ofFeatures
+    )
     {
         if (SaysItsStatusAlone(health))
             return [NoAccess(Ingest, health!, delivery)];
@@ -31,9 +36,7 @@ static class Findings
                     "start Ingest, or set its address with --url; no events are accepted while it is down"
                 ),
             ];
-        return Read()
-            .Concat(DeliveryFindings.Of(delivery))
-            .Concat(ConnectorFindings.Of(delivery?["connectors"] as JsonArray));
+        return Read().Concat(DeliveryFindings.Of(delivery)).Concat(ofFeatures);
 
         IEnumerable<Finding> Read()
         {

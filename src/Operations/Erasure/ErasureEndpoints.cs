@@ -1,7 +1,8 @@
-using Pipeline.Features.Statistics.Performance;
-using Pipeline.Features.Statistics.Windows;
+using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Metrics;
+using Pipeline.Sinks.Influx;
+using Pipeline.Sinks.Queries;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Erasure;
@@ -35,15 +36,16 @@ static class ErasureEndpoints
     static async Task<Results<JsonHttpResult<ErasurePreview>, Problem>> PreviewAsync(
         [FromRoute(Name = "user_id")] string userId,
         HttpContext http,
-        ErasureRequests erasures,
+        IPeopleDirectory directory,
         Pseudonyms pseudonyms
     )
     {
         userId = http.GetRawSegment() ?? userId;
-        if (WindowQuery.CheckIds(userId) is { } invalidId)
+        if (IdRules.Check(userId) is { } invalidId)
             return invalidId;
         var pseudonym = pseudonyms.AlternateId(http.Tenant(), userId);
-        var merged = await erasures.MergedIdsAsync(http.Tenant(), userId, pseudonym, http.RequestAborted);
+        var people = await directory.ReadPeopleAsync(http.Tenant(), http.RequestAborted);
+        var merged = ErasureRequests.MergedIds(people, userId, pseudonym);
         return TypedResults.Json(new ErasurePreview([userId, .. merged]), ApiJson.Options);
     }
 
@@ -54,21 +56,22 @@ static class ErasureEndpoints
         HttpContext http,
         ErasureRequests erasures,
         Pseudonyms pseudonyms,
-        [FromServices] PerformanceReader? influx
+        IPeopleDirectory people,
+        IConfiguration configuration
     )
     {
         userId = http.GetRawSegment() ?? userId;
-        if (WindowQuery.CheckIds(userId) is { } invalidId)
+        if (IdRules.Check(userId) is { } invalidId)
             return invalidId;
         // Only whole buckets can be recomputed, so the range follows the rules for statistics windows. It must be
         // exact, because nothing may be erased based on a guessed time.
-        if (WindowTimes.Read(from, "from", TimeLimits.Beginning, out var begin) is { } invalidFrom)
+        if (TimeParameters.Read(from, "from", TimeLimits.Beginning, out var begin) is { } invalidFrom)
             return invalidFrom;
-        if (WindowTimes.Read(to, "to", TimeLimits.End, out var end) is { } invalidTo)
+        if (TimeParameters.Read(to, "to", TimeLimits.End, out var end) is { } invalidTo)
             return invalidTo;
         if (begin >= end)
             return QueryTime.ReversedRange("empty_window", begin, end) with { Parameter = "to" };
-        if (influx is not null)
+        if (configuration.IsConfigured(InfluxOptions.Section))
             // This deployment has InfluxDB, even if no processor has registered it yet.
             await erasures.RegisterAsync(ErasureRequests.InfluxDb, isEraser: false, http.RequestAborted);
         Guid id;
@@ -80,7 +83,8 @@ static class ErasureEndpoints
                 from is null ? null : begin,
                 to is null ? null : end,
                 http.RequestAborted,
-                pseudonyms.AlternateId(http.Tenant(), userId)
+                pseudonyms.AlternateId(http.Tenant(), userId),
+                await people.ReadPeopleAsync(http.Tenant(), http.RequestAborted)
             );
         }
         catch (RowsExpiredException e)

@@ -40,11 +40,12 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
         DateTime? from,
         DateTime? to,
         CancellationToken cancellationToken,
-        string? pseudonym = null
+        string? pseudonym = null,
+        PersonMap? people = null
     )
     {
         var requests = new List<ErasureRequest>();
-        var merged = await MergedIdsAsync(tenant, userId, pseudonym, cancellationToken);
+        var merged = MergedIds(people ?? PersonMap.Empty, userId, pseudonym);
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         // The parts run first, because the receipt of an earlier release doesn't wait for them.
         var parts = new List<Guid>();
@@ -73,15 +74,8 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
     }
 
     /// <summary>The other ids of the same person, which an erasure of the user also covers.</summary>
-    public async Task<string[]> MergedIdsAsync(
-        string tenant,
-        string userId,
-        string? pseudonym,
-        CancellationToken cancellationToken
-    )
+    public static string[] MergedIds(PersonMap people, string userId, string? pseudonym)
     {
-        await using var session = await database.OpenConnectionAsync(cancellationToken);
-        var people = await PersonMap.ReadAsync(session, tenant, cancellationToken);
         string[] own = [userId, IdText.Normal(userId), pseudonym ?? userId];
         return [.. own.SelectMany(people.IdsOf).Except(own).Order(StringComparer.Ordinal)];
     }

@@ -1,6 +1,7 @@
 using Pipeline.Hosting;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Erasure;
@@ -8,13 +9,14 @@ namespace Pipeline.Operations.Erasure;
 /// <summary>Erases from PostgreSQL, and records in the receipt when the copies in Kafka and RabbitMQ expire.</summary>
 sealed class PostgresErasureTarget(
     [FromKeyedServices(ErasureServices.Sessions)] NpgsqlDataSource sessions,
+    DataCatalog catalog,
     ErasureRequests requests,
     ErasureExpiries expiries,
     Failpoints failpoints,
     DeadLetterCipher cipher
 ) : IErasureTarget
 {
-    readonly PostgresErasure _erasure = new(sessions, failpoints.Of<ErasurePoint>(), cipher);
+    readonly PostgresErasure _erasure = new(sessions, catalog, failpoints.Of<ErasurePoint>(), cipher);
 
     public string Name => ErasureRequests.Postgres;
 

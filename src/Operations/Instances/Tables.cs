@@ -1,12 +1,14 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Operations;
+
+static partial class OperationsTables
 {
     static TableDeclaration Instances =>
         new("control.instances", TableKind.State, "The latest heartbeat of each processor")
         {
             IsBackedUp = false,
             InUseFilter = null,
-            Retention = RetentionRule.By("InstanceStore", "1 hour"),
+            Retention = RetentionRule.InCode("1 hour"),
         };
 }

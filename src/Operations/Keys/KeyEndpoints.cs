@@ -35,8 +35,7 @@ sealed record KeyList(IReadOnlyList<KeyResponse> Keys);
 /// <summary>Lists, creates, rotates and revokes API keys.</summary>
 static class KeyEndpoints
 {
-    public static IServiceCollection AddKeys(this IServiceCollection services) =>
-        services.AddOnQueryPool<KeyStore>().AddOnQueryPool<InvitationStore>().AddOnQueryPool<Invitees>();
+    public static IServiceCollection AddKeys(this IServiceCollection services) => services.AddOnQueryPool<KeyStore>();
 
     public static void MapKeys(this IEndpointRouteBuilder operations)
     {
@@ -77,18 +76,16 @@ static class KeyEndpoints
         HttpContext http,
         KeyStore keys,
         KeyWatch watch,
-        Invitees invitees,
+        IPeopleDirectory people,
         TimeProvider clock
     )
     {
         var secret = NewKeyText.Make();
         if (query.TryCreate(http.Caller(), secret, clock, out var key) is { } problem)
             return problem;
-        var warning =
-            key is { Tenant: { } tenant, UserId: { } user }
-            && await invitees.FindUserAsync(tenant, user, http.RequestAborted) is null
-                ? Invitees.UnknownUser(user).Detail
-                : null;
+        var warning = key is { Tenant: { } tenant, UserId: { } user }
+            ? await people.CheckUserAsync(tenant, user, http.RequestAborted)
+            : null;
         return await CreatedAsync(http, await keys.AddAsync(key, http.RequestAborted), secret, watch, warning);
     }
 

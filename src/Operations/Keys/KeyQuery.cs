@@ -1,5 +1,4 @@
 using Pipeline.Contracts.Ids;
-using Pipeline.Features.Statistics.Windows;
 
 namespace Pipeline.Operations.Keys;
 
@@ -63,7 +62,7 @@ sealed class KeyQuery
                 "project_id",
                 "is required for a client. For several projects, create an invitation."
             );
-        if (WindowQuery.CheckIds(UserId, ProjectId) is { } invalidId)
+        if (IdRules.Check(UserId, ProjectId) is { } invalidId)
             return invalidId;
         // Analysis engines receive the tenant in an HTTP header, which loses leading and trailing spaces.
         if (Tenant is { Length: 0 or > 256 } || Tenant?.Any(char.IsControl) == true || Tenant != Tenant?.Trim())

@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Operations;
+
+static partial class OperationsTables
 {
     static TableDeclaration Keys =>
         new("control.keys", TableKind.Decision, "API keys and invitations, as hashes")

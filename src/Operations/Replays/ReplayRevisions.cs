@@ -161,7 +161,7 @@ sealed class ReplayRevisions(NpgsqlConnection session)
     /// partitions can't be acquired any more.
     /// </summary>
     /// <returns>False while it has readers.</returns>
-    public async Task<bool> TryRemoveAsync(Replay replay, CancellationToken cancellationToken)
+    public async Task<bool> TryRemoveAsync(Replay replay, DataCatalog catalog, CancellationToken cancellationToken)
     {
         const string IsDiscarding =
             "SELECT true FROM control.replays WHERE revision = $1 AND state = 'discarding' FOR UPDATE";
@@ -173,7 +173,7 @@ sealed class ReplayRevisions(NpgsqlConnection session)
             if (!await session.Command(IsDiscarding, replay.Revision).FirstOrDefaultAsync<bool>(cancellationToken))
                 return false;
             var deletes =
-                from table in DeclaredTables.All
+                from table in catalog.Tables
                 where table.RevisionColumn is not null
                 select $"DELETE FROM {table.FullName} WHERE {table.RevisionColumn} = '{replay.Revision}'";
             await Migrations.RunAsync(

@@ -1,7 +1,6 @@
 using Pipeline.Operations.Replays.History;
 using Pipeline.Operations.Replays.Points;
 using Pipeline.Operations.Replays.Reading;
-using Pipeline.Operations.Undo;
 
 namespace Pipeline.Operations.Replays;
 
@@ -22,7 +21,7 @@ static class ReplayServices
     {
         // Indexing a week of rows can take long.
         services.AddSessions(PointRewriteWorker.Sessions, commandTimeout: 0);
-        services.AddSingleton<IRowPointWriter, TWriter>().AddSingleton<PointRewriter>().AddSingleton<PointUndo>();
+        services.AddSingleton<IRowPointWriter, TWriter>().AddSingleton<PointRewriter>();
         services.AddHostedService<PointRewriteWorker>();
     }
 }

@@ -109,13 +109,6 @@ sealed class ReplayStore(NpgsqlDataSource database)
             .Command("UPDATE control.replay_logs SET held_at = NULL, held_until = NULL WHERE held_until = 'infinity'")
             .RunAsync(cancellationToken);
 
-    /// <inheritdoc cref="EarlierDays.TryCopyAsync"/>
-    public Task<bool> TryCopyEarlierDaysAsync(
-        Replay replay,
-        NpgsqlConnection session,
-        CancellationToken cancellationToken
-    ) => new EarlierDays(session, database, replay).TryCopyAsync(cancellationToken);
-
     /// <returns>The progress of rewriting InfluxDB's points. Null unless the replay was promoted and is live.</returns>
     public async Task<PointRewriteStatus?> PointsAsync(Replay replay, CancellationToken cancellationToken) =>
         replay.State == ReplayState.Live

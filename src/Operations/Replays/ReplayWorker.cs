@@ -1,7 +1,9 @@
 using System.Data;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
+using Pipeline.Operations.Replays.History;
 using Pipeline.Operations.Replays.Reading;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Operations.Replays;
 
@@ -11,6 +13,8 @@ namespace Pipeline.Operations.Replays;
 /// </summary>
 sealed class ReplayWorker(
     [FromKeyedServices(ReplayWorker.Sessions)] WorkSessions sessions,
+    NpgsqlDataSource database,
+    DataCatalog catalog,
     ReplayStore replays,
     ReplayPlanner planner,
     IConfiguredTopics topics,
@@ -115,7 +119,7 @@ sealed class ReplayWorker(
                 }
                 break;
             case ReplayState.Discarding:
-                if (await revisions.TryRemoveAsync(replay, cancellationToken))
+                if (await revisions.TryRemoveAsync(replay, catalog, cancellationToken))
                     Logger.ReplayRemoved(replay.Name, replay.Revision);
                 break;
             case ReplayState.Running when Clock.GetUtcNow().UtcDateTime - replay.ReplacedAt > Replay.RollbackPeriod:
@@ -141,7 +145,7 @@ sealed class ReplayWorker(
 
         async Task CopyAsync(Replay replay)
         {
-            if (!await replays.TryCopyEarlierDaysAsync(replay, session, cancellationToken))
+            if (!await new EarlierDays(session, database, catalog, replay).TryCopyAsync(cancellationToken))
                 return;
             Logger.EarlierDaysCopied(replay.Name, replay.Revision);
             await replays.SetErrorAsync(replay.Revision, null, cancellationToken);

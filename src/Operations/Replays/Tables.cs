@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Operations;
+
+static partial class OperationsTables
 {
     static TableDeclaration Replays =>
         new("control.replays", TableKind.State, "Replays and their revisions")
@@ -22,12 +24,6 @@ static partial class DeclaredTables
         {
             IsBackedUp = false,
             RevisionColumn = "revision",
-        };
-
-    static TableDeclaration OwnCounting =>
-        new("revision.own_counting", TableKind.State, "A replay's own duration limit")
-        {
-            Replay = ReplayRule.By("ReplayRevisions", "Set at the start"),
         };
 
     static TableDeclaration MissingPoints =>

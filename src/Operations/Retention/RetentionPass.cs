@@ -12,7 +12,8 @@ namespace Pipeline.Operations.Retention;
 sealed class RetentionPass(
     RetentionOptions options,
     [FromKeyedServices(RetentionServices.Sessions)] WorkSessions sessions,
-    ITopicCatalog catalog,
+    ITopicCatalog topics,
+    DataCatalog catalog,
     RetentionMetrics metrics,
     RetentionStatus status,
     TimeProvider clock,
@@ -74,9 +75,9 @@ sealed class RetentionPass(
         return isComplete;
     }
 
-    static IEnumerable<string> DeclaredDeletes(List<string> revisions) =>
-        DeclaredTables
-            .All.SelectMany(table => revisions.Select(r => table.Retention?.SqlFor(table.NameIn(r))))
+    IEnumerable<string> DeclaredDeletes(List<string> revisions) =>
+        catalog
+            .Tables.SelectMany(table => revisions.Select(r => table.Retention?.SqlFor(table.NameIn(r))))
             .OfType<string>()
             .Distinct();
 
@@ -147,7 +148,7 @@ sealed class RetentionPass(
     {
         try
         {
-            return position.NextOffset >= (await catalog.ReadExtentAsync(position.Topic, position.Partition)).End;
+            return position.NextOffset >= (await topics.ReadExtentAsync(position.Topic, position.Partition)).End;
         }
         catch (Exception e) when (e is TopicUnavailableException or DependencyUnavailableException)
         {

@@ -81,7 +81,7 @@ sealed class WeekRetention(NpgsqlConnection session)
         {
             // 1. No erasure can be requested until this commits, and then it sees which rows are gone.
             await RunAsync($"SET LOCAL lock_timeout = {LockTimeoutMs}; SELECT FROM control.tombstone_state FOR UPDATE");
-            if (await IsTrueAsync($"SELECT {ErasureRequests.AnyPendingInPostgres} OR {UndoRequests.AnyPending}"))
+            if (await IsTrueAsync($"SELECT {ErasureRequests.AnyPendingInPostgres} OR {UndoneEvents.AnyPending}"))
                 return WeekDrop.HeldByErasure;
             // A replay that has yet to copy earlier days needs the rows too: only they record how running totals grew.
             if (await IsTrueAsync(AnyPinned) || await IsTrueAsync(EarlierDays.AnyPending))

@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Operations;
+
+static partial class OperationsTables
 {
     static TableDeclaration PanelRoles =>
         new("control.panel_roles", TableKind.Decision, "The tenant that each Grafana role may read");

@@ -1,6 +1,6 @@
-using Pipeline.Features.Statistics.Windows;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Operations.DeadLetters;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Operations.Trail;
 
@@ -49,13 +49,13 @@ static class UserTrailEndpoint
     {
         if (userId is null)
             return Problem.InvalidParameter("user_id", "is required.");
-        if (WindowQuery.CheckIds(userId) is { } invalidId)
+        if (IdRules.Check(userId) is { } invalidId)
             return invalidId;
         if (tenant is not null && (tenant.Length == 0 || tenant.Any(char.IsControl)))
             return Problem.InvalidParameter("tenant", "must not be empty or contain control characters.");
         if (DeadLetterQuery.CheckTenant(http, tenant) is { } problem)
             return problem;
-        if (WindowQuery.ReadZone(tz, out var zone) is { } invalidZone)
+        if (TimeParameters.ReadZone(tz, out var zone) is { } invalidZone)
             return invalidZone;
 
         tenant ??= http.Tenant();

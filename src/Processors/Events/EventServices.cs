@@ -1,9 +1,7 @@
-using Pipeline.Features.Progress.Plans;
 using Pipeline.Hosting;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Retention;
-using Pipeline.Operations.Undo;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Replays;
@@ -33,15 +31,12 @@ static class EventServices
         services.AddSingleton<LiveLoad>().AddSingleton<StoredBatchReporter>().AddConsumer<EventsPostgresProcessor>();
         services.AddSingleton<CompactionGaps>();
         services.AddErasure<PostgresErasureTarget>();
-        services.AddHostedService<Operations.Erasure.Postgres.MissedErasureWorker>();
-        services.AddUndo();
         services.AddSingleton<ReadReplayRevisions>(
             (session, maxLag, cancellationToken) => FollowedReplays.ReadAsync(session, cancellationToken, maxLag)
         );
         services.AddDailyRollup(p => p.GetRequiredService<ProcessorsOptions>().DaysInterval);
         services.AddTaskFollower(p => p.GetRequiredService<ProcessorsOptions>().TaskTimesInterval);
         services.AddHostedService<ConservationMonitor>().AddHostedService<ChecksumCleanupWorker>();
-        services.AddSingleton<StoredForecasts>().AddHostedService<ForecastWorker>();
         services.AddRetention();
         services.AddSingleton<PoisonRecords>().AddSingleton<LiveOutcomes>();
         services.AddHostedService<ReplayConsumers>().AddReplays();

@@ -1,13 +1,15 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Sinks;
+
+static partial class SinkTables
 {
     static TableDeclaration DeadLetters =>
         new("control.dead_letters", TableKind.Fact, "Dead letters of all consumers but `events-postgres`")
         {
             PersonalData = ["key", "value", "header_values", "message"],
             NotPersonal = ["sealed_by"],
-            Erasure = ErasureRule.By("DeadLetterErasure", "Deleted, or the assignee is removed"),
+            Erasure = ErasureRule.InCode("Deleted, or the assignee is removed"),
         };
 
     static TableDeclaration EventDeadLetters =>
@@ -15,7 +17,7 @@ static partial class DeclaredTables
         {
             FullName = "revision.dead_letters",
             Purpose = "Dead letters of `events-postgres`",
-            Replay = ReplayRule.By("EarlierRows", "Earlier conflicts are copied"),
+            Replay = ReplayRule.InCode("Earlier conflicts are copied"),
         };
 
     static TableDeclaration Floods =>

@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Sinks;
+
+static partial class SinkTables
 {
     static TableDeclaration IngestCounts =>
         new("control.ingest_counts", TableKind.Fact, "Counts of what Ingest rejected and clients dropped");
@@ -8,6 +10,6 @@ static partial class DeclaredTables
     static TableDeclaration CountedDrops =>
         new("control.counted_drops", TableKind.State, "The batches whose dropped events are already counted")
         {
-            Retention = RetentionRule.By("IngestCountWriter", "30 days"),
+            Retention = RetentionRule.InCode("30 days"),
         };
 }

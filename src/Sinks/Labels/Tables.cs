@@ -1,13 +1,15 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Sinks;
+
+static partial class SinkTables
 {
     static TableDeclaration Labels =>
         new("revision.labels", TableKind.Fact, "The contents of each `label` event")
         {
             Users = ["user_id"],
             PersonalData = ["answers"],
-            Erasure = ErasureRule.By("LabelErasure", "Deleted") with
+            Erasure = ErasureRule.InCode("Deleted") with
             {
                 Range = "received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5",
             },
@@ -18,7 +20,7 @@ static partial class DeclaredTables
         new("revision.label_members", TableKind.Derived, "How many labels each user has in a project")
         {
             Users = ["user_id"],
-            Erasure = ErasureRule.By("LabelErasure", "Recomputed"),
-            Replay = ReplayRule.By("EarlierRows", "Recounted"),
+            Erasure = ErasureRule.InCode("Recomputed"),
+            Replay = ReplayRule.InCode("Recounted"),
         };
 }

@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Sinks;
+
+static partial class SinkTables
 {
     static TableDeclaration Offsets =>
         new("revision.offsets", TableKind.State, "The next offset and the owner of each partition")
@@ -41,7 +43,7 @@ static partial class DeclaredTables
         new("control.record_checksums", TableKind.State, "Checksums of the records that were read, to detect a loss")
         {
             InUseFilter = null,
-            Retention = RetentionRule.By("ChecksumCleanupWorker", "14 days"),
+            Retention = RetentionRule.InCode("14 days"),
         };
 
     static TableDeclaration KnownTopics =>

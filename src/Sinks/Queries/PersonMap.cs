@@ -1,6 +1,4 @@
 using System.Text.Json;
-using Npgsql;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Sinks.Queries;
 
@@ -8,20 +6,11 @@ namespace Pipeline.Sinks.Queries;
 /// <param name="personOfId">The kept id, by each id that is merged into it.</param>
 sealed class PersonMap(IReadOnlyDictionary<string, string> personOfId)
 {
-    public const string Sql =
-        "SELECT user_id, person_id FROM control.people WHERE tenant = $1 AND person_id <> user_id";
-
     readonly ILookup<string, string> _mergedIds = personOfId.ToLookup(merge => merge.Value, merge => merge.Key);
 
     readonly Lazy<string> _json = new(() => JsonSerializer.Serialize(personOfId));
 
     public static PersonMap Empty { get; } = new(new Dictionary<string, string>());
-
-    public static async Task<PersonMap> ReadAsync(
-        NpgsqlConnection session,
-        string tenant,
-        CancellationToken cancellationToken
-    ) => new((await session.Command(Sql, tenant).ToListAsync<(string, string)>(cancellationToken)).ToDictionary());
 
     public bool IsEmpty => personOfId.Count == 0;
 

@@ -1,12 +1,14 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Sinks;
+
+static partial class SinkTables
 {
     static TableDeclaration Undos =>
         new("control.undos", TableKind.Decision, "Requests to take back imported events")
         {
             PersonalData = ["user_ids"],
-            Erasure = ErasureRule.By("UndoRunner", "The ids are removed when the undo ends"),
+            Erasure = ErasureRule.InCode("The ids are removed when the undo ends"),
         };
 
     static TableDeclaration UndoneEvents =>

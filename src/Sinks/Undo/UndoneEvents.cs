@@ -14,6 +14,9 @@ readonly record struct EventCopy(string Tenant, Guid EventId, DateTime ReceivedA
 /// </summary>
 static class UndoneEvents
 {
+    /// <summary>An SQL condition that is true while any undo is pending.</summary>
+    public const string AnyPending = "EXISTS (SELECT FROM control.undos WHERE state = 'pending')";
+
     /// <summary>Selects the latest receive time that any undo covers, or NULL if there is none.</summary>
     public const string ReadLatest = "SELECT max(received_until) FROM control.undos";
 

@@ -3,6 +3,7 @@ using Npgsql;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Contracts.Events;
+using Pipeline.Features;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.AnalysisJobs;
@@ -48,7 +49,7 @@ public sealed class JobErasureTests
         var requests = new ErasureRequests(store.Pool);
         var id = await requests.CreateAsync("default", "anna", null, null, Stop);
         var request = (await requests.PendingAsync(ErasureRequests.Postgres, Stop)).Single(r => r.Id == id);
-        var erasure = new PostgresErasure(store.Sessions);
+        var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
         Assert.Equal(2, (await erasure.FindAsync(request, Stop))["control.tasks"]);
         Assert.Equal(2, (await erasure.EraseAsync(request, Stop))["analyses"]);
         Assert.Empty(await erasure.FindAsync(request, Stop));
@@ -179,7 +180,10 @@ public sealed class JobErasureTests
         Assert.Equal(1, await writing);
         var id = await creating;
         var request = (await requests.PendingAsync(ErasureRequests.Postgres, Stop)).Single(r => r.Id == id);
-        Assert.Equal(1, (await new PostgresErasure(store.Sessions).EraseAsync(request, Stop))["analyses"]);
+        Assert.Equal(
+            1,
+            (await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Stop))["analyses"]
+        );
     }
 
     static Task<bool> WaitingAsync(Store store, string statement) =>
@@ -214,7 +218,10 @@ public sealed class JobErasureTests
         var requests = new ErasureRequests(store.Pool);
         var id = await requests.CreateAsync("default", "anna", null, null, Stop);
         var request = (await requests.PendingAsync(ErasureRequests.Postgres, Stop)).Single(r => r.Id == id);
-        Assert.Equal(2, (await new PostgresErasure(store.Sessions).EraseAsync(request, Stop))["dead_letters"]);
+        Assert.Equal(
+            2,
+            (await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Stop))["dead_letters"]
+        );
         // This one arrives after the erasure.
         await new DeadLetterWriter(store.Pool).WriteAsync(log, [DeadLetter(4, @"a\u006ena", 1)], Stop);
         Assert.Equal(

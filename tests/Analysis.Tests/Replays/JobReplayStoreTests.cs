@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Replays;
 using Pipeline.Contracts.Analysis;
+using Pipeline.Features;
 using Pipeline.Hosting.Http.Queries;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
@@ -57,7 +58,7 @@ public sealed class JobReplayStoreTests
         var erasures = new ErasureRequests(store.Pool);
         var id = await erasures.CreateAsync("default", "anna", null, null, Stop);
         var request = (await erasures.PendingAsync(ErasureRequests.Postgres, Stop)).Single(r => r.Id == id);
-        var erasure = new PostgresErasure(store.Sessions);
+        var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
         Assert.Equal(1, (await erasure.FindAsync(request, Stop))["control.replayed_requests"]);
         Assert.Equal(1, (await erasure.EraseAsync(request, Stop))["replayed_requests"]);
         Assert.Empty(await erasure.FindAsync(request, Stop));

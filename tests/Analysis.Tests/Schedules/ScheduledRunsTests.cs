@@ -1,6 +1,7 @@
 using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Schedules;
 using Pipeline.Contracts.Analysis;
+using Pipeline.Features;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.AnalysisJobs;
@@ -264,7 +265,7 @@ public sealed class ScheduledRunsTests
         var requests = new ErasureRequests(store.Pool);
         var id = await requests.CreateAsync("default", "anna", null, null, Stop);
         var request = (await requests.PendingAsync(ErasureRequests.Postgres, Stop)).Single(r => r.Id == id);
-        var erasure = new PostgresErasure(store.Sessions);
+        var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
         Assert.Equal(1, (await erasure.FindAsync(request, Stop))["control.scheduled_runs"]);
         Assert.Equal(1, (await erasure.EraseAsync(request, Stop))["scheduled_runs"]);
         // The erasure knows no project for a user without events.

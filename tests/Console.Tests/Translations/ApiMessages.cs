@@ -4,40 +4,45 @@ namespace Pipeline.Console.Tests.Translations;
 static class ApiMessages
 {
     /// <summary>Import messages contain phrases such as "row 3", and the console also shows phrases alone.</summary>
-    static readonly string[] PhrasesAndSentences = ["Importers/", "Hosting/Http/Queries/QueryRule"];
+    static readonly string[] PhrasesAndSentences =
+    [
+        "Features/Connectors/",
+        "Features/Imports/",
+        "Features/Labels/LabelSourceEndpoints",
+        "Hosting/Http/Queries/QueryRule",
+    ];
 
     static readonly string[] Sentences =
     [
         "Analysis/Labels/",
         "Analysis/Native/",
+        "Features/Labels/",
+        "Features/Pay/",
+        "Features/People/Calendar/",
+        "Features/People/Invitations/",
+        "Features/People/Team/",
+        "Features/Progress/AnnotationTasks/AnnotationTaskEndpoints",
+        "Features/Progress/Plans/PlanEndpoints",
+        "Features/Statistics/Completeness/",
+        "Features/Statistics/Quality/QualityMetrics",
+        "Features/Statistics/Windows/Window",
         "Hosting/Access/AccessRefusal",
         "Hosting/Access/BoundAccess",
         "Hosting/Access/EndpointAccess",
         "Hosting/Access/TokenAuthentication",
         "Hosting/Http/CsvText",
+        "Hosting/Http/IdRules",
         "Hosting/Http/JsonBody",
         "Hosting/Http/RequestBody",
         "Ingest/Backlog/BacklogFilter",
         "Ingest/Limits/KeyRateLimiter",
         "Metrics/MetricValues",
-        "Operations/Keys/GrantEndpoints",
-        "Operations/Keys/Invitees",
-        "Operations/Keys/RedemptionEndpoint",
-        "Operations/Undo/",
-        "Reporting/AnnotationTasks/AnnotationTaskEndpoints",
-        "Reporting/Calendar/",
-        "Reporting/Completeness/",
-        "Reporting/Labels/",
-        "Reporting/Pay/",
-        "Reporting/Plans/PlanEndpoints",
-        "Reporting/Quality/QualityMetrics",
-        "Reporting/Statistics/Window",
-        "Reporting/Team/",
         "Sinks/Postgres/StoreFilter",
+        "Sinks/Queries/TimeParameters",
     ];
 
     /// <summary>These are the definitions of findings. The console words the findings themselves.</summary>
-    static readonly string[] SentencesWithoutValues = ["Reporting/Attention/"];
+    static readonly string[] SentencesWithoutValues = ["Features/Progress/Attention/"];
 
     /// <summary>Files with words that importers look for, or with text that the console doesn't show.</summary>
     static readonly string[] SkippedFiles =
@@ -46,11 +51,14 @@ static class ApiMessages
         "ChineseText",
         "ColumnGuesses",
         "ColumnNames",
+        "ConnectorFindings",
         "ConnectorMetrics",
         "ConnectorOptions",
         "CvatMapping",
         "ImportReport",
         "LabelboxRows",
+        "MissedErasureWorker",
+        "PayRestore",
         "TableFormats",
         "Tables",
         "TaskStates",

@@ -11,13 +11,12 @@ public sealed class ProjectTests
         ["Hosting"] = ["Contracts"],
         ["Metrics"] = ["Contracts"],
         ["Sinks"] = ["Hosting", "Metrics"],
-        ["Reporting"] = ["Sinks"],
-        ["Importers"] = ["Sinks"],
-        ["Operations"] = ["Reporting"],
+        ["Operations"] = ["Sinks"],
         ["PythonWorker"] = [],
-        ["Analysis"] = ["Numerics", "PythonWorker", "Reporting"],
-        ["Ingest"] = ["Analysis", "Importers", "Operations", "Reporting"],
-        ["Processors"] = ["Analysis", "Operations"],
+        ["Analysis"] = ["Numerics", "PythonWorker", "Sinks"],
+        ["Features"] = ["Analysis", "Operations"],
+        ["Ingest"] = ["Features"],
+        ["Processors"] = ["Features"],
         ["Cli"] = ["Ingest", "Processors"],
     };
 
@@ -32,6 +31,21 @@ public sealed class ProjectTests
             Assert.Contains(name, Allowed.Keys);
             SourceTree.None(References(project).Except(Allowed[name]).Select(r => $"{name} refers to {r}"));
         }
+    }
+
+    [Fact]
+    public void Features_use_only_the_features_before_them()
+    {
+        List<string> order = ["Common", "People", "Statistics", "Pay", "Imports", "Connectors", "Labels", "Progress"];
+        var files = SourceTree.Files(["src/Features"], ".cs").Where(f => f.Path.Count('/') > 2).ToList();
+        Assert.Equal(order.Order(), files.Select(f => f.Path.Split('/')[2]).Distinct().Order());
+
+        SourceTree.None(
+            from file in files
+            from later in order.Skip(order.IndexOf(file.Path.Split('/')[2]) + 1)
+            where file.Text.Contains($"Features.{later}", StringComparison.Ordinal)
+            select $"{file} uses {later}"
+        );
     }
 
     [Fact]

@@ -47,7 +47,10 @@ public sealed partial class SettingsTests
     static string HostOf(string path) =>
         path.Split('/')[1..3] switch
         {
-            ["Ingest" or "Importers", _] or ["Hosting", "Http" or "Privacy"] or ["Analysis", "Gateway"] => "Ingest",
+            ["Ingest", _]
+            or ["Features", "Connectors"]
+            or ["Hosting", "Http" or "Privacy"]
+            or ["Analysis", "Gateway"] => "Ingest",
             ["Sinks", _] or ["Hosting", "Access"] or ["Operations", "Audit"] => "both",
             _ => "Processors",
         };

@@ -1,5 +1,5 @@
-using Pipeline.Analysis.Labels.Projects;
 using Pipeline.Contracts.Labels;
+using Pipeline.Features.Labels.Scoring;
 using Pipeline.Features.Tests.Imports.Uploads;
 using Pipeline.Features.Tests.Pay.Statements;
 using Pipeline.Support;

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Pipeline.Analysis.Labels.Projects;
 using Pipeline.Contracts.Labels;
+using Pipeline.Features.Labels.Scoring;
 using Pipeline.Features.Tests.Imports.Uploads;
 using Pipeline.Features.Tests.Pay.Statements;
 using Pipeline.Support;

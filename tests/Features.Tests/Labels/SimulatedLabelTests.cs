@@ -1,6 +1,6 @@
-using Pipeline.Analysis.Labels.Projects;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Labels.Agreement;
+using Pipeline.Features.Labels.Scoring;
 using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Tests.Labels;

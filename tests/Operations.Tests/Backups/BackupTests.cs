@@ -1,4 +1,6 @@
 using Npgsql;
+using Pipeline.Features;
+using Pipeline.Features.People.Invitations;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.Backups;
 using Pipeline.Operations.Erasure;
@@ -6,6 +8,7 @@ using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Keys;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Schema;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
 using Pipeline.Support;
 
@@ -31,10 +34,13 @@ public sealed class BackupTests : IDisposable
         var reports = new List<string>();
         // The dump blocks on this table after it has locked the tables in control.
         await using var held = await store.Database.LockAsync("rev_1.events");
-        var backup = new Backup(store.Pool, Settings(store), reports.Add, TimeSpan.FromSeconds(1)).WriteAsync(
-            File,
-            Stop
-        );
+        var backup = new Backup(
+            store.Pool,
+            Settings(store),
+            AllFeatures.Catalog,
+            reports.Add,
+            TimeSpan.FromSeconds(1)
+        ).WriteAsync(File, Stop);
         await Until.DoneAsync(
             "the dump waits",
             () =>
@@ -87,7 +93,7 @@ public sealed class BackupTests : IDisposable
         await System.IO.File.WriteAllTextAsync(List, list, Stop);
         // A different backup with the same file name.
         var later = Path.Combine(Directory.CreateDirectory(Path.Combine(_folder, "later")).FullName, "a.dump");
-        await new Backup(store.Pool, Settings(store), _ => { }).WriteAsync(later, Stop);
+        await new Backup(store.Pool, Settings(store), AllFeatures.Catalog, _ => { }).WriteAsync(later, Stop);
         var another = await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(other, later));
         Assert.Contains("an unfinished restore of another backup, a.dump", another.Message, StringComparison.Ordinal);
         Assert.Equal("rev_1", (await RestoreAsync(other)).Revision);
@@ -126,7 +132,7 @@ public sealed class BackupTests : IDisposable
         await ErasureList.WriteAsync(store.Pool, _folder, Stop);
 
         var restoring = new NewAuditEntry("a test", NewAuditEntry.Command, "restore", "");
-        await new BackupRestorer(other.Sessions, Settings(other))
+        await new BackupRestorer(other.Sessions, Settings(other), AllFeatures.Catalog)
         {
             RecordAudit = session => Audit(other).RecordAsync(session, restoring, Stop),
         }.RunAsync(File, List, Stop);
@@ -211,7 +217,7 @@ public sealed class BackupTests : IDisposable
             await requests.CreateAsync("t", user, null, null, Stop);
         foreach (var request in await requests.PendingAsync(ErasureRequests.Postgres, Stop))
         {
-            var deleted = await new PostgresErasure(store.Sessions).EraseAsync(request, Stop);
+            var deleted = await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Stop);
             await requests.RecordAttemptAsync(request.Id, ErasureRequests.Postgres, deleted, null, true, Stop);
         }
         Assert.Equal(0, await store.CountAsync("control.erasures WHERE user_id IS NOT NULL"));
@@ -301,21 +307,49 @@ public sealed class BackupTests : IDisposable
         foreach (var database in (Store[])[store, other])
         foreach (var setting in (string[])["client_encoding = LATIN1", "array_nulls = off"])
             await database.ExecuteAsync($"ALTER DATABASE {Settings(database).Database} SET {setting}");
-        await BackUpAsync(store);
+        await BackUpAsync(store, WithSample);
 
-        await RestoreAsync(other);
+        await new BackupRestorer(other.Sessions, Settings(other), WithSample).RunAsync(File, List, Stop);
 
         Assert.Equal(1, await other.CountAsync("control.sample WHERE names[1] = 'Łukasz' AND names[2] IS NULL"));
     }
 
-    async Task BackUpAsync(Store store)
+    [Fact]
+    public async Task An_undeclared_table_stops_a_backup_and_a_restore_until_it_is_moved()
     {
-        await new Backup(store.Pool, Settings(store), _ => { }).WriteAsync(File, Stop);
+        await using var store = await Store.MigratedAsync();
+        await using var other = await Store.EmptyAsync();
+        await store.ExecuteAsync("CREATE TABLE control.sample AS SELECT 'ann' AS user_id");
+
+        Assert.Contains(
+            "control.sample",
+            (await Assert.ThrowsAsync<BackupException>(() => BackUpAsync(store))).Message
+        );
+        Assert.False(System.IO.File.Exists(File));
+
+        await BackUpAsync(store, WithSample);
+        Assert.Contains(
+            "control.sample",
+            (await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(other))).Message
+        );
+        Assert.Equal(0, await other.CountAsync("control.live"));
+
+        await other.ExecuteAsync("ALTER TABLE control.sample SET SCHEMA public");
+        await RestoreAsync(other);
+        Assert.Equal((1, 1), (await other.CountAsync("control.live"), await other.CountAsync("public.sample")));
+    }
+
+    static DataCatalog WithSample =>
+        new([.. AllFeatures.Catalog.Tables, new("control.sample", TableKind.Fact, "")], []);
+
+    async Task BackUpAsync(Store store, DataCatalog? catalog = null)
+    {
+        await new Backup(store.Pool, Settings(store), catalog ?? AllFeatures.Catalog, _ => { }).WriteAsync(File, Stop);
         await ErasureList.WriteAsync(store.Pool, _folder, Stop);
     }
 
     Task<RestoreResult> RestoreAsync(Store store, string? file = null) =>
-        new BackupRestorer(store.Sessions, Settings(store)).RunAsync(file ?? File, List, Stop);
+        new BackupRestorer(store.Sessions, Settings(store), AllFeatures.Catalog).RunAsync(file ?? File, List, Stop);
 
     static AuditLog Audit(Store store) => new(store.Pool, new AuditKeys(new AuditOptions()));
 

@@ -1,12 +1,13 @@
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
+using Pipeline.Features;
+using Pipeline.Features.People.Invitations;
 using Pipeline.Hosting.Access;
 using Pipeline.Ingest.Tests.Access;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
-using Pipeline.Operations.Keys;
 using Pipeline.Support.Http;
 
 namespace Pipeline.Operations.Tests.Keys;
@@ -91,7 +92,10 @@ public sealed class InvitationTests : IAsyncLifetime
         var requests = new ErasureRequests(database);
         await requests.CreateAsync(_tenant, "anna", null, null, Cancellation);
         var pending = await requests.PendingAsync(ErasureRequests.Postgres, Cancellation);
-        await new PostgresErasure(database).EraseAsync(pending.Single(r => r.Tenant == _tenant), Cancellation);
+        await new PostgresErasure(database, AllFeatures.Catalog).EraseAsync(
+            pending.Single(r => r.Tenant == _tenant),
+            Cancellation
+        );
         await Service<KeyWatch>().ReadAsync(Cancellation);
 
         (await RedeemAsync(open.Secret)).IsProblem(410, "invitation_invalid");

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Pipeline.Analysis.Labels.Projects;
 using Pipeline.Contracts.Labels;
+using Pipeline.Features.Labels.Scoring;
 using Pipeline.Oracle;
 using Pipeline.Pipeline.Tests.Metrics;
 using Pipeline.Support;

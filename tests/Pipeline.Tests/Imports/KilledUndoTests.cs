@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Pipeline.Features;
 using Pipeline.Operations.Backups;
 using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Sinks.Postgres;
@@ -254,9 +255,9 @@ public sealed class KilledUndoTests : IDisposable
             new PostgresOptions { ConnectionString = database.Uri }.Build("pipeline-backup");
         var file = Path.Combine(_folder, "a.dump");
         await using var source = TestDatabase.CreateDataSource(Settings(from));
-        await new Backup(source, Settings(from), _ => { }).WriteAsync(file, Stop);
+        await new Backup(source, Settings(from), AllFeatures.Catalog, _ => { }).WriteAsync(file, Stop);
         await ErasureList.WriteAsync(source, _folder, Stop);
-        await new BackupRestorer(to.Sessions, Settings(to.Database)).RunAsync(
+        await new BackupRestorer(to.Sessions, Settings(to.Database), AllFeatures.Catalog).RunAsync(
             file,
             Path.Combine(_folder, ErasureList.FileName),
             Stop

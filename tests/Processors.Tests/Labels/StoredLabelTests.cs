@@ -1,12 +1,11 @@
 using System.Text.Json.Nodes;
+using Pipeline.Features.Imports.Undo;
 using Pipeline.Features.Labels.Agreement;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Points;
-using Pipeline.Operations.Undo;
 using Pipeline.Processors.Tests.Replays;
 using Pipeline.Processors.Tests.Undo;
 using Pipeline.Sinks.Postgres.Events;
-using Pipeline.Sinks.Undo;
 using static Pipeline.Processors.Tests.Undo.UploadedStore;
 
 namespace Pipeline.Processors.Tests.Labels;

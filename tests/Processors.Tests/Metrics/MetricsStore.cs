@@ -2,6 +2,7 @@ using System.Text;
 using Confluent.Kafka;
 using Npgsql;
 using Pipeline.Contracts;
+using Pipeline.Features;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Retention;
@@ -50,8 +51,8 @@ sealed class MetricsStore : IAsyncDisposable
         var requests = new ErasureRequests(Pool);
         await requests.CreateAsync(Topics.DefaultTenant, user, from, to, Stop);
         var request = (await requests.PendingAsync(ErasureRequests.Postgres, Stop))[^1];
-        await new PostgresErasure(_store.Sessions).EraseAsync(request, Stop);
-        Assert.Empty(await new PostgresErasure(_store.Sessions).FindAsync(request, Stop));
+        await new PostgresErasure(_store.Sessions, AllFeatures.Catalog).EraseAsync(request, Stop);
+        Assert.Empty(await new PostgresErasure(_store.Sessions, AllFeatures.Catalog).FindAsync(request, Stop));
         return request;
     }
 

@@ -2,6 +2,7 @@ using Confluent.Kafka;
 using Npgsql;
 using Pipeline.Contracts;
 using Pipeline.Contracts.Events;
+using Pipeline.Features;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Replays;
@@ -215,7 +216,9 @@ sealed class AgedStore : IAsyncDisposable
     public async Task<bool> TryCopyEarlierDaysAsync(Replay replay, Action? beforeCommit = null)
     {
         await using var session = await _store.Sessions.OpenConnectionAsync(Stop);
-        return await new EarlierDays(session, _store.Pool, replay, beforeCommit).TryCopyAsync(Stop);
+        return await new EarlierDays(session, _store.Pool, AllFeatures.Catalog, replay, beforeCommit).TryCopyAsync(
+            Stop
+        );
     }
 
     public Task PromoteAsync(Replay replay) => new Promotion(_store.Pool).RunAsync(replay, Stop);
@@ -242,7 +245,7 @@ sealed class AgedStore : IAsyncDisposable
                 until
             );
         var request = (await requests.PendingAsync(ErasureRequests.Postgres, Stop))[^1];
-        var erasure = new PostgresErasure(_store.Sessions);
+        var erasure = new PostgresErasure(_store.Sessions, AllFeatures.Catalog);
         await erasure.EraseAsync(request, Stop);
         Assert.Empty(await erasure.FindAsync(request, Stop));
         await requests.RecordAttemptAsync(

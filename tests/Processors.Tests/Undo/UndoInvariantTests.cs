@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
+using Pipeline.Features.Imports.Undo;
 using Pipeline.Operations.Replays;
-using Pipeline.Operations.Undo;
 using Pipeline.Oracle;
 using Pipeline.Processors.Tests.Replays;
 

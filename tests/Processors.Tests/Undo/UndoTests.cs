@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
+using Pipeline.Features.Imports.Undo;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Retention;
-using Pipeline.Operations.Undo;
 using Pipeline.Processors.Tests.Replays;
 using Pipeline.Sinks.Undo;
 using static Pipeline.Processors.Tests.Undo.UploadedStore;

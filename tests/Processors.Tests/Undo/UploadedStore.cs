@@ -2,11 +2,11 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Pipeline.Contracts;
 using Pipeline.Contracts.Events;
-using Pipeline.Operations.Undo;
-using Pipeline.Operations.Undo.Postgres;
+using Pipeline.Features;
+using Pipeline.Features.Imports.Undo;
+using Pipeline.Features.Imports.Undo.Postgres;
 using Pipeline.Oracle;
 using Pipeline.Processors.Tests.Replays;
-using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Processors.Tests.Undo;
 
@@ -89,7 +89,7 @@ static class UploadedStore
     public static async Task<UndoStatus> RunAsync(this AgedStore store, Guid undo, Action<UndoPoint>? failpoint = null)
     {
         await using (var session = await store.Sessions.OpenConnectionAsync(Stop))
-            await new UndoRunner(session, failpoint) { SliceEvents = 100 }.RunAsync(Stop);
+            await new UndoRunner(session, AllFeatures.Catalog, failpoint) { SliceEvents = 100 }.RunAsync(Stop);
         return await store.Undos().WaitAsync(undo, TimeSpan.Zero, Stop);
     }
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Pipeline.Contracts.Events;
+using Pipeline.Features;
 using Pipeline.Operations.DeadLetters;
 using Pipeline.Operations.DeadLetters.Redrive;
 using Pipeline.Operations.Erasure;
@@ -132,11 +133,11 @@ public sealed class DeadLetterCipherTests
         await requests.CreateAsync("default", "ada", null, null, Stop);
         var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, Stop));
         var missing = await Assert.ThrowsAsync<DecryptionException>(() =>
-            new PostgresErasure(store.Sessions).EraseAsync(request, Stop)
+            new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Stop)
         );
         Assert.Contains("winter", missing.Message, StringComparison.Ordinal);
         Assert.Equal(2, await store.CountAsync("control.dead_letters"));
-        await new PostgresErasure(store.Sessions, cipher: Winter).EraseAsync(request, Stop);
+        await new PostgresErasure(store.Sessions, AllFeatures.Catalog, cipher: Winter).EraseAsync(request, Stop);
         Assert.Equal(
             [2L],
             await store.Database.RowsAsync("SELECT \"offset\" FROM control.dead_letters", r => r.GetInt64(0))
@@ -156,7 +157,9 @@ public sealed class DeadLetterCipherTests
         var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, Stop));
         Assert.Equal(
             1,
-            (await new PostgresErasure(store.Sessions, cipher: Spring).EraseAsync(request, Stop))["assignees"]
+            (await new PostgresErasure(store.Sessions, AllFeatures.Catalog, cipher: Spring).EraseAsync(request, Stop))[
+                "assignees"
+            ]
         );
         var (listed, _) = await new DeadLetterReader(store.Pool, Spring).ListAsync(All, 9, null, Stop);
         Assert.Equal(Enumerable.Repeat("""{"user_id":"carla","data":{}}""", 2), listed.Select(l => l.ValueText));

@@ -1,4 +1,5 @@
 using Npgsql;
+using Pipeline.Features;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.Postgres.Days;
@@ -148,7 +149,7 @@ public sealed class ReplicationTests
         await store.ExecuteAsync("UPDATE control.acceptances SET used_at = now()");
         await new ErasureRequests(store.Pool).CreateAsync("default", "u0", null, null, Stop);
         var asked = Assert.Single(await new ErasureRequests(store.Pool).PendingAsync(ErasureRequests.Postgres, Stop));
-        var deleted = await new PostgresErasure(store.Sessions).EraseAsync(asked, Stop);
+        var deleted = await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(asked, Stop);
         Assert.Equal(12, deleted["events"]);
     }
 

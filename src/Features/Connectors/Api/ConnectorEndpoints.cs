@@ -18,7 +18,7 @@ static class ConnectorEndpoints
     };
 
     /// <param name="audited">A group that records changes in the audit log.</param>
-    public static void MapConnectors(this IEndpointRouteBuilder audited)
+    public static void Map(IEndpointRouteBuilder audited)
     {
         var operators = audited.MapGroup("connectors").Needs(Scope.Operations);
         operators

@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Features;
+
+static partial class FeatureTables
 {
     static TableDeclaration LabelSources =>
         new("control.label_sources", TableKind.Decision, "The sources whose importers produce labels");

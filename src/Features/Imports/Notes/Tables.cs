@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Features;
+
+static partial class FeatureTables
 {
     static TableDeclaration ImportNotes =>
         new("control.import_notes", TableKind.Fact, "What an importer remembers between imports")

@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Features;
+
+static partial class FeatureTables
 {
     static TableDeclaration WaitingBatches
     {
@@ -32,7 +34,7 @@ static partial class DeclaredTables
                     CountedAs = "waiting_batches",
                     Order = 50,
                 },
-                Retention = RetentionRule.By("PendingBatchStore", "Until published"),
+                Retention = RetentionRule.InCode("Until published"),
             };
         }
     }

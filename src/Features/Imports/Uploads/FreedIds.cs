@@ -1,4 +1,5 @@
 using Npgsql;
+using Pipeline.Features.Imports.Undo;
 using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Features.Imports.Uploads;

@@ -1,8 +1,10 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Features;
+
+static partial class FeatureTables
 {
-    static TableDeclaration Imports =>
+    public static TableDeclaration Imports =>
         new("control.imports", TableKind.Fact, "Uploaded files and manual entries")
         {
             Users = [UserColumn.InArray("user_ids")],
@@ -33,7 +35,7 @@ static partial class DeclaredTables
             Retention = RetentionRule.WithEvents("received_at"),
         };
 
-    static TableDeclaration UncountedWork =>
+    public static TableDeclaration UncountedWork =>
         new("control.uncounted_work", TableKind.Fact, "Rejected rows and uncounted hours of uploads")
         {
             Users = ["user_id"],

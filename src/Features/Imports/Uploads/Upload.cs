@@ -4,6 +4,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Ids;
 using Pipeline.Features.Imports.Accounting;
 using Pipeline.Features.Imports.Publishing;
+using Pipeline.Features.Imports.Undo;
 using Pipeline.Features.Imports.Uploads.Api;
 using Pipeline.Features.Imports.Uploads.Rows;
 using Pipeline.Hosting.Privacy;

@@ -1,6 +1,6 @@
 using Npgsql;
+using Pipeline.Features.Imports.Undo;
 using Pipeline.Features.Imports.Uploads.Uncounted;
-using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Features.Imports.Uploads;
 

@@ -2,8 +2,6 @@ using Pipeline.Contracts.Ids;
 using Pipeline.Features.Common;
 using Pipeline.Features.Common.Downloads;
 using Pipeline.Features.People.Team;
-using Pipeline.Features.Progress.Plans;
-using Pipeline.Features.Statistics.Windows;
 
 namespace Pipeline.Features.Labels.Agreement;
 
@@ -65,7 +63,7 @@ static class AgreementEndpoints
         HttpContext http,
         AgreementReader reader
     ) =>
-        WindowQuery.CheckIds(projectId) is { } problem
+        IdRules.Check(projectId) is { } problem
             ? problem
             : TypedResults.Json(new AgreementOverview(await reader.ListVisibleAsync(http, projectId)), ApiJson.Options);
 
@@ -75,7 +73,7 @@ static class AgreementEndpoints
         AgreementReader reader
     )
     {
-        if (PlanEndpoints.ReadProjectId(http, ref projectId) is { } problem)
+        if (IdRules.ReadProjectId(http, ref projectId) is { } problem)
             return problem;
         var result = await reader.ReadAsync(http.Tenant(), projectId, http.People(), http.RequestAborted);
         return MaySee(http, result.Projects.Count) ? TypedResults.Json(result, ApiJson.Options) : LinkedOutsideKey;
@@ -88,7 +86,7 @@ static class AgreementEndpoints
         AgreementReader reader
     )
     {
-        if (PlanEndpoints.ReadProjectId(http, ref projectId) is { } problem)
+        if (IdRules.ReadProjectId(http, ref projectId) is { } problem)
             return problem;
         var (projects, hasLabels, error, file) = await reader.ReadConsensusAsync(
             http.Tenant(),

@@ -1,5 +1,4 @@
 using Pipeline.Contracts.Ids;
-using Pipeline.Features.Progress.Plans;
 
 namespace Pipeline.Features.Labels.Agreement;
 
@@ -52,7 +51,7 @@ static class LabelSettingsEndpoints
     )
     {
         var (change, malformed) = await JsonBody.ReadAsync<LabelSettings>(http, Example, BodyBytesMax);
-        if ((malformed ?? PlanEndpoints.ReadProjectId(http, ref projectId)) is { } problem)
+        if ((malformed ?? IdRules.ReadProjectId(http, ref projectId)) is { } problem)
             return problem;
         if (
             change.LinkedProjectIds is { } given

@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Features;
+
+static partial class FeatureTables
 {
     static TableDeclaration LabelSettings =>
         new("control.label_settings", TableKind.Decision, "Linked projects, and whether imported gold is confirmed");

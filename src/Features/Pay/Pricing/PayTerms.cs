@@ -1,4 +1,5 @@
 using Pipeline.Features.Pay.Rates;
+using Pipeline.Features.People.Team;
 using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Pay.Pricing;
@@ -53,7 +54,7 @@ sealed record PayTerms(
             currency,
             zone,
             new(await session.Command(RatesSql, tenant).ToListAsync<Rate>(cancellationToken)),
-            await PersonMap.ReadAsync(session, tenant, cancellationToken),
+            await MergeReader.ReadAsync(session, tenant, cancellationToken),
             await session.Command(MonthsSql, tenant).ToListAsync<PayMonth>(cancellationToken),
             isErasing
         );

@@ -5,7 +5,6 @@ using Pipeline.Features.Pay.Pricing;
 using Pipeline.Features.Pay.Statements;
 using Pipeline.Features.People.Team;
 using Pipeline.Features.Statistics.PayableHours;
-using Pipeline.Features.Statistics.Windows;
 
 namespace Pipeline.Features.Pay.Rates;
 
@@ -134,7 +133,7 @@ static class RateChangeEndpoints
         internal Problem? Check(out DateOnly start) =>
             DateOnly.TryParseExact(StartDate, "O", CultureInfo.InvariantCulture, DateTimeStyles.None, out start)
             && start.Year is >= 2000 and <= 2999
-                ? WindowQuery.CheckIds(UserId, ProjectId)
+                ? IdRules.Check(UserId, ProjectId)
                 : Problem.InvalidParameter(
                     "start_date",
                     "must be a date in the years 2000 to 2999, such as 2026-11-01."

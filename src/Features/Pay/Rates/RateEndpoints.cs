@@ -1,7 +1,6 @@
 using Pipeline.Features.Pay.Pricing;
 using Pipeline.Features.Pay.Statements;
 using Pipeline.Features.People.Team;
-using Pipeline.Features.Statistics.Windows;
 
 namespace Pipeline.Features.Pay.Rates;
 
@@ -120,7 +119,7 @@ static class RateEndpoints
     {
         if (userId is null || into is null)
             return Problem.InvalidParameter(userId is null ? "user_id" : "into", "is required.");
-        if (WindowQuery.CheckIds(userId, into) is { } invalid)
+        if (IdRules.Check(userId, into) is { } invalid)
             return invalid;
         userId = await ids.ResolveAsync(http.Tenant(), userId, cancellationToken);
         into = await ids.ResolveAsync(http.Tenant(), into, cancellationToken);

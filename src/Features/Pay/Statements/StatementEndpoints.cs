@@ -1,7 +1,6 @@
 using Pipeline.Features.Common.Downloads;
 using Pipeline.Features.Pay.Pricing;
 using Pipeline.Features.Statistics.Completeness;
-using Pipeline.Features.Statistics.Windows;
 using Pipeline.Hosting.Privacy;
 
 namespace Pipeline.Features.Pay.Statements;
@@ -73,7 +72,7 @@ static class StatementEndpoints
     )
     {
         var http = format.Http;
-        if ((PayMonth.Parse(month, out var firstDay) ?? WindowQuery.CheckIds(userId)) is { } problem)
+        if ((PayMonth.Parse(month, out var firstDay) ?? IdRules.Check(userId)) is { } problem)
             return problem;
         var userIds = userId is null ? null : pseudonyms.StoredIds(http.Tenant(), userId);
         var statement = await statements.ReadAsync(http, firstDay, userIds);

@@ -22,9 +22,6 @@ static class NameEndpoints
 {
     const int BytesMax = 8 * 1024 * 1024;
 
-    public static IServiceCollection AddNames(this IServiceCollection services) =>
-        services.AddOnQueryPool<NameStore>().AddSingleton<VisibleNames>();
-
     public static void MapNames(this IEndpointRouteBuilder api) =>
         api.MapGet("names", GetAsync)
             .WithName("GetNames")

@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Features;
+
+static partial class FeatureTables
 {
     static TableDeclaration Names =>
         new("control.names", TableKind.Decision, "Display names of users and projects")

@@ -1,6 +1,5 @@
 using Pipeline.Contracts.Ids;
 using Pipeline.Features.Common;
-using Pipeline.Features.Statistics.Windows;
 
 namespace Pipeline.Features.People.Team;
 
@@ -70,7 +69,7 @@ static class ArchivedProjectEndpoints
     )
     {
         projectId = http.GetRawSegment() ?? projectId;
-        if (WindowQuery.CheckIds(projectId) is { } invalidId)
+        if (IdRules.Check(projectId) is { } invalidId)
             return invalidId;
         var isKnown = await database
             .Command(ArchiveSql, http.Tenant(), projectId, IdText.Normal(projectId))
@@ -87,7 +86,7 @@ static class ArchivedProjectEndpoints
     )
     {
         projectId = http.GetRawSegment() ?? projectId;
-        if (WindowQuery.CheckIds(projectId) is { } invalidId)
+        if (IdRules.Check(projectId) is { } invalidId)
             return invalidId;
         const string sql = $"DELETE FROM control.archived_projects {OfProject}";
         await database.Command(sql, http.Tenant(), projectId, IdText.Normal(projectId)).RunAsync(http.RequestAborted);

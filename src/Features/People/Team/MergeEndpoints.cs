@@ -1,5 +1,3 @@
-using Pipeline.Features.Pay;
-
 namespace Pipeline.Features.People.Team;
 
 /// <param name="Into">Any id of the person whose name, team and rates are kept.</param>
@@ -16,16 +14,17 @@ static class MergeEndpoints
 
     public static void Map(IEndpointRouteBuilder team)
     {
+        var guard = team.ServiceProvider.GetRequiredService<IMergeGuard>();
         team.MapPut("merges/{user_id}", MergeAsync)
             .WithName("MergePerson")
-            .AddEndpointFilter<MergeFilter>()
+            .AddEndpointFilter(guard)
             .WithSummary("Merge an id into another person, so that reports show them as one")
             .Accepts<MergeRequest>("application/json")
             .Produces<PersonProfile>()
             .ProducesProblems(400, 404, 409, 413, 415, 503);
         team.MapDelete("merges/{user_id}", UndoAsync)
             .WithName("UndoMerge")
-            .AddEndpointFilter<MergeFilter>()
+            .AddEndpointFilter(guard)
             .WithSummary("Make a merged id a person of its own again")
             .Produces<PersonProfile>()
             .ProducesProblems(400, 404, 409, 503);

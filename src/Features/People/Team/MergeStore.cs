@@ -1,5 +1,3 @@
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.People.Team;
 
 /// <summary>Merges and separates ids. A tenant's changes run one at a time, so that they can't form a cycle.</summary>
@@ -38,7 +36,7 @@ sealed class MergeStore(NpgsqlDataSource database)
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         await session.Command(LockSql, tenant).RunAsync(cancellationToken);
-        var people = await PersonMap.ReadAsync(session, tenant, cancellationToken);
+        var people = await MergeReader.ReadAsync(session, tenant, cancellationToken);
         var (current, kept) = (people.PersonOf(userId), people.PersonOf(intoId));
         if (kept == userId)
             return new Problem(

@@ -1,5 +1,4 @@
 using Pipeline.Hosting.Privacy;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.People.Team;
 
@@ -10,7 +9,7 @@ sealed class MergedIds([FromKeyedServices(QueryPool.Key)] NpgsqlDataSource datab
         try
         {
             await using var session = await database.OpenConnectionAsync(cancellationToken);
-            var people = await PersonMap.ReadAsync(session, tenant, cancellationToken);
+            var people = await MergeReader.ReadAsync(session, tenant, cancellationToken);
             var own = MergedWith(userId).ToHashSet();
             // A query for an id also covers its pseudonym, which may be merged into someone else.
             return [.. own.Where(id => own.IsSupersetOf(MergedWith(id)))];

@@ -1,5 +1,3 @@
-using Pipeline.Features.Statistics.Windows;
-
 namespace Pipeline.Features.People.Team;
 
 /// <summary>The parameters of a route that ends with any id of a person.</summary>
@@ -21,7 +19,7 @@ sealed class PersonRoute
     internal async Task<(string Id, PersonProfile Person, Problem? Problem)> FindAsync(string? userId = null)
     {
         userId ??= Http.GetRawSegment() ?? UserId;
-        if (WindowQuery.CheckIds(userId) is { } invalidId)
+        if (IdRules.Check(userId) is { } invalidId)
             return (userId, null!, invalidId);
         var id = await StoredIds.ResolveAsync(Http.Tenant(), userId, Http.RequestAborted);
         if (await Store.FindAsync(Http.Tenant(), id, Http.RequestAborted) is { } person)

@@ -1,7 +1,6 @@
 using Pipeline.Contracts.Ids;
 using Pipeline.Features.Common;
 using Pipeline.Features.People.Names;
-using Pipeline.Features.Statistics.Windows;
 using Pipeline.Hosting.Privacy;
 
 namespace Pipeline.Features.People.Team;
@@ -103,7 +102,7 @@ static class ProfileEndpoints
         PeopleStore people
     )
     {
-        if (WindowQuery.CheckIds(projectId) is { } invalidId)
+        if (IdRules.Check(projectId) is { } invalidId)
             return invalidId;
         var project = projectId is null ? null : IdText.Normal(projectId);
         var teams = await people.ReadTeamsAsync(http.Tenant(), project, http.RequestAborted);

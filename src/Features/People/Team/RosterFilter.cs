@@ -40,7 +40,7 @@ sealed class RosterFilter([FromKeyedServices(QueryPool.Key)] NpgsqlDataSource da
         await using var batch = database.CreateBatch();
         batch.BatchCommands.Add(
             caller.ProjectId is null
-                ? SqlCommands.BatchCommand(PersonMap.Sql, tenant)
+                ? SqlCommands.BatchCommand(MergeReader.Sql, tenant)
                 : SqlCommands.BatchCommand(MergesInProjectSql, tenant, caller.ProjectId, ownIds)
         );
         if (needsArchive)

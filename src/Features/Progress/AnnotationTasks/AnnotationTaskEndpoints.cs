@@ -3,7 +3,6 @@ using Pipeline.Features.Common;
 using Pipeline.Features.Common.Downloads;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.People.Team;
-using Pipeline.Features.Statistics.Windows;
 using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Progress.AnnotationTasks;
@@ -13,13 +12,6 @@ static class AnnotationTaskEndpoints
 {
     const int PageDefault = 50,
         PageMax = 500;
-
-    public static IServiceCollection AddAnnotationTasks(this IServiceCollection services) =>
-        services
-            .AddOnQueryPool<AnnotationTaskReader>()
-            .AddOnQueryPool<ThroughputReader>()
-            .AddOnQueryPool<OpenTaskReader>()
-            .AddOnQueryPool<VerdictCommentReader>();
 
     public static void MapAnnotationTasks(this IEndpointRouteBuilder api)
     {
@@ -65,7 +57,7 @@ static class AnnotationTaskEndpoints
     )
     {
         projectId = http.GetRawSegment(fromEnd: 1) ?? projectId;
-        if (WindowQuery.CheckIds(projectId, userId) is { } invalidId)
+        if (IdRules.Check(projectId, userId) is { } invalidId)
             return invalidId;
         var (tenant, cancellationToken) = (http.Tenant(), http.RequestAborted);
         var project = await StoredIdAsync(members, http, projectId);
@@ -127,7 +119,7 @@ static class AnnotationTaskEndpoints
     {
         projectId = http.GetRawSegment(fromEnd: 2) ?? projectId;
         taskId = http.GetRawSegment() ?? taskId;
-        if (WindowQuery.CheckIds(projectId, taskId) is { } invalidId)
+        if (IdRules.Check(projectId, taskId) is { } invalidId)
             return invalidId;
         var (tenant, cancellationToken) = (http.Tenant(), http.RequestAborted);
         var project = await StoredIdAsync(members, http, projectId);

@@ -2,7 +2,6 @@ using Pipeline.Features.Common;
 using Pipeline.Features.Common.Downloads;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.People.Team;
-using Pipeline.Features.Statistics.Windows;
 
 namespace Pipeline.Features.Progress.AnnotationTasks;
 
@@ -57,7 +56,7 @@ static class OpenTasksEndpoint
     )
     {
         userId = http.GetRawSegment(fromEnd: 1) ?? userId;
-        if (WindowQuery.CheckIds(userId, projectId) is { } invalidId)
+        if (IdRules.Check(userId, projectId) is { } invalidId)
             return invalidId;
         var (tenant, cancellationToken) = (http.Tenant(), http.RequestAborted);
         var query = http.PersonQuery(userId, projectId);

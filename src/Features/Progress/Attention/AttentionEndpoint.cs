@@ -10,12 +10,6 @@ namespace Pipeline.Features.Progress.Attention;
 /// <summary>What a team lead should look at now.</summary>
 static class AttentionEndpoint
 {
-    public static IServiceCollection AddAttention(this IServiceCollection services) =>
-        services
-            .AddOnQueryPool<TeamHistoryReader>()
-            .AddOnQueryPool<ErrorMessageReader>()
-            .AddSingleton<AttentionFinder>();
-
     public static void MapAttention(this IEndpointRouteBuilder api) =>
         api.MapGet("stats/attention", GetAsync)
             .WithName("GetAttention")
@@ -46,11 +40,11 @@ static class AttentionEndpoint
     )
     {
         var now = WindowTimes.Now(clock);
-        if (WindowQuery.CheckIds(projectId) is { } invalidId)
+        if (IdRules.Check(projectId) is { } invalidId)
             return invalidId;
-        if (WindowQuery.ReadZone(tz, out var zone) is { } invalidZone)
+        if (TimeParameters.ReadZone(tz, out var zone) is { } invalidZone)
             return invalidZone;
-        if (WindowTimes.Read(to == "now" ? null : to, "to", now, out var asOf, zone) is { } invalidTime)
+        if (TimeParameters.Read(to == "now" ? null : to, "to", now, out var asOf, zone) is { } invalidTime)
             return invalidTime;
         var moment = asOf < now ? asOf : now;
         var scope = CompletenessScope.AsOf(http, projectId, moment) with { SamplesBacklog = true };

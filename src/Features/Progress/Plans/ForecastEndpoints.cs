@@ -31,9 +31,9 @@ sealed class ForecastQuery
     internal Problem? Read(out ForecastMoment moment)
     {
         moment = default;
-        if (WindowQuery.ReadZone(Zone, out var zone) is { } invalidZone)
+        if (TimeParameters.ReadZone(Zone, out var zone) is { } invalidZone)
             return invalidZone;
-        if (WindowTimes.Read(To == "now" ? null : To, "to", TimeLimits.End, out var to, zone) is { } invalidTime)
+        if (TimeParameters.Read(To == "now" ? null : To, "to", TimeLimits.End, out var to, zone) is { } invalidTime)
             return invalidTime;
         // Days that haven't happened yet would count as days without work.
         var now = Clock.GetUtcNow().UtcDateTime;
@@ -88,7 +88,7 @@ static class ForecastEndpoints
         CompletenessCheck completeness
     )
     {
-        if ((query.Read(out var moment) ?? PlanEndpoints.ReadProjectId(http, ref projectId)) is { } problem)
+        if ((query.Read(out var moment) ?? IdRules.ReadProjectId(http, ref projectId)) is { } problem)
             return problem;
         var reasons = await completeness.RunAsync(
             CompletenessScope.AsOf(http, projectId, moment.Until),
@@ -127,7 +127,7 @@ static class ForecastEndpoints
         CompletenessCheck completeness
     )
     {
-        if ((query.Read(out var moment) ?? WindowQuery.CheckIds(projectId)) is { } problem)
+        if ((query.Read(out var moment) ?? IdRules.Check(projectId)) is { } problem)
             return problem;
         var reasons = await completeness.RunAsync(
             CompletenessScope.AsOf(http, projectId, moment.Until),

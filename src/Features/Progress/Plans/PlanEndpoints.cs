@@ -1,8 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Pipeline.Contracts;
-using Pipeline.Contracts.Ids;
-using Pipeline.Features.Statistics.Windows;
 using Pipeline.Hosting;
 
 namespace Pipeline.Features.Progress.Plans;
@@ -21,9 +19,6 @@ static class PlanEndpoints
     {
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
     };
-
-    public static IServiceCollection AddPlans(this IServiceCollection services) =>
-        services.AddOnQueryPool<PlanStore>().AddOnQueryPool<ProgressReader>();
 
     public static void MapPlans(this IEndpointRouteBuilder api)
     {
@@ -56,20 +51,12 @@ static class PlanEndpoints
             .ProducesProblems(400, 503);
     }
 
-    /// <summary>Decodes and normalizes the id of a route that has one more segment after it.</summary>
-    /// <returns>Null if the id is valid.</returns>
-    public static Problem? ReadProjectId(HttpContext http, ref string projectId)
-    {
-        projectId = IdText.Normal(http.GetRawSegment(fromEnd: 1) ?? projectId);
-        return WindowQuery.CheckIds(projectId);
-    }
-
     static async Task<Results<JsonHttpResult<Plan>, Problem>> GetAsync(
         [FromRoute(Name = "project_id")] string projectId,
         HttpContext http,
         PlanStore plans
     ) =>
-        ReadProjectId(http, ref projectId) is { } problem
+        IdRules.ReadProjectId(http, ref projectId) is { } problem
             ? problem
             : TypedResults.Json(await plans.ReadAsync(http.Tenant(), projectId, http.RequestAborted), ApiJson.Options);
 
@@ -81,7 +68,7 @@ static class PlanEndpoints
     )
     {
         using var body = new RequestBody(budget, BodyBytesMax);
-        if (ReadProjectId(http, ref projectId) is { } invalidId)
+        if (IdRules.ReadProjectId(http, ref projectId) is { } invalidId)
             return invalidId;
         if (await body.ReadTextAsync(http.Request, http.RequestAborted) is { } unreadable)
             return unreadable;
@@ -98,7 +85,7 @@ static class PlanEndpoints
         PlanStore plans
     )
     {
-        if (ReadProjectId(http, ref projectId) is { } problem)
+        if (IdRules.ReadProjectId(http, ref projectId) is { } problem)
             return problem;
         await plans.RemoveAsync(http.Tenant(), projectId, http.RequestAborted);
         return TypedResults.NoContent();

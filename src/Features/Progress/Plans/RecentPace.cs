@@ -1,4 +1,5 @@
 using Pipeline.Features.People.Calendar;
+using Pipeline.Features.Statistics.Completeness;
 
 namespace Pipeline.Features.Progress.Plans;
 
@@ -9,7 +10,7 @@ namespace Pipeline.Features.Progress.Plans;
 /// </summary>
 sealed class RecentPace
 {
-    public const int DaysMax = 28;
+    public const int DaysMax = CompletenessScope.RecentDays;
 
     /// <summary>Every weekday must have occurred once.</summary>
     const int DaysMin = 7;

@@ -75,10 +75,4 @@ sealed class CompletenessCheck(
 static class CompletenessServices
 {
     /// <summary>The host must also register an <see cref="IPendingWork"/>.</summary>
-    public static IServiceCollection AddCompleteness(this IServiceCollection services) =>
-        services
-            .AddOnQueryPool<TaskBacklogReader>()
-            .AddOnQueryPool<MissingWorkReader>()
-            .AddOnQueryPool<ImportGapReader>()
-            .AddSingleton<CompletenessCheck>();
 }

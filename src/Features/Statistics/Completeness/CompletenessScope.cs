@@ -7,7 +7,7 @@ namespace Pipeline.Features.Statistics.Completeness;
 sealed record CompletenessScope(HttpContext Http, MetricsQuery? Query = null)
 {
     /// <summary>The days from which forecasts take their pace. They include those that attention checks compare.</summary>
-    const int RecentDays = Features.Progress.Plans.RecentPace.DaysMax;
+    public const int RecentDays = 28;
 
     /// <summary>Whether the response totals a period, and so is incomplete until that period is over.</summary>
     public bool IsPeriodTotal { get; init; }

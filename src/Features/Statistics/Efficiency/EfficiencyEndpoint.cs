@@ -39,7 +39,7 @@ static class EfficiencyEndpoint
     {
         if (parameters.Read(userId, projectId, out var query) is { } problem)
             return problem;
-        if (WindowQuery.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
+        if (TimeParameters.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
             return invalidZone;
         if (parameters.SplitIntoBuckets(bucket, ref query) is { } invalidBuckets)
             return invalidBuckets;

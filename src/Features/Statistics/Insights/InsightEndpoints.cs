@@ -49,9 +49,6 @@ static class InsightEndpoints
 
     static readonly string[] Weekdays = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
 
-    public static IServiceCollection AddInsights(this IServiceCollection services) =>
-        services.AddOnQueryPool<WorkPatternReader>();
-
     public static void MapInsights(this IEndpointRouteBuilder api)
     {
         var group = api.MapGroup("events/analysis").AddEndpointFilter<StoreFilter>().ReadsFromReplica();
@@ -110,7 +107,7 @@ static class InsightEndpoints
     {
         if (parameters.Read(out var query) is { } problem)
             return problem;
-        if (WindowQuery.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
+        if (TimeParameters.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
             return invalidZone;
         var result = await metrics.ReadAsync(query with { Split = MetricsSplit.Project }, http.RequestAborted);
         var pattern = await patterns.ReadAsync(query, zone, http.RequestAborted);

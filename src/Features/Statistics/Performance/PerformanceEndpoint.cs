@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Options;
 using Pipeline.Contracts.Ids;
-using Pipeline.Features.Statistics.Windows;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.Influx;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Performance;
 
@@ -67,13 +67,13 @@ static partial class PerformanceEndpoint
                 "invalid_id",
                 "Ids and tool names must have 1 to 128 characters and no control characters."
             );
-        if (WindowQuery.ReadZone(tz, out var zone) is { } invalidZone)
+        if (TimeParameters.ReadZone(tz, out var zone) is { } invalidZone)
             return invalidZone;
         if (days is not null && (range ?? from ?? to) is not null)
             return Problem.InvalidParameter("days", "can't be combined with range, from or to.");
         range = days is null ? range : $"{days}d";
-        from = from is null ? null : WindowTimes.WithTime(from, zone, isEnd: false);
-        to = to is null ? null : WindowTimes.WithTime(to, zone, isEnd: true);
+        from = from is null ? null : TimeParameters.WithTime(from, zone, isEnd: false);
+        to = to is null ? null : TimeParameters.WithTime(to, zone, isEnd: true);
         if (SeriesWindow.Read(range, from, to, clock.GetUtcNow().UtcDateTime, out var window) is { } invalidWindow)
             return invalidWindow;
         if (reader is null)

@@ -63,9 +63,6 @@ static class QualityEndpoint
             "duplicates, rejected, refused_batches, client_dropped and unknown_words are not recorded per user. "
             + "The other counts cover the events and dead letters that are still stored.";
 
-    public static IServiceCollection AddQuality(this IServiceCollection services) =>
-        services.AddOnQueryPool<QualityReader>();
-
     public static void MapQuality(this IEndpointRouteBuilder api) =>
         api.MapGet("stats/quality", GetAsync)
             .WithName("GetQuality")

@@ -9,16 +9,7 @@ namespace Pipeline.Features.Statistics.Reports;
 
 static class StatisticsEndpoints
 {
-    public static IServiceCollection AddStatistics(this IServiceCollection services) =>
-        services
-            .AddOnQueryPool<MetricsReader>()
-            .AddOnQueryPool<EfficiencyReader>()
-            .AddOnQueryPool<MemberReader>()
-            .AddOnQueryPool<RawCountsReader>()
-            .AddOnQueryPool<LongestDuration>()
-            .AddSingleton<MemberMetricsReader>();
-
-    public static void MapStatistics(this IEndpointRouteBuilder api)
+    public static void MapReports(this IEndpointRouteBuilder api)
     {
         api.MapGet("events/stats/{user_id}", UserAsync)
             .WithName("GetUserStatistics")

@@ -3,6 +3,7 @@ using Pipeline.Features.Common.Downloads;
 using Pipeline.Features.People.Team;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.Windows;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Timesheets;
 
@@ -75,7 +76,7 @@ static class TimesheetEndpoint
         if ((parameters.Read(userId, projectId, out var query) ?? team.Check(query)) is { } problem)
             return problem;
         query = await team.ApplyAsync(query);
-        if (WindowQuery.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
+        if (TimeParameters.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
             return invalidZone;
         if (parameters.SplitIntoBuckets(bucket ?? "day", ref query) is { } invalidBuckets)
             return invalidBuckets;

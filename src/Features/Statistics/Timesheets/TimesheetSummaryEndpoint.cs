@@ -4,6 +4,7 @@ using Pipeline.Features.People.Team;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.PayableHours;
 using Pipeline.Features.Statistics.Windows;
+using Pipeline.Sinks.Queries;
 using static Pipeline.Features.Statistics.PayableHours.PayUnit;
 
 namespace Pipeline.Features.Statistics.Timesheets;
@@ -100,7 +101,7 @@ static class TimesheetSummaryEndpoint
         if ((parameters.Read(userId, projectId, out var query) ?? team.Check(query)) is { } problem)
             return problem;
         query = await team.ApplyAsync(query);
-        if (WindowQuery.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
+        if (TimeParameters.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
             return invalidZone;
         // The same window as that of the daily rows.
         if (parameters.StartsWithWholeBucket)

@@ -3,9 +3,6 @@ namespace Pipeline.Features.Statistics.UserActivity;
 /// <summary>One person's work at a glance, across projects.</summary>
 static class UserActivityEndpoints
 {
-    public static IServiceCollection AddUserActivity(this IServiceCollection services) =>
-        services.AddOnQueryPool<TimelineReader>();
-
     public static void MapUserActivity(this IEndpointRouteBuilder api)
     {
         UserSummaryEndpoint.Map(api);

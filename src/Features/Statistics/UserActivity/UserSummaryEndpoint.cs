@@ -54,7 +54,7 @@ static class UserSummaryEndpoint
         userId = http.GetRawSegment(fromEnd: 1) ?? userId;
         if (parameters.Read(userId, projectId, out var query) is { } problem)
             return problem;
-        if (WindowQuery.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
+        if (TimeParameters.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
             return invalidZone;
         var now = WindowTimes.Now(parameters.Clock);
         var previous = Periods.PreviousQuery(query, parameters.Period, zone);

@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Ids;
 using Pipeline.Features.People.Team;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.Queries;
@@ -23,7 +22,7 @@ class WindowQuery
     )]
     public string? To { get; init; }
 
-    [FromQuery(Name = "days"), Range(1, WindowTimes.DaysMax)]
+    [FromQuery(Name = "days"), Range(1, TimeParameters.DaysMax)]
     [Description("The number of days up to now. Use it instead of from and to.")]
     public int? Days { get; init; }
 
@@ -74,9 +73,9 @@ class WindowQuery
     internal virtual Problem? Read(string? userId, string? projectId, out MetricsQuery query)
     {
         query = MetricsQuery.For(Http.Tenant(), userId, projectId);
-        if (CheckIds(userId, projectId) is { } invalidId)
+        if (IdRules.Check(userId, projectId) is { } invalidId)
             return invalidId;
-        if (ReadZone(Zone, out var zone) is { } invalidZone)
+        if (TimeParameters.ReadZone(Zone, out var zone) is { } invalidZone)
             return invalidZone;
         if (WindowTimes.Read(this, zone, out var window) is { } invalidWindow)
             return invalidWindow;
@@ -104,7 +103,7 @@ class WindowQuery
             edges = [edges[0], WindowTimes.Now(Clock)];
         if (edges[0] >= edges[^1])
             return QueryTime.ReversedRange("invalid_range", edges[0], edges[^1]);
-        if (ReadZone(Zone, out var zone) is { } invalidZone)
+        if (TimeParameters.ReadZone(Zone, out var zone) is { } invalidZone)
             return invalidZone;
         var unit = Enum.Parse<BucketUnit>(bucket, ignoreCase: true);
         var from = StartsWithWholeBucket ? TimeBuckets.Begin(edges[0], unit, zone) : edges[0];
@@ -119,21 +118,5 @@ class WindowQuery
             };
         query = query with { Edges = found };
         return null;
-    }
-
-    internal static Problem? CheckIds(params ReadOnlySpan<string?> ids)
-    {
-        foreach (var id in ids)
-            if (id is not null && !IdRules.IsValid(IdText.Normal(id)))
-                return new Problem(400, "invalid_id", "An id must have 1 to 128 characters and no control characters.");
-        return null;
-    }
-
-    internal static Problem? ReadZone(string? name, out TimeZoneInfo zone)
-    {
-        zone = TimeZoneInfo.Utc;
-        return name is null || ZoneNames.TryFind(name, out zone)
-            ? null
-            : Problem.InvalidParameter("tz", "must be an IANA time zone, such as Europe/Berlin.");
     }
 }

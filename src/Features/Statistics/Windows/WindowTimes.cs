@@ -1,4 +1,4 @@
-using System.Globalization;
+using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Windows;
 
@@ -8,10 +8,6 @@ namespace Pipeline.Features.Statistics.Windows;
 /// </summary>
 static class WindowTimes
 {
-    public const int DaysMax = 36_600;
-
-    static readonly TimeSpan Step = TimeSpan.FromMinutes(15);
-
     /// <returns>Null if the parameters are valid.</returns>
     public static Problem? Read(WindowQuery parameters, TimeZoneInfo zone, out (DateTime From, DateTime To) window)
     {
@@ -25,10 +21,13 @@ static class WindowTimes
         }
         if (parameters.Days is { } days)
             return ReadDays(parameters, days, out window);
-        if (Read(parameters.From, "from", TimeLimits.Beginning, out var from, zone) is { } invalidFrom)
+        if (TimeParameters.Read(parameters.From, "from", TimeLimits.Beginning, out var from, zone) is { } invalidFrom)
             return invalidFrom;
         var to = Now(parameters.Clock);
-        if (parameters.To != "now" && Read(parameters.To, "to", TimeLimits.End, out to, zone) is { } invalidTo)
+        if (
+            parameters.To != "now"
+            && TimeParameters.Read(parameters.To, "to", TimeLimits.End, out to, zone) is { } invalidTo
+        )
             return invalidTo;
         if (parameters.DefaultDays is { } defaultDays)
         {
@@ -37,53 +36,14 @@ static class WindowTimes
         }
         // An end date includes its whole day, so compare the starts of two dates to find out whether they are swapped.
         if (
-            IsDate(parameters.From, out _)
-            && IsDate(parameters.To, out var last)
+            TimeParameters.IsDate(parameters.From, out _)
+            && TimeParameters.IsDate(parameters.To, out var last)
             && from > TimeBuckets.Begin(last, zone)
         )
             return QueryTime.ReversedRange("invalid_range", from, TimeBuckets.Begin(last, zone));
         window = (from, to);
         return from > to ? QueryTime.ReversedRange("invalid_range", from, to) : null;
     }
-
-    /// <summary>Parses a multiple of 15 minutes. Without a text, the result is <paramref name="open"/>.</summary>
-    /// <param name="zone">The time zone of a date without a time. Null rejects such dates.</param>
-    public static Problem? Read(string? text, string name, DateTime open, out DateTime time, TimeZoneInfo? zone = null)
-    {
-        time = open;
-        if (text is null)
-            return null;
-        if (!QueryTime.TryRead(zone is null ? text : WithTime(text, zone, isEnd: name == "to"), out var us))
-            return QueryTime.Invalid(name, acceptsDate: zone is not null);
-        var stepUs = (long)Step.TotalMicroseconds;
-        var nearest = Math.Min((long)Math.Round(us / (double)stepUs) * stepUs, QueryTime.CalendarEndUs - stepUs);
-        if (nearest != us)
-            return new Problem(
-                400,
-                "unaligned_time",
-                $"{name} must be a multiple of 15 minutes; the nearest is {QueryTime.Format(QueryTime.FromUnixUs(nearest))}."
-            )
-            {
-                Parameter = name,
-            };
-        time = QueryTime.FromUnixUs(us);
-        time =
-            time < TimeLimits.Beginning ? TimeLimits.Beginning
-            : time > TimeLimits.End ? TimeLimits.End
-            : time;
-        return null;
-    }
-
-    /// <summary>
-    /// Converts a date to its midnight in the zone. An end date includes its day, as in everyday speech.
-    /// </summary>
-    public static string WithTime(string text, TimeZoneInfo zone, bool isEnd) =>
-        IsDate(text, out var date)
-            ? QueryTime.Format(TimeBuckets.Begin(isEnd && date < DateOnly.MaxValue ? date.AddDays(1) : date, zone))
-            : text;
-
-    static bool IsDate(string? text, out DateOnly date) =>
-        DateOnly.TryParseExact(text, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out date);
 
     static Problem? ReadDays(WindowQuery parameters, int days, out (DateTime From, DateTime To) window)
     {
@@ -98,6 +58,6 @@ static class WindowTimes
     public static DateTime Now(TimeProvider clock)
     {
         var now = clock.GetUtcNow().UtcDateTime;
-        return now.AddTicks(Step.Ticks - (now.Ticks % Step.Ticks));
+        return now.AddTicks(TimeParameters.Step.Ticks - (now.Ticks % TimeParameters.Step.Ticks));
     }
 }

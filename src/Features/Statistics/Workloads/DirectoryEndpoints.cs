@@ -3,7 +3,6 @@ using Pipeline.Contracts.Ids;
 using Pipeline.Features.Common;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.People.Team;
-using Pipeline.Features.Statistics.Windows;
 using Pipeline.Hosting.Privacy;
 
 namespace Pipeline.Features.Statistics.Workloads;
@@ -125,7 +124,7 @@ static class DirectoryEndpoints
         DirectoryReader directory
     )
     {
-        if (WindowQuery.CheckIds(projectId) is { } invalidId)
+        if (IdRules.Check(projectId) is { } invalidId)
             return invalidId;
         var (page, next) = await parameters.ReadPageAsync(directory, NamedKind.User, projectId);
         var users = page.Select(e => new KnownUser(e.Id, e.Name, e.Others, e.LastActivity, e.TimeUnknown)
@@ -141,7 +140,7 @@ static class DirectoryEndpoints
         DirectoryReader directory
     )
     {
-        if (WindowQuery.CheckIds(userId) is { } invalidId)
+        if (IdRules.Check(userId) is { } invalidId)
             return invalidId;
         var (page, next) = await parameters.ReadPageAsync(directory, NamedKind.Project, userId);
         var projects = page.Select(e => new KnownProject(e.Id, e.Name, e.Others, e.LastActivity, e.TimeUnknown)

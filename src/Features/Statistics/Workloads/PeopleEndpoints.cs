@@ -5,7 +5,6 @@ using Pipeline.Features.Common.Downloads;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.People.Team;
 using Pipeline.Features.Statistics.Exports;
-using Pipeline.Features.Statistics.PayableHours;
 using Pipeline.Features.Statistics.Reports;
 using Pipeline.Features.Statistics.Timesheets;
 using Pipeline.Features.Statistics.Windows;
@@ -61,18 +60,7 @@ static class PeopleEndpoints
         "annotations_per_hour",
     ];
 
-    public static IServiceCollection AddPeople(this IServiceCollection services) =>
-        services
-            .AddOnQueryPool<DirectoryReader>()
-            .AddOnQueryPool<TimesheetReader>()
-            .AddOnQueryPool<WorkDayReader>()
-            .AddOnQueryPool<PayableTimeReader>()
-            .AddSingleton<PayReader>()
-            .AddOnQueryPool<WorkloadReader>()
-            .AddSingleton<PeopleMetricsReader>()
-            .AddSingleton<TimesheetEntries>();
-
-    public static void MapPeople(this IEndpointRouteBuilder api)
+    public static void MapWorkloads(this IEndpointRouteBuilder api)
     {
         api.MapGet("stats/people", GetAsync)
             .WithName("GetPeople")

@@ -103,15 +103,18 @@ static class PeopleSummaryEndpoint
         if ((parameters.Read(null, projectId, out var query) ?? team.Check(query)) is { } problem)
             return problem;
         query = await team.ApplyAsync(query);
-        if (WindowQuery.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
+        if (TimeParameters.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
             return invalidZone;
         if (parameters.SplitIntoBuckets(bucket, ref query) is { } invalidBuckets)
             return invalidBuckets;
         MetricsQuery? previousQuery = null;
         if (compare is not null)
         {
-            if ((query.Edges[^1] - query.Edges[0]).TotalDays > WindowTimes.DaysMax)
-                return Problem.InvalidParameter("compare", $"requires a window of at most {WindowTimes.DaysMax} days.");
+            if ((query.Edges[^1] - query.Edges[0]).TotalDays > TimeParameters.DaysMax)
+                return Problem.InvalidParameter(
+                    "compare",
+                    $"requires a window of at most {TimeParameters.DaysMax} days."
+                );
             var before = Periods.Previous((query.Edges[0], query.Edges[^1]), parameters.Period, zone);
             previousQuery = query with { Edges = [before.From, before.To] };
         }

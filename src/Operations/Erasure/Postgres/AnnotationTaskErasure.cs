@@ -2,8 +2,8 @@ using System.Globalization;
 using Pipeline.Contracts.Events;
 using Pipeline.Metrics;
 using Pipeline.Operations.Replays;
+using Pipeline.Sinks;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
-using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Erasure.Postgres;
@@ -101,8 +101,7 @@ sealed class AnnotationTaskErasure(NpgsqlConnection session, Guid salt)
             cancellationToken
         );
         await CollectAsync(
-            "UPDATE task_steps SET assignee = NULL WHERE tenant = $1 AND "
-                + DeclaredTables.StepAssignsErasedUser.In(""),
+            "UPDATE task_steps SET assignee = NULL WHERE tenant = $1 AND " + SinkTables.StepAssignsErasedUser.In(""),
             request.Parameters,
             tasks,
             cancellationToken

@@ -49,7 +49,7 @@ sealed class DeclaredErasure(NpgsqlConnection session, string schema, IEnumerabl
     /// rows that were received after the request may name the user.
     /// </summary>
     /// <param name="mayHaveEvents">
-    /// Whether events of the user may remain. Handlers rebuild rows from those, so their tables are then searched only
+    /// Whether events of the user may remain. Rows are rebuilt from those, so such tables are then searched only
     /// if they declare a range.
     /// </param>
     /// <param name="found">Receives the number of rows that should be gone, by table.</param>

@@ -1,4 +1,3 @@
-using Pipeline.Features.Pay;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.History;
 using Pipeline.Sinks.DeadLetters;
@@ -28,13 +27,12 @@ enum ErasurePoint
 /// <param name="failpoint">For tests; null in production.</param>
 sealed class PostgresErasure(
     NpgsqlDataSource sessions,
+    DataCatalog catalog,
     Action<ErasurePoint>? failpoint = null,
     DeadLetterCipher? cipher = null
 )
 {
     readonly DeadLetterCipher _cipher = cipher ?? DeadLetterCipher.None;
-
-    public IReadOnlyList<TableDeclaration> Tables { get; init; } = DeclaredTables.All;
 
     /// <returns>The counts of deleted data by kind, which are already in the receipt.</returns>
     public async Task<IReadOnlyDictionary<string, long>> EraseAsync(
@@ -44,6 +42,7 @@ sealed class PostgresErasure(
     {
         var (deleted, kept) = (new Dictionary<string, long>(), new Dictionary<string, long>());
         await using var session = await sessions.OpenConnectionAsync(cancellationToken);
+        await RequireDeclaredAsync(session, cancellationToken);
         var revisions = await RevisionSql.AllAsync(session, cancellationToken);
 
         // A database that is being restored has one revision, which isn't live yet.
@@ -51,15 +50,15 @@ sealed class PostgresErasure(
             .Command("SELECT revision FROM control.live")
             .FirstOrDefaultAsync<string>(cancellationToken)
             ?? revisions.Single();
-        var pay = new PayErasure(sessions, request);
-        await pay.BeforeAsync(cancellationToken);
+        foreach (var step in catalog.Steps<IErasureStep>())
+            await step.BeforeEventsAsync(sessions, request, cancellationToken);
         foreach (var spelling in request.PerSpelling)
         {
             foreach (var revision in revisions)
             {
                 await using var own = await sessions.OpenConnectionAsync(cancellationToken);
                 var others = revisions.FindAll(r => r != revision);
-                var eraser = new RevisionEraser(own, revision, others, Tables, _cipher, failpoint)
+                var eraser = new RevisionEraser(own, revision, others, catalog, _cipher, failpoint)
                 {
                     IsCounted = revision == live,
                 };
@@ -76,7 +75,8 @@ sealed class PostgresErasure(
                 );
             }
         }
-        await pay.AfterAsync(cancellationToken);
+        foreach (var step in catalog.Steps<IErasureStep>())
+            await step.AfterEventsAsync(sessions, request, cancellationToken);
         foreach (var spelling in request.PerSpelling)
             Add(deleted, await EraseControlAsync(spelling, kept, cancellationToken));
         // A replay that hasn't read the user's events yet never will.
@@ -88,6 +88,12 @@ sealed class PostgresErasure(
         }
         await ErasureCounts.SetKeptAsync(session, request.Id, kept, cancellationToken);
         return deleted;
+    }
+
+    async Task RequireDeclaredAsync(NpgsqlConnection session, CancellationToken cancellationToken)
+    {
+        if (await catalog.CheckDeclaredAsync(session, cancellationToken) is { } error)
+            throw new InvalidOperationException(error);
     }
 
     static void Add(Dictionary<string, long> sums, IEnumerable<KeyValuePair<string, long>> counts)
@@ -139,7 +145,7 @@ sealed class PostgresErasure(
         if (deadLetters.Redacted > 0)
             deleted["assignees"] = deadLetters.Redacted;
         Add(kept, [new("dead_letters", deadLetters.Kept)]);
-        await new DeclaredErasure(control, "control", Tables).EraseAsync(request, deleted, cancellationToken);
+        await new DeclaredErasure(control, "control", catalog.Tables).EraseAsync(request, deleted, cancellationToken);
         await ErasureCounts.AddAsync(control, request.Id, deleted, cancellationToken);
         await transaction.CommitAsync(cancellationToken);
         return deleted;
@@ -157,6 +163,7 @@ sealed class PostgresErasure(
         failpoint?.Invoke(ErasurePoint.BeforePostgresScan);
         var found = new Dictionary<string, long>();
         await using var session = await sessions.OpenConnectionAsync(cancellationToken);
+        await RequireDeclaredAsync(session, cancellationToken);
         foreach (var spelling in request.PerSpelling)
         {
             foreach (var revision in await RevisionSql.AllAsync(session, cancellationToken))
@@ -170,14 +177,14 @@ sealed class PostgresErasure(
                             spelling.UserId
                         )
                         .SingleAsync<bool>(cancellationToken);
-                await new DeclaredErasure(session, revision, Tables).FindAsync(
+                await new DeclaredErasure(session, revision, catalog.Tables).FindAsync(
                     spelling,
                     mayHaveEvents,
                     found,
                     cancellationToken
                 );
             }
-            await new DeclaredErasure(session, "control", Tables).FindAsync(
+            await new DeclaredErasure(session, "control", catalog.Tables).FindAsync(
                 spelling,
                 mayHaveEvents: false,
                 found,

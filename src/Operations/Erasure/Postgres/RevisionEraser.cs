@@ -18,7 +18,7 @@ sealed class RevisionEraser(
     NpgsqlConnection session,
     string revision,
     IReadOnlyList<string> others,
-    IReadOnlyList<TableDeclaration> tables,
+    DataCatalog catalog,
     DeadLetterCipher cipher,
     Action<ErasurePoint>? failpoint
 )
@@ -148,10 +148,10 @@ sealed class RevisionEraser(
         await RollupErasure.DeleteAsync(session, request, begin, buckets, cancellationToken);
         // 8. Erase from the tables of annotation tasks.
         await _tasks.EraseAsync(request, begin, scan, rules, cancellationToken);
-        // 9. Erase from the labels, and from the tables that declare a statement for it.
-        if (await LabelErasure.RunAsync(session, revision, request, cancellationToken) is > 0 and var labels)
-            counts["labels"] = labels;
-        await new DeclaredErasure(session, revision, tables).EraseAsync(request, counts, cancellationToken);
+        // 9. Run the features' steps, and the statements that tables declare.
+        foreach (var step in catalog.Steps<IErasureStep>())
+            await step.WithEventsAsync(session, revision, request, counts, cancellationToken);
+        await new DeclaredErasure(session, revision, catalog.Tables).EraseAsync(request, counts, cancellationToken);
         if (IsCounted)
             await ErasureCounts.AddAsync(session, request.Id, counts, cancellationToken);
         failpoint?.Invoke(ErasurePoint.InsidePostgres);

@@ -1,5 +1,6 @@
 using Pipeline.Operations.Erasure;
 using Pipeline.Sinks.Postgres.Schema;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Replays.History;
@@ -14,6 +15,7 @@ namespace Pipeline.Operations.Replays.History;
 sealed class EarlierDays(
     NpgsqlConnection session,
     NpgsqlDataSource database,
+    DataCatalog catalog,
     Replay replay,
     Action? beforeCommit = null
 )
@@ -89,7 +91,7 @@ sealed class EarlierDays(
                 return false;
             // 3. Objects come first, because their contributions are derived from the rows that are replaced next.
             await new EarlierObjects(session, replay.Revision, live, from).CopyAsync(cancellationToken);
-            await new EarlierRows(session, replay.Revision, live, from).CopyAsync(cancellationToken);
+            await new EarlierRows(session, catalog, replay.Revision, live, from).CopyAsync(cancellationToken);
             // 4. This fails if another revision became live since the snapshot, or an erasure was requested, which may
             // already have finished in the live revision.
             await RunAsync(

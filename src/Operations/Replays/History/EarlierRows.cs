@@ -1,5 +1,4 @@
 using System.Globalization;
-using Pipeline.Sinks.Labels;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 
@@ -10,7 +9,7 @@ namespace Pipeline.Operations.Replays.History;
 /// </summary>
 /// <param name="session">In a transaction that excludes the revision's writers.</param>
 /// <param name="before">The cutoff.</param>
-sealed class EarlierRows(NpgsqlConnection session, string revision, string live, DateTime before)
+sealed class EarlierRows(NpgsqlConnection session, DataCatalog catalog, string revision, string live, DateTime before)
 {
     /// <summary>
     /// As with objects, tasks that began before the cutoff are copied whole. So are tasks that an erased person worked
@@ -124,9 +123,9 @@ sealed class EarlierRows(NpgsqlConnection session, string revision, string live,
     public async Task CopyAsync(CancellationToken cancellationToken)
     {
         await RunAsync(EarlierTasks, cancellationToken);
-        foreach (var table in DeclaredTables.All)
+        foreach (var table in catalog.Tables)
             await CopyAsync(table, cancellationToken);
-        foreach (var sql in LabelMembers.RecountSql(revision))
+        foreach (var sql in catalog.Steps<IReplayStep>().SelectMany(step => step.AfterCopy(revision)))
             await RunAsync(sql, cancellationToken);
         await RunAsync(Follow, cancellationToken);
         await RunAsync(Positions, cancellationToken);

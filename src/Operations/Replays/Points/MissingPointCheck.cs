@@ -47,7 +47,7 @@ sealed class MissingPointCheck(NpgsqlDataSource database, PointLookup influx)
     /// <summary>Null while a rewrite, an undo or an erasure deletes points. It changes when another one is requested.</summary>
     const string SelectVersion = $"""
         SELECT version + coalesce((SELECT number FROM control.point_rewrites), 0) FROM control.tombstone_state
-        WHERE NOT ({PointRewrites.IsPending} OR {UndoRequests.AnyPending}
+        WHERE NOT ({PointRewrites.IsPending} OR {UndoneEvents.AnyPending}
             OR EXISTS (SELECT FROM control.undos WHERE cardinality(days) > 0)
             OR EXISTS (SELECT FROM control.erasure_steps WHERE verified_at IS NULL AND given_up_at IS NULL))
         """;

@@ -1,6 +1,5 @@
 using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
-using Pipeline.Operations.Undo;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Operations.Replays.Points;
@@ -11,7 +10,7 @@ sealed class PointRewriteWorker(
     [FromKeyedServices(PointRewriteWorker.Sessions)] WorkSessions sessions,
     SchemaReady schema,
     PointRewriter rewriter,
-    PointUndo undos,
+    IPointCorrection correction,
     StopTokens stopTokens,
     TimeProvider clock,
     ILogger<PointRewriteWorker> log
@@ -33,7 +32,7 @@ sealed class PointRewriteWorker(
         // Check on the pool first: a dedicated session is expensive, and most installations never promote a replay.
         if (
             !await PointRewrites.AnyPendingAsync(database, cancellationToken)
-            && !await undos.AnyDueAsync(database, cancellationToken)
+            && !await correction.AnyDueAsync(database, cancellationToken)
         )
             return;
         await using var locked = await sessions.TryLockExclusiveAsync("points", "", cancellationToken);
@@ -41,6 +40,6 @@ sealed class PointRewriteWorker(
             return;
         var session = new PointRewriteSession(locked);
         await rewriter.RunAsync(session, stopTokens with { Refusing = cancellationToken });
-        await undos.RunAsync(session, cancellationToken);
+        await correction.RunAsync(session, cancellationToken);
     }
 }

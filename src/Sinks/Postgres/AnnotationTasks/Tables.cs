@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Sinks;
+
+static partial class SinkTables
 {
     /// <summary>
     /// Steps that assign a task to an erased user, except those whose event was received after the tombstone.
@@ -18,7 +20,7 @@ static partial class DeclaredTables
             Users = ["user_id", new("assignee", "assignee", StepAssignsErasedUser)],
             // It distinguishes erased people within one task, and its salt is not stored.
             NotPersonal = ["who"],
-            Erasure = ErasureRule.By("AnnotationTaskErasure", "Anonymized"),
+            Erasure = ErasureRule.InCode("Anonymized"),
             Replay = ReplayRule.CopyWithTask,
         };
 
@@ -26,7 +28,7 @@ static partial class DeclaredTables
         new("revision.task_marks", TableKind.Derived, "When a person worked on a task and changed its objects")
         {
             Users = ["user_id"],
-            Erasure = ErasureRule.By("AnnotationTaskErasure", "Anonymized"),
+            Erasure = ErasureRule.InCode("Anonymized"),
             Replay = ReplayRule.CopyWithTask,
         };
 
@@ -36,7 +38,7 @@ static partial class DeclaredTables
             Users = ["user_id", "submitted_by"],
             // A copy from task_steps, where it is verified. An assignment after the erasure may stay.
             PersonalData = ["assignee"],
-            Erasure = ErasureRule.By("AnnotationTaskErasure", "Recomputed"),
+            Erasure = ErasureRule.InCode("Recomputed"),
             Replay = ReplayRule.CopyWithTask,
         };
 
@@ -44,7 +46,7 @@ static partial class DeclaredTables
         new("revision.task_moves", TableKind.Derived, "The state changes of each task")
         {
             Users = ["user_id"],
-            Erasure = ErasureRule.By("AnnotationTaskErasure", "Recomputed"),
+            Erasure = ErasureRule.InCode("Recomputed"),
             Replay = ReplayRule.CopyWithTask,
         };
 
@@ -52,7 +54,7 @@ static partial class DeclaredTables
         new("revision.task_outcomes", TableKind.Derived, "Submissions with their verdicts, and skips")
         {
             Users = ["user_id", "judged_by"],
-            Erasure = ErasureRule.By("AnnotationTaskErasure", "Recomputed"),
+            Erasure = ErasureRule.InCode("Recomputed"),
             Replay = ReplayRule.CopyWithTask,
         };
 
@@ -60,7 +62,7 @@ static partial class DeclaredTables
         new("revision.task_times", TableKind.Derived, "Active time per person, task and UTC day")
         {
             Users = ["user_id"],
-            Erasure = ErasureRule.By("AnnotationTaskErasure", "Recomputed"),
+            Erasure = ErasureRule.InCode("Recomputed"),
             Replay = ReplayRule.CopyWithTask,
         };
 
@@ -74,7 +76,7 @@ static partial class DeclaredTables
         new("revision.changed_task_days", TableKind.State, "The days whose task times must be recomputed")
         {
             Users = ["user_id"],
-            Erasure = ErasureRule.By("AnnotationTaskErasure", "Recomputed"),
+            Erasure = ErasureRule.InCode("Recomputed"),
             Replay = ReplayRule.Merge(),
         };
 
@@ -82,13 +84,13 @@ static partial class DeclaredTables
         new("revision.followed_logs", TableKind.State, "The task follower's offset in each partition")
         {
             InUseFilter = null,
-            Replay = ReplayRule.By("EarlierRows", "Rewound to the live offsets"),
+            Replay = ReplayRule.InCode("Rewound to the live offsets"),
         };
 
     static TableDeclaration Followed =>
         new("revision.followed", TableKind.State, "The period for which the task tables are complete")
         {
             InUseFilter = null,
-            Replay = ReplayRule.By("EarlierRows", "The start is copied"),
+            Replay = ReplayRule.InCode("The start is copied"),
         };
 }

@@ -1,12 +1,14 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Sinks;
+
+static partial class SinkTables
 {
     static TableDeclaration ActivityDays =>
         new("revision.activity_days", TableKind.Derived, "Sums per user, project and UTC day")
         {
             Users = ["user_id"],
-            Erasure = ErasureRule.By("RollupErasure", "Recomputed"),
+            Erasure = ErasureRule.InCode("Recomputed"),
             Replay = ReplayRule.Clear,
         };
 
@@ -14,7 +16,7 @@ static partial class DeclaredTables
         new("revision.changed_days", TableKind.State, "The days that must be rolled up again")
         {
             Users = ["user_id"],
-            Erasure = ErasureRule.By("RollupErasure", "Recomputed"),
+            Erasure = ErasureRule.InCode("Recomputed"),
             Replay = ReplayRule.Clear,
         };
 

@@ -1,18 +1,20 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Sinks;
+
+static partial class SinkTables
 {
     static TableDeclaration Events =>
         new("revision.events", TableKind.Fact, "The stored events, in weekly partitions")
         {
             Users = ["user_id"],
             PersonalData = ["header", "value", "packed"],
-            Erasure = ErasureRule.By("RevisionEraser", "Deleted, or the assignee is removed") with
+            Erasure = ErasureRule.InCode("Deleted, or the assignee is removed") with
             {
                 Range = "received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5",
             },
             Replay = ReplayRule.Rebuild,
-            Retention = RetentionRule.By("WeekRetention", "`Retention:Rows`"),
+            Retention = RetentionRule.InCode("`Retention:Rows`"),
         };
 
     static TableDeclaration Weeks =>
@@ -20,29 +22,29 @@ static partial class DeclaredTables
         {
             InUseFilter = null,
             Replay = ReplayRule.Rebuild,
-            Retention = RetentionRule.By("WeekRetention", "`Retention:Rows`"),
+            Retention = RetentionRule.InCode("`Retention:Rows`"),
         };
 
     static TableDeclaration EventLedger =>
         new("revision.event_ledger", TableKind.Derived, "The id and digest of each event, to detect duplicates")
         {
             PersonalData = ["digest"],
-            Erasure = ErasureRule.By("RevisionEraser", "The digest is emptied"),
-            Replay = ReplayRule.By("EarlierDays", "Earlier ids are copied"),
-            Retention = RetentionRule.By("LedgerRetention", "`Retention:Ledger`"),
+            Erasure = ErasureRule.InCode("The digest is emptied"),
+            Replay = ReplayRule.InCode("Earlier ids are copied"),
+            Retention = RetentionRule.InCode("`Retention:Ledger`"),
         };
 
     static TableDeclaration Outcomes =>
         new("revision.outcomes", TableKind.Derived, "How many of a partition's records had each outcome")
         {
-            Replay = ReplayRule.By("EarlierRows", "Live counts are kept"),
+            Replay = ReplayRule.InCode("Live counts are kept"),
         };
 
     static TableDeclaration Activity =>
         new("revision.activity", TableKind.Derived, "Sums per user, project and 15-minute bucket")
         {
             Users = ["user_id"],
-            Erasure = ErasureRule.By("ActivityErasure", "Recomputed"),
+            Erasure = ErasureRule.InCode("Recomputed"),
             // The column since marks a row that the partition's owner may add to.
             Replay = ReplayRule.CopyBefore("bucket") with { Except = ["since"] },
         };
@@ -51,7 +53,7 @@ static partial class DeclaredTables
         new("revision.members", TableKind.Derived, "Which user was seen in which project")
         {
             Users = ["user_id"],
-            Erasure = ErasureRule.By("ActivityErasure", "Recomputed"),
+            Erasure = ErasureRule.InCode("Recomputed"),
             Replay = ReplayRule.Merge(),
         };
 
@@ -65,25 +67,22 @@ static partial class DeclaredTables
                 UserColumn.InComposite("deleted"),
                 UserColumn.InComposite("saved"),
             ],
-            Erasure = ErasureRule.By("ActivityErasure", "Recomputed"),
-            Replay = ReplayRule.By("EarlierObjects", "Earlier objects are copied"),
+            Erasure = ErasureRule.InCode("Recomputed"),
+            Replay = ReplayRule.InCode("Earlier objects are copied"),
         };
 
     static TableDeclaration Tasks =>
         new("revision.tasks", TableKind.Derived, "The first submission of each annotation task, for the sums")
         {
             Users = ["submitted_by", "item_by"],
-            Erasure = ErasureRule.By("ActivityErasure", "Recomputed"),
-            Replay = ReplayRule.By("EarlierObjects", "Earlier tasks are copied"),
+            Erasure = ErasureRule.InCode("Recomputed"),
+            Replay = ReplayRule.InCode("Earlier tasks are copied"),
         };
 
     static TableDeclaration RunningTotals =>
         new("revision.running_totals", TableKind.Derived, "The highest total time reported for each object")
         {
-            Replay = ReplayRule.Merge("(key) DO UPDATE SET total_us = greatest(t.total_us, excluded.total_us)") with
-            {
-                Handler = "LiveCarryOver",
-            },
+            Replay = ReplayRule.Merge("(key) DO UPDATE SET total_us = greatest(t.total_us, excluded.total_us)"),
         };
 
     static TableDeclaration Quality =>
@@ -93,22 +92,19 @@ static partial class DeclaredTables
             Replay = ReplayRule.Copy(
                 "Earlier days and duplicates are copied",
                 "bucket < {cutoff} OR outcome IN ('duplicate', 'conflicting_duplicate')"
-            ) with
-            {
-                Handler = "LiveCarryOver",
-            },
+            ),
         };
 
     static TableDeclaration Readings =>
         new("revision.readings", TableKind.Derived, "Counts of fields that were corrected on reading")
         {
-            Replay = ReplayRule.CopyBefore("bucket") with { Handler = "LiveCarryOver" },
+            Replay = ReplayRule.CopyBefore("bucket"),
         };
 
     static TableDeclaration UnknownWords =>
         new("revision.unknown_words", TableKind.Derived, "Unknown values of enumerated fields, per day")
         {
-            Replay = ReplayRule.CopyBefore("day") with { Handler = "LiveCarryOver" },
+            Replay = ReplayRule.CopyBefore("day"),
         };
 
     static TableDeclaration Counting =>
@@ -119,5 +115,11 @@ static partial class DeclaredTables
         {
             InUseFilter = null,
             Replay = ReplayRule.Rebuild,
+        };
+
+    static TableDeclaration OwnCounting =>
+        new("revision.own_counting", TableKind.State, "A replay's own duration limit")
+        {
+            Replay = ReplayRule.InCode("Set at the start"),
         };
 }

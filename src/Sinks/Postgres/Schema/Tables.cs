@@ -1,12 +1,14 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Sinks;
+
+static partial class SinkTables
 {
     static TableDeclaration AppliedMigrations =>
         new("control.migrations", TableKind.State, "The applied migrations, with their checksums")
         {
             InUseFilter = null,
-            AfterRestore = new("Other revisions are removed") { Handler = "BackupRestorer" },
+            AfterRestore = new("Other revisions are removed"),
         };
 
     static TableDeclaration Live =>

@@ -97,7 +97,7 @@ public sealed class CvatStoredTests
         var requests = new ErasureRequests(store.Pool);
         await requests.CreateAsync("default", "cvat:7", null, null, Stop);
         var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, Stop));
-        var erasure = new PostgresErasure(store.Sessions);
+        var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
         Assert.Equal("control.import_notes", Assert.Single(await erasure.FindAsync(request, Stop)).Key);
         await erasure.EraseAsync(request, Stop);
         Assert.Empty(await erasure.FindAsync(request, Stop));
@@ -118,7 +118,7 @@ public sealed class CvatStoredTests
         await requests.CreateAsync("other", "cvat:7", null, null, Stop);
         await requests.CreateAsync("default", "cvat:7", At(20), At(30), Stop);
         foreach (var request in await requests.PendingAsync(ErasureRequests.Postgres, Stop))
-            await new PostgresErasure(store.Sessions).EraseAsync(request, Stop);
+            await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Stop);
         Assert.Equal(
             ["cvat:7", "", "cvat:7"],
             await store.Database.RowsAsync(

@@ -69,7 +69,7 @@ public sealed class TableHistoryTests
         var requests = new ErasureRequests(store.Pool);
         await requests.CreateAsync("default", user, null, null, default);
         var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, default));
-        var erasure = new PostgresErasure(store.Sessions);
+        var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
         Assert.Equal("control.imported_rows", Assert.Single(await erasure.FindAsync(request, default)).Key);
         await erasure.EraseAsync(request, default);
         // An import that started before the erasure doesn't bring the user back.

@@ -55,14 +55,14 @@ public sealed class PayErasureTests
         await using var sessions = TestDatabase.CreateDataSource(ingest.Service<PostgresOptions>().Build("eraser"));
         var request = Assert.Single(await new ErasureRequests(sessions).PendingAsync("postgres", default));
         await Assert.ThrowsAsync<IOException>(() =>
-            new PostgresErasure(sessions, FailAfterDeleting).EraseAsync(request, default)
+            new PostgresErasure(sessions, AllFeatures.Catalog, FailAfterDeleting).EraseAsync(request, default)
         );
         Assert.Equal(1, await team.HoursAsync());
         (await team.SendAsync("POST", "pay/months/2025-12/close?confirm=true")).IsProblem(409, "erasure_pending");
 
-        await new PostgresErasure(sessions).EraseAsync(request, default);
+        await new PostgresErasure(sessions, AllFeatures.Catalog).EraseAsync(request, default);
         await team.ExpectAsync(12, 0);
-        await new PostgresErasure(sessions).EraseAsync(request, default);
+        await new PostgresErasure(sessions, AllFeatures.Catalog).EraseAsync(request, default);
         await team.ExpectAsync(12, 0);
 
         static void FailAfterDeleting(ErasurePoint point)

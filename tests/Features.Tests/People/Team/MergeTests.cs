@@ -85,7 +85,10 @@ public sealed class MergeTests(TeamHost host)
 
         var receipt = (await team.SucceedAsync("DELETE", "events/events/b")).Json;
         Assert.Equal(ids, $"{receipt.GetProperty("user_ids")}");
-        var (requests, eraser) = (new ErasureRequests(host.Store.Pool), new PostgresErasure(host.Store.Sessions));
+        var (requests, eraser) = (
+            new ErasureRequests(host.Store.Pool),
+            new PostgresErasure(host.Store.Sessions, AllFeatures.Catalog)
+        );
         var pending = await requests.PendingAsync(ErasureRequests.Postgres, default);
         foreach (var request in pending.Where(r => r.Tenant == team.Tenant).Reverse())
         {

@@ -44,7 +44,7 @@ public sealed partial class MetricCatalogTests
             File.WriteAllText(path, page = expected);
         Assert.True(
             page == expected,
-            "docs/metrics.md is out of date. Run PIPELINE_WRITE_PAGES=1 ./dev test Reporting."
+            "docs/metrics.md is out of date. Run PIPELINE_WRITE_PAGES=1 ./dev test MetricCatalog."
         );
     }
 

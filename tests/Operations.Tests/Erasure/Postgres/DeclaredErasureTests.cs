@@ -1,3 +1,4 @@
+using Pipeline.Features;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
@@ -33,7 +34,7 @@ public sealed class DeclaredErasureTests
                 (5, 'other', 'ann', ARRAY['ann'], '2024-05-01')
             """
         );
-        var erasure = new PostgresErasure(store.Sessions) { Tables = [.. DeclaredTables.All, table] };
+        var erasure = new PostgresErasure(store.Sessions, new([.. AllFeatures.Catalog.Tables, table], []));
 
         foreach (var (request, rows) in new[] { (UntilJune, 2L), (WholeUser, 1L) })
         {
@@ -70,7 +71,7 @@ public sealed class DeclaredErasureTests
                 ('t', 'ann', '1900-01-01', '2024-05-01'), ('t', 'ann', '2024-05-01', now() + interval '1 day')
             """
         );
-        var erasure = new PostgresErasure(store.Sessions) { Tables = [.. DeclaredTables.All, table] };
+        var erasure = new PostgresErasure(store.Sessions, new([.. AllFeatures.Catalog.Tables, table], []));
 
         await erasure.EraseAsync(WholeUser, Cancellation);
 
@@ -101,7 +102,13 @@ public sealed class DeclaredErasureTests
             id,
             text
         );
-        var (erasure, request) = (new PostgresErasure(store.Sessions), WholeUser with { UserId = id });
+        var (erasure, request) = (
+            new PostgresErasure(store.Sessions, AllFeatures.Catalog),
+            WholeUser with
+            {
+                UserId = id,
+            }
+        );
         Assert.Equal(["control.uncounted_work"], (await erasure.FindAsync(request, Cancellation)).Keys);
 
         await erasure.EraseAsync(request, Cancellation);
@@ -131,7 +138,13 @@ public sealed class DeclaredErasureTests
             """
         );
 
-        await new PostgresErasure(store.Sessions).EraseAsync(WholeUser with { UserId = id }, Cancellation);
+        await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(
+            WholeUser with
+            {
+                UserId = id,
+            },
+            Cancellation
+        );
 
         Assert.Equal(
             1,
@@ -152,7 +165,7 @@ public sealed class DeclaredErasureTests
             INSERT INTO control.switches (kind, user_id, made_by, expires_at) VALUES ('drop', 'ann', 'admin', now())
             """
         );
-        var erasure = new PostgresErasure(store.Sessions);
+        var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
 
         await erasure.EraseAsync(UntilJune, Cancellation);
         Assert.Empty(await erasure.FindAsync(UntilJune, Cancellation));
@@ -169,5 +182,22 @@ public sealed class DeclaredErasureTests
             ["aggregates", "analyses", "dead_letters", "events", "objects", "scheduled_runs", "tasks"],
             receipt.Keys.Order()
         );
+    }
+
+    [Theory]
+    [InlineData("control.notes")]
+    [InlineData("rev_1.notes")]
+    public async Task An_undeclared_table_stops_an_erasure_and_its_verification(string table)
+    {
+        await using var store = await Store.MigratedAsync();
+        await store.ExecuteAsync($"CREATE TABLE {table} (user_id text)");
+        var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            erasure.EraseAsync(WholeUser, Cancellation)
+        );
+
+        Assert.Contains(table, error.Message);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => erasure.FindAsync(WholeUser, Cancellation));
     }
 }

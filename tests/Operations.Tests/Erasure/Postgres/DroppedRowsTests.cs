@@ -1,4 +1,5 @@
 using Pipeline.Contracts.Events;
+using Pipeline.Features;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Retention;
@@ -253,7 +254,7 @@ public sealed class DroppedRowsTests
 
     static async Task EraseAsync(Store store, ErasureRequests requests)
     {
-        var erasure = new PostgresErasure(store.Sessions);
+        var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
         foreach (var request in await requests.PendingAsync(ErasureRequests.Postgres, Stop))
         {
             await erasure.EraseAsync(request, Stop);

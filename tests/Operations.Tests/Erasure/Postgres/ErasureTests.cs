@@ -1,5 +1,6 @@
 using System.Text;
 using Pipeline.Contracts.Events;
+using Pipeline.Features;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.DeadLetters;
@@ -62,7 +63,7 @@ public sealed class ErasureTests
         await (await store.OwnerAsync()).WriteAsync(batch, Stop);
         var requests = new ErasureRequests(store.Pool);
         await requests.CreateAsync("default", "7", null, null, Stop);
-        await new PostgresErasure(store.Sessions).EraseAsync(
+        await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(
             (await requests.PendingAsync(ErasureRequests.Postgres, Stop))[0],
             Stop
         );
@@ -88,16 +89,16 @@ public sealed class ErasureTests
         var requests = new ErasureRequests(store.Pool);
         await requests.CreateAsync("default", "7", null, null, Stop);
         var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, Stop));
-        var found = await new PostgresErasure(store.Sessions).FindAsync(request, Stop);
+        var found = await new PostgresErasure(store.Sessions, AllFeatures.Catalog).FindAsync(request, Stop);
         Assert.Equal("control.waiting_batches", Assert.Single(found).Key);
-        await new PostgresErasure(store.Sessions).EraseAsync(request, Stop);
+        await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Stop);
         Assert.Equal(
             """[{}, {"assignee": "9"}]""",
             await store.Database.ValueAsync<string>(
                 "SELECT jsonb_path_query_array(convert_from(body, 'UTF8')::jsonb, '$.events[*].data')::text FROM control.waiting_batches"
             )
         );
-        Assert.Empty(await new PostgresErasure(store.Sessions).FindAsync(request, Stop));
+        Assert.Empty(await new PostgresErasure(store.Sessions, AllFeatures.Catalog).FindAsync(request, Stop));
     }
 
     [Fact]

@@ -1,6 +1,8 @@
-namespace Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-static partial class DeclaredTables
+namespace Pipeline.Features;
+
+static partial class FeatureTables
 {
     static TableDeclaration ImportedRows =>
         new("control.imported_rows", TableKind.Fact, "The times given to the rows of imported spreadsheets")

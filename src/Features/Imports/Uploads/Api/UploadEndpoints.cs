@@ -4,26 +4,12 @@ using Microsoft.AspNetCore.Mvc;
 using Pipeline.Features.Imports.Uploads.Earlier;
 using Pipeline.Features.Imports.Uploads.Entries;
 using Pipeline.Features.Imports.Uploads.Uncounted;
-using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Features.Imports.Uploads.Api;
 
 /// <summary><c>/api/v1/imports</c>: lists, undoes and corrects imported work.</summary>
 static class UploadEndpoints
 {
-    public static IServiceCollection AddUploads(this IServiceCollection services) =>
-        services
-            .AddSingleton<UndoRequests>()
-            .AddSingleton<UploadStore>()
-            .AddSingleton<UploadRunner>()
-            .AddSingleton<UploadReplacer>()
-            .AddSingleton<UncountedStore>()
-            .AddSingleton<UncountedWriter>()
-            .AddSingleton<EntryStore>()
-            .AddSingleton<EntryWriter>()
-            .AddSingleton<EarlierWork>()
-            .AddSingleton<CorrectionAccess>();
-
     /// <param name="audited">A group that records changes in the audit log.</param>
     /// <param name="recordRead">Records in the audit log who reads the list.</param>
     public static void MapUploads(this IEndpointRouteBuilder audited, IEndpointFilter recordRead)

@@ -1,7 +1,7 @@
+using Pipeline.Features.Imports.Undo;
 using Pipeline.Features.Imports.Uploads.Api;
 using Pipeline.Features.People.Calendar;
 using Pipeline.Hosting.Privacy;
-using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Features.Imports.Uploads.Earlier;
 

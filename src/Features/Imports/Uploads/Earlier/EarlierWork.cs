@@ -1,8 +1,8 @@
 using Npgsql;
 using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
+using Pipeline.Features.Imports.Undo;
 using Pipeline.Features.Imports.Uploads.Api;
-using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Features.Imports.Uploads.Earlier;
 

@@ -5,10 +5,10 @@ using Pipeline.Features.Imports.Publishing;
 using Pipeline.Features.Imports.Spreadsheets;
 using Pipeline.Features.Imports.Spreadsheets.History;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
+using Pipeline.Features.Imports.Undo;
 using Pipeline.Features.Imports.Uploads.Uncounted;
 using Pipeline.Features.People.Calendar;
 using Pipeline.Hosting.Privacy;
-using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Features.Imports.Uploads.Entries;
 

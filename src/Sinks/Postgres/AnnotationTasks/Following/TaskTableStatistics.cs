@@ -19,7 +19,10 @@ static class TaskTableStatistics
 
     static readonly string[] TaskTables =
     [
-        .. DeclaredTables.All.Where(t => t.Replay?.Sql == ReplayRule.CopyWithTask.Sql).Select(t => t.Name),
+        .. DataCatalog
+            .DeclaredIn(typeof(SinkTables))
+            .Where(t => t.Replay?.Sql == ReplayRule.CopyWithTask.Sql)
+            .Select(t => t.Name),
     ];
 
     /// <param name="session">A connection without an open transaction, whose search_path is the revision.</param>

@@ -24,13 +24,16 @@ sealed record ErasureRule(string Description, string? Sql = null) : TableRule(De
     /// <summary>Tables are erased, and so locked, in this order, and then by name.</summary>
     public int Order { get; init; } = int.MaxValue;
 
+    public bool KeepsRows { get; private init; }
+
     public static ErasureRule Delete { get; } = new("Deleted", "DELETE FROM {table} WHERE {rows}");
 
     /// <param name="assignments">Must remove the user's id, or the erasure is never verified.</param>
     public static ErasureRule Update(string description, string assignments) =>
         new(description, $"UPDATE {{table}} SET {assignments} WHERE {{rows}}");
 
-    public static ErasureRule By(string handler, string description) => new(description) { Handler = handler };
+    /// <summary>The erasure has its own code for this table, or a feature registers an <c>IErasureStep</c>.</summary>
+    public static ErasureRule InCode(string description) => new(description);
 
-    public static ErasureRule Keep(string reason) => new($"Kept: {reason}");
+    public static ErasureRule Keep(string reason) => new($"Kept: {reason}") { KeepsRows = true };
 }

@@ -43,5 +43,6 @@ sealed record ReplayRule(string Description, string? Sql = null) : TableRule(Des
             $"INSERT INTO {{table}} AS t ({{columns}}) SELECT {{columns}} FROM {{live}} ON CONFLICT {onConflict}"
         );
 
-    public static ReplayRule By(string handler, string description) => new(description) { Handler = handler };
+    /// <summary>The replay has its own code for this table, or a feature registers an <c>IReplayStep</c>.</summary>
+    public static ReplayRule InCode(string description) => new(description);
 }

@@ -7,5 +7,6 @@ sealed record RetentionRule(string Description, string? Sql = null) : TableRule(
     public static RetentionRule WithEvents(string timeColumn) =>
         new("`Retention:Rows`", $"DELETE FROM {{table}} WHERE {timeColumn} < $1");
 
-    public static RetentionRule By(string handler, string description) => new(description) { Handler = handler };
+    /// <summary>The table's own worker or store deletes the expired rows.</summary>
+    public static RetentionRule InCode(string description) => new(description);
 }

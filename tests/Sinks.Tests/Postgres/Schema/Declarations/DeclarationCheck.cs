@@ -56,7 +56,7 @@ static partial class DeclarationCheck
 
     static IEnumerable<string> RuleProblems(TableDeclaration table)
     {
-        if (table is { Users: not [], Erasure: null or { Sql: null, Handler: null } })
+        if (table is { Users: not [], Erasure: null or { KeepsRows: true } })
             yield return "has Users, so it needs an Erasure rule that removes them.";
         if (table is { PersonalData: not [], Erasure: null })
             yield return "has PersonalData, so it needs an Erasure rule.";

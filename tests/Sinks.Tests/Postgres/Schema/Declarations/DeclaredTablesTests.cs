@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Pipeline.Features;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Replays.History;
 using Pipeline.Sinks.Postgres.Schema;
@@ -26,7 +27,7 @@ public sealed partial class DeclaredTablesTests
         await using var store = await Store.MigratedAsync();
         await store.ExecuteAsync("BEGIN; SET LOCAL search_path = rev_1; SELECT ensure_week(now()); COMMIT");
 
-        var problems = await DeclarationCheck.ProblemsAsync(store.Database, DeclaredTables.All);
+        var problems = await DeclarationCheck.ProblemsAsync(store.Database, AllFeatures.Catalog.Tables);
 
         Assert.True(problems is [], string.Join('\n', problems));
     }
@@ -77,7 +78,7 @@ public sealed partial class DeclaredTablesTests
     public async Task All_declared_SQL_runs_and_a_new_database_counts_as_unused()
     {
         await using var store = await Store.MigratedAsync();
-        foreach (var table in DeclaredTables.All)
+        foreach (var table in AllFeatures.Catalog.Tables)
         {
             var name = table.NameIn("rev_1");
             if (table.InUseFilter is { } filter)
@@ -92,30 +93,52 @@ public sealed partial class DeclaredTablesTests
         await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
         var request = new ErasureRequest(Guid.NewGuid(), "t", "ann", DateTime.UtcNow, null, null);
         foreach (var schema in (string[])["control", "rev_1"])
-            await new DeclaredErasure(session, schema, DeclaredTables.All).EraseAsync(request, [], Cancellation);
-        Assert.Empty(await new PostgresErasure(store.Sessions).FindAsync(request, Cancellation));
+            await new DeclaredErasure(session, schema, AllFeatures.Catalog.Tables).EraseAsync(
+                request,
+                [],
+                Cancellation
+            );
+        Assert.Empty(await new PostgresErasure(store.Sessions, AllFeatures.Catalog).FindAsync(request, Cancellation));
         await Migrations.AddRevisionAsync(session, "rev_2", Cancellation);
         await using var transaction = await session.BeginTransactionAsync(Cancellation);
-        await new EarlierRows(session, "rev_2", "rev_1", DateTime.UtcNow).CopyAsync(Cancellation);
-    }
-
-    /// <summary>So the processors know the tables of Importers, although they don't have that assembly.</summary>
-    [Fact]
-    public void The_assembly_with_the_migrations_has_the_declarations_of_every_project()
-    {
-        Assert.Same(typeof(Migrations).Assembly, typeof(DeclaredTables).Assembly);
-        Assert.Equal(DeclaringFiles().Keys.Order(StringComparer.Ordinal), DeclaredTables.All.Select(t => t.FullName));
+        await new EarlierRows(session, AllFeatures.Catalog, "rev_2", "rev_1", DateTime.UtcNow).CopyAsync(Cancellation);
     }
 
     [Fact]
-    public void Every_named_handler_exists() =>
-        Assert.Empty(
-            DeclaredTables
-                .All.SelectMany(t => new[] { t.Erasure, t.AfterRestore, t.Replay, t.Retention })
-                .Select(rule => rule?.Handler)
-                .OfType<string>()
-                .Except(Sources.Select(file => Path.GetFileNameWithoutExtension(file)))
+    public void The_catalog_has_the_declarations_of_every_project() =>
+        Assert.Equal(
+            DeclaringFiles().Keys.Order(StringComparer.Ordinal),
+            AllFeatures.Catalog.Tables.Select(t => t.FullName)
         );
+
+    [Fact]
+    public void Every_step_is_registered() =>
+        Assert.Equal(
+            typeof(AllFeatures)
+                .Assembly.GetTypes()
+                .Where(t => t.IsClass && t.IsAssignableTo(typeof(IDataStep)))
+                .Select(t => t.Name)
+                .Order(),
+            AllFeatures.Catalog.Steps<IDataStep>().Select(step => step.GetType().Name).Order()
+        );
+
+    [Fact]
+    public void The_pipeline_queries_no_table_of_a_feature()
+    {
+        var tables = DataCatalog.DeclaredIn(typeof(FeatureTables)).Select(t => Regex.Escape(t.FullName));
+        var names = new Regex($@"\b({string.Join('|', tables)})\b");
+
+        Assert.Empty(
+            from file in Sources
+            where
+                Path.GetRelativePath(TestServers.Repository, file).Split('/')[1]
+                    is "Sinks"
+                        or "Analysis"
+                        or "Operations"
+            from match in names.Matches(File.ReadAllText(file))
+            select $"{file}: {match.Value}"
+        );
+    }
 
     [Fact]
     public void The_table_index_is_up_to_date() =>

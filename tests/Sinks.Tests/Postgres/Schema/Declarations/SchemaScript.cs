@@ -1,4 +1,4 @@
-using Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Features;
 using Pipeline.Support;
 
 namespace Pipeline.Sinks.Tests.Postgres.Schema.Declarations;
@@ -75,7 +75,7 @@ static class SchemaScript
             (await database.RowsAsync(sql, r => r.GetString(0), values)).Order(StringComparer.Ordinal);
 
         List<string> parts = [Header, .. await SortedAsync(TypesAndSequences)];
-        foreach (var table in DeclaredTables.All)
+        foreach (var table in AllFeatures.Catalog.Tables)
             parts.Add($"-- {table.Purpose}.\n{await database.ValueAsync<string>(Table, table.NameIn("rev_1"))}");
         parts.AddRange(await SortedAsync(ForeignKeys));
         parts.AddRange(await SortedAsync(Functions, false));

@@ -1,3 +1,4 @@
+using Pipeline.Features;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Sinks.Tests.Postgres.Schema.Declarations;
@@ -20,7 +21,7 @@ static class TableIndex
 
             A *fact* comes from a sender, and a *decision* from a person. *Derived* data is computed from them, and *state* is
             Pipeline's own bookkeeping. An empty cell means that the rows are restored unchanged, or never expire. Settings are
-            under `Pipeline:`. A name in parentheses is a class with special handling for the table.
+            under `Pipeline:`.
 
             ## Schema `control`
 
@@ -51,7 +52,7 @@ static class TableIndex
     }
 
     static string Rows(Func<TableDeclaration, bool> filter, Func<TableDeclaration, string[]> cells) =>
-        string.Join('\n', DeclaredTables.All.Where(filter).Select(t => $"| {string.Join(" | ", cells(t))} |"));
+        string.Join('\n', AllFeatures.Catalog.Tables.Where(filter).Select(t => $"| {string.Join(" | ", cells(t))} |"));
 
     static string[] PersonalData(TableDeclaration table) =>
         [
@@ -72,8 +73,7 @@ static class TableIndex
     static string Retention(TableDeclaration table) =>
         table is { Retention: null, RevisionColumn: not null } ? "As long as the revision" : Describe(table.Retention);
 
-    static string Describe(TableRule? rule) =>
-        rule?.Handler is null ? rule?.Description ?? "" : $"{rule.Description} (`{rule.Handler}`)";
+    static string Describe(TableRule? rule) => rule?.Description ?? "";
 
     static string Code(IEnumerable<string> names) => string.Join(", ", names.Select(name => $"`{name}`"));
 }

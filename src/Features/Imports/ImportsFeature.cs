@@ -1,0 +1,76 @@
+using Pipeline.Features.Common;
+using Pipeline.Features.Imports.Labels;
+using Pipeline.Features.Imports.Notes;
+using Pipeline.Features.Imports.Pending;
+using Pipeline.Features.Imports.Publishing;
+using Pipeline.Features.Imports.Spreadsheets.History;
+using Pipeline.Features.Imports.Undo;
+using Pipeline.Features.Imports.Uploads;
+using Pipeline.Features.Imports.Uploads.Api;
+using Pipeline.Features.Imports.Uploads.Earlier;
+using Pipeline.Features.Imports.Uploads.Entries;
+using Pipeline.Features.Imports.Uploads.Uncounted;
+using Pipeline.Operations.Audit;
+using Pipeline.Operations.Replays.Points;
+
+namespace Pipeline.Features.Imports;
+
+/// <summary>Files, webhooks, corrections and undo. See docs/guides/importing.md.</summary>
+static class ImportsFeature
+{
+    public static void AddImports(this IServiceCollection services)
+    {
+        services
+            .AddSingleton<UndoRequests>()
+            .AddSingleton<UploadStore>()
+            .AddSingleton<UploadRunner>()
+            .AddSingleton<UploadReplacer>()
+            .AddSingleton<UncountedStore>()
+            .AddSingleton<UncountedWriter>()
+            .AddSingleton<EntryStore>()
+            .AddSingleton<EntryWriter>()
+            .AddSingleton<EarlierWork>()
+            .AddSingleton<CorrectionAccess>();
+        services
+            .AddSingleton<LabelHistory>()
+            .AddSingleton<LabelSources>()
+            .AddHostedService(p => p.GetRequiredService<LabelSources>());
+        services
+            .AddSingleton<StorageWait>()
+            .AddSingleton<StoredEventIds>()
+            .AddSingleton<DurationLimit>()
+            .AddSingleton<FileOnlyRunner>()
+            .AddSingleton<ImportNoteStore>()
+            .AddSingleton<EarlierTableImports>()
+            .AddSingleton<PendingBatchStore>()
+            .AddSingleton<ImportDelivery>()
+            .AddSingleton<TableHistoryStore>()
+            .AddSingleton<DefaultZones>()
+            .AddSingleton<ImportRunner>()
+            .AddSingleton<ImportRequestHandler>()
+            .AddSingleton<PendingBatchWorker>()
+            .AddHostedService(p => p.GetRequiredService<PendingBatchWorker>());
+    }
+
+    public static void MapImports(this FeatureRoutes routes)
+    {
+        routes
+            .Api.MapGroup("")
+            .Needs(Scope.Events)
+            .MapImporters(ActivatorUtilities.CreateInstance<AuditFilter>(routes.Services));
+        if (routes.ServesLeads)
+            routes.Audited.MapUploads(ActivatorUtilities.CreateInstance<ReadAuditFilter>(routes.Services));
+    }
+
+    /// <summary>For a process that writes events to PostgreSQL.</summary>
+    public static void AddImportWorkers(this IServiceCollection services)
+    {
+        // An undo may scan all events, which can take long but blocks nothing.
+        services.AddSessions(UndoWorker.Sessions, commandTimeout: 0);
+        services.AddHostedService<MissedErasureWorker>().AddHostedService<UndoWorker>();
+    }
+
+    /// <summary>For a process that writes points to InfluxDB.</summary>
+    public static void AddPointUndo(this IServiceCollection services) =>
+        services.AddSingleton<IPointCorrection, PointUndo>();
+}

@@ -1,0 +1,87 @@
+using Pipeline.Features.Imports.Undo.Postgres;
+using Pipeline.Operations.Replays;
+using Pipeline.Operations.Replays.Points;
+using Pipeline.Sinks.Influx;
+
+namespace Pipeline.Features.Imports.Undo;
+
+/// <summary>
+/// Makes InfluxDB follow the undos that PostgreSQL has finished. InfluxDB deletes only by tag and time, so the points
+/// of the source on the affected days are deleted, and those of the remaining rows are written again.
+/// </summary>
+sealed partial class PointUndo(
+    InfluxErasure influx,
+    PointRewriter rewriter,
+    IRowPointWriter points,
+    ILogger<PointUndo> log
+) : IPointCorrection
+{
+    /// <summary>Requests in flight must land first: a consumer's write, or the deletion of a failed attempt.</summary>
+    const string Due = """
+        SELECT undo_id FROM control.undos
+        WHERE days <> '{}' AND coalesce(points_tried_at, finished_at) < clock_timestamp() - $1
+        ORDER BY coalesce(points_tried_at, finished_at) LIMIT 1
+        """;
+
+    const string Take = $"""
+        UPDATE control.undos SET points_tried_at = clock_timestamp() WHERE undo_id = ({Due})
+        RETURNING undo_id, tenant, source, finished_at < clock_timestamp() - interval '1 day' AS is_overdue,
+            ARRAY(SELECT day::timestamp AT TIME ZONE 'UTC' FROM unnest(days) AS day ORDER BY 1) AS days
+        """;
+
+    public Task<bool> AnyDueAsync(NpgsqlDataSource database, CancellationToken cancellationToken) =>
+        database.Command($"SELECT EXISTS ({Due})", rewriter.InFlightTime).SingleAsync<bool>(cancellationToken);
+
+    public async Task RunAsync(PointRewriteSession session, CancellationToken cancellationToken)
+    {
+        var connection = session.Connection;
+        while (
+            await connection.Command(Take, rewriter.InFlightTime).FirstOrDefaultAsync<Row>(cancellationToken)
+                is { } undo
+        )
+        {
+            if (await CanDeleteAsync(undo, cancellationToken))
+                await RewriteAsync(session, undo, cancellationToken);
+            else
+                PointsStay(log, undo.Source, undo.Tenant);
+            await connection
+                .Command("UPDATE control.undos SET days = '{}' WHERE undo_id = $1", undo.UndoId)
+                .RunAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>If the token may not delete, the operator has a day to change that.</summary>
+    async Task<bool> CanDeleteAsync(Row undo, CancellationToken cancellationToken) =>
+        await influx.CanDeletePointsAsync(cancellationToken)
+        && await influx.HasBucketAsync(undo.Tenant, cancellationToken)
+        && (!undo.IsOverdue || await rewriter.MayDeleteAsync(undo.Tenant, cancellationToken));
+
+    async Task RewriteAsync(PointRewriteSession session, Row undo, CancellationToken cancellationToken)
+    {
+        var (connection, tenant, source) = (session.Connection, undo.Tenant, undo.Source);
+        var rows = new TimedRows(connection, await RevisionSql.LiveAsync(connection, cancellationToken));
+        await rewriter.WaitForPostgresAsync(rows, cancellationToken);
+        // After an error, the lock ends with the session.
+        await session.LockErasuresAsync(cancellationToken);
+        // 1. Delete each run of consecutive days. A day whose points can't all be written again stays as it is.
+        var expired = await ExpiredDays.FindAsync(connection, tenant, source, undo.Days, cancellationToken);
+        var days = undo.Days.Except(expired.Select(e => e.Day));
+        foreach (var run in days.Index().GroupBy(d => d.Item.AddDays(-d.Index), d => d.Item))
+            await influx.DeleteToolAsync(tenant, source, run.First(), run.Last().AddDays(1), cancellationToken);
+        // 2. If events-influx was ahead of events-postgres, step 1 deleted points whose rows are still to come.
+        await rewriter.WaitForPostgresAsync(rows, cancellationToken);
+        // 3. Write what is stored. After a crash up to here, all steps are repeated.
+        await points.WriteAsync(rows.ReadToolAsync(tenant, source, undo.Days, cancellationToken), cancellationToken);
+        await session.UnlockErasuresAsync(cancellationToken);
+    }
+
+    [LoggerMessage(
+        490,
+        LogLevel.Warning,
+        "An undo of source {Source} in tenant {Tenant} wasn't applied to InfluxDB, so its charts may still show that "
+            + "work. The token may not delete, the bucket is missing, or the server is InfluxDB 3. PostgreSQL is correct."
+    )]
+    static partial void PointsStay(ILogger log, string source, string tenant);
+
+    sealed record Row(Guid UndoId, string Tenant, string Source, bool IsOverdue, DateTime[] Days);
+}

@@ -1,0 +1,137 @@
+using Pipeline.Analysis.Labels.Scores;
+using Pipeline.Contracts.Labels;
+
+namespace Pipeline.Features.Labels.Scoring;
+
+/// <summary>Selects each person's latest answer to one question, and the latest gold and model answers.</summary>
+sealed class QuestionBuilder(ProjectLabels project, string name, AnswerKind kind)
+{
+    const int QuestionsMax = 200;
+
+    readonly ChoiceClasses _classes = new();
+    readonly List<RegionSet> _regionSets = [RegionSet.Empty];
+    readonly List<bool> _hasIndependentGold = [];
+    readonly List<int> _starts = [0],
+        _workers = [],
+        _answers = [],
+        _tasks = [],
+        _gold = [],
+        _model = [];
+
+    /// <summary>For each author, the last task on which a label was selected.</summary>
+    readonly int[] _lastTask = [.. Enumerable.Repeat(-1, project.Authors.Count)];
+    long _notCompared;
+
+    /// <summary>The project's questions by name, each with its most frequent kind that can be compared.</summary>
+    /// <exception cref="TooManyLabelsException">There are too many questions.</exception>
+    public static List<(string Name, AnswerKind Kind)> List(ProjectLabels project)
+    {
+        var questions = project
+            .Tasks.SelectMany(task => task.Labels)
+            .SelectMany(label => label.Role == LabelRole.Model ? [] : label.Answers)
+            .CountBy(answer => (Name: answer.Question, answer.Kind))
+            .GroupBy(
+                count => count.Key.Name,
+                (_, kinds) => kinds.MaxBy(k => (k.Key.Kind != AnswerKind.Other, k.Value)).Key
+            )
+            .OrderBy(question => question.Name, StringComparer.Ordinal)
+            .ToList();
+        return questions.Count <= QuestionsMax
+            ? questions
+            : throw new TooManyLabelsException(
+                $"The labels answer {questions.Count:N0} different questions, but the limit is {QuestionsMax}. "
+                    + "A question must have the same name in all tasks."
+            );
+    }
+
+    public Question Build()
+    {
+        for (var task = 0; task < project.Tasks.Count; task++)
+            AddTask(task, project.Tasks[task].Labels);
+        int[] answers = [.. _answers],
+            gold = [.. _gold],
+            model = [.. _model];
+        var classes = kind == AnswerKind.Choices ? _classes.Renumber(answers, gold, model) : [];
+        var answerCount = kind == AnswerKind.Choices ? classes.Length : _regionSets.Count;
+        var votes = new Votes([.. _starts], [.. _workers], answers, project.Authors.Count, answerCount);
+        return new Question(name, kind, votes, [.. _tasks])
+        {
+            Classes = classes,
+            RegionSets = _regionSets,
+            Gold = gold,
+            Model = model,
+            HasIndependentGold = [.. _hasIndependentGold],
+            NotCompared = _notCompared,
+        };
+    }
+
+    void AddTask(int task, CountedLabel[] labels)
+    {
+        var gold = Latest(labels, LabelRole.Gold, out var goldAnswer);
+        for (var i = labels.Length - 1; i >= 0; i--)
+        {
+            var label = labels[i];
+            if (label.Role == LabelRole.Model || !project.Authors[label.Author].IsVoter)
+                continue;
+            if (_lastTask[label.Author] == task || !Covers(label, out var answer))
+                continue;
+            _lastTask[label.Author] = task;
+            var (number, notCompared) = Number(answer);
+            _notCompared += notCompared;
+            if (number == Question.NoAnswer || (notCompared > 0 && LacksPartner(number)))
+                continue;
+            _workers.Add(label.Author);
+            _answers.Add(number);
+            _hasIndependentGold.Add(goldAnswer != Question.NoAnswer && AreIndependent(label, gold));
+        }
+        if (_workers.Count == _starts[^1])
+            return;
+        Latest(labels, LabelRole.Model, out var modelAnswer);
+        _starts.Add(_workers.Count);
+        _tasks.Add(task);
+        _gold.Add(goldAnswer);
+        _model.Add(modelAnswer);
+    }
+
+    /// <summary>Every pair of a task's votes must have a score.</summary>
+    bool LacksPartner(int answer) =>
+        kind != AnswerKind.Choices
+        && _answers.Skip(_starts[^1]).Any(other => _regionSets[answer].SharesNothingWith(_regionSets[other]));
+
+    static bool AreIndependent(CountedLabel a, CountedLabel b) =>
+        a.Author != b.Author && (a.Submission == 0 || a.Submission != b.Submission);
+
+    CountedLabel Latest(CountedLabel[] labels, LabelRole role, out int number)
+    {
+        for (var i = labels.Length - 1; i >= 0; i--)
+            if (labels[i].Role == role && Covers(labels[i], out var answer))
+            {
+                number = Number(answer).Number;
+                return labels[i];
+            }
+        number = Question.NoAnswer;
+        return default;
+    }
+
+    /// <param name="answer">Null if the label doesn't name the question.</param>
+    bool Covers(CountedLabel label, out LabelAnswer? answer)
+    {
+        answer = null;
+        foreach (var candidate in label.Answers)
+            answer = candidate.Question == name ? candidate : answer;
+        return answer is not null || !label.IsPartial;
+    }
+
+    (int Number, int NotCompared) Number(LabelAnswer? answer)
+    {
+        if (answer is null)
+            return (kind is AnswerKind.Spans or AnswerKind.Boxes ? 0 : Question.NoAnswer, 0);
+        if (answer.Kind != kind || kind == AnswerKind.Other)
+            return (Question.NoAnswer, Math.Max(1, answer.NotCompared + answer.Regions.Count));
+        if (kind == AnswerKind.Choices)
+            return (_classes.Add(answer.Choices), answer.NotCompared);
+        var regions = RegionSet.Create(answer.Regions, answer.NotCompared);
+        _regionSets.Add(regions);
+        return (regions.IsComparable ? _regionSets.Count - 1 : Question.NoAnswer, regions.NotCompared);
+    }
+}

@@ -1,0 +1,59 @@
+using Pipeline.Features.Common;
+using Pipeline.Features.Statistics.Completeness;
+using Pipeline.Features.Statistics.Efficiency;
+using Pipeline.Features.Statistics.Insights;
+using Pipeline.Features.Statistics.PayableHours;
+using Pipeline.Features.Statistics.Performance;
+using Pipeline.Features.Statistics.Quality;
+using Pipeline.Features.Statistics.Reports;
+using Pipeline.Features.Statistics.Timesheets;
+using Pipeline.Features.Statistics.UserActivity;
+using Pipeline.Features.Statistics.Workloads;
+using Pipeline.Sinks.Queries;
+
+namespace Pipeline.Features.Statistics;
+
+/// <summary>Metrics by person, project and tool, timesheets and exports. See docs/metrics.md.</summary>
+static class StatisticsFeature
+{
+    public static void AddStatistics(this IServiceCollection services, IConfiguration configuration)
+    {
+        services
+            .AddReader<MetricsReader>()
+            .AddReader<EfficiencyReader>()
+            .AddReader<MemberReader>()
+            .AddReader<RawCountsReader>()
+            .AddOnQueryPool<LongestDuration>()
+            .AddReader<MemberMetricsReader>();
+        services
+            .AddReader<DirectoryReader>()
+            .AddReader<TimesheetReader>()
+            .AddReader<WorkDayReader>()
+            .AddReader<PayableTimeReader>()
+            .AddSingleton<PayReader>()
+            .AddReader<WorkloadReader>()
+            .AddReader<PeopleMetricsReader>()
+            .AddReader<TimesheetEntries>();
+        services
+            .AddReader<TaskBacklogReader>()
+            .AddReader<MissingWorkReader>()
+            .AddReader<ImportGapReader>()
+            .AddReader<CompletenessCheck>();
+        services.AddReader<QualityReader>();
+        services.AddReader<WorkPatternReader>();
+        services.AddReader<TimelineReader>();
+        services.AddPerformance(configuration);
+    }
+
+    public static void MapStatistics(this FeatureRoutes routes)
+    {
+        // These two also respond while PostgreSQL is unavailable.
+        DefinitionsEndpoint.Map(routes.Metrics);
+        routes.Metrics.MapPerformance();
+        routes.Reports.MapReports();
+        routes.Reports.MapQuality();
+        routes.Reports.MapInsights();
+        routes.Reports.MapUserActivity();
+        routes.Reports.MapWorkloads();
+    }
+}

@@ -1,0 +1,60 @@
+using System.Globalization;
+using Pipeline.Hosting.Http;
+using Pipeline.Metrics;
+
+namespace Pipeline.Sinks.Queries;
+
+/// <summary>Parses the times and zones of queries. Aggregates are stored in 15-minute buckets.</summary>
+static class TimeParameters
+{
+    public const int DaysMax = 36_600;
+
+    public static readonly TimeSpan Step = TimeSpan.FromMinutes(15);
+
+    /// <summary>Parses a multiple of 15 minutes. Without a text, the result is <paramref name="open"/>.</summary>
+    /// <param name="zone">The time zone of a date without a time. Null rejects such dates.</param>
+    public static Problem? Read(string? text, string name, DateTime open, out DateTime time, TimeZoneInfo? zone = null)
+    {
+        time = open;
+        if (text is null)
+            return null;
+        if (!QueryTime.TryRead(zone is null ? text : WithTime(text, zone, isEnd: name == "to"), out var us))
+            return QueryTime.Invalid(name, acceptsDate: zone is not null);
+        var stepUs = (long)Step.TotalMicroseconds;
+        var nearest = Math.Min((long)Math.Round(us / (double)stepUs) * stepUs, QueryTime.CalendarEndUs - stepUs);
+        if (nearest != us)
+            return new Problem(
+                400,
+                "unaligned_time",
+                $"{name} must be a multiple of 15 minutes; the nearest is {QueryTime.Format(QueryTime.FromUnixUs(nearest))}."
+            )
+            {
+                Parameter = name,
+            };
+        time = QueryTime.FromUnixUs(us);
+        time =
+            time < TimeLimits.Beginning ? TimeLimits.Beginning
+            : time > TimeLimits.End ? TimeLimits.End
+            : time;
+        return null;
+    }
+
+    /// <summary>
+    /// Converts a date to its midnight in the zone. An end date includes its day, as in everyday speech.
+    /// </summary>
+    public static string WithTime(string text, TimeZoneInfo zone, bool isEnd) =>
+        IsDate(text, out var date)
+            ? QueryTime.Format(TimeBuckets.Begin(isEnd && date < DateOnly.MaxValue ? date.AddDays(1) : date, zone))
+            : text;
+
+    public static bool IsDate(string? text, out DateOnly date) =>
+        DateOnly.TryParseExact(text, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out date);
+
+    public static Problem? ReadZone(string? name, out TimeZoneInfo zone)
+    {
+        zone = TimeZoneInfo.Utc;
+        return name is null || ZoneNames.TryFind(name, out zone)
+            ? null
+            : Problem.InvalidParameter("tz", "must be an IANA time zone, such as Europe/Berlin.");
+    }
+}
