@@ -5,9 +5,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Pipeline.Analysis;
 using Pipeline.Analysis.Native;
 using Pipeline.Analysis.Python;
-using Pipeline.Analysis.Tests;
 using Pipeline.Benchmarks.Labels;
 using Pipeline.Contracts.Analysis;
+using Pipeline.Helpers.Algorithms;
 using Pipeline.Numerics;
 
 namespace Pipeline.Benchmarks;

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging.Abstractions;
 using Pipeline.Analysis.Tests.Python;
 using Pipeline.Contracts.Analysis;
-using Pipeline.Support;
+using Pipeline.Helpers.Algorithms;
 
 namespace Pipeline.Analysis.Tests;
 
@@ -16,8 +16,7 @@ public sealed partial class AddAnAlgorithmTests
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
-    static string Guide =>
-        File.ReadAllText(Path.Combine(TestServers.Repository, "docs", "guides", "add-an-algorithm.md"));
+    static string Guide => File.ReadAllText(Path.Combine(Repository.Root, "docs", "guides", "add-an-algorithm.md"));
 
     /// <summary>The guide's blocks of one language, without their indent.</summary>
     static List<string> Blocks(string language) =>
@@ -97,7 +96,7 @@ public sealed partial class AddAnAlgorithmTests
     [Fact]
     public void The_native_one_stands_in_the_sources_as_it_is_shown()
     {
-        var sources = Path.Combine(TestServers.Repository, "src", "Analysis", "Native", "OrderAlgorithms.cs");
+        var sources = Path.Combine(Repository.Root, "src", "Analysis", "Native", "OrderAlgorithms.cs");
         Assert.Contains(
             Unindented(Assert.Single(Blocks("csharp"))),
             Unindented(File.ReadAllText(sources)),

@@ -1,7 +1,6 @@
 using Pipeline.Analysis.Native;
 using Pipeline.Analysis.Tests.Python;
 using Pipeline.Benchmarks;
-using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests;
 
@@ -19,7 +18,7 @@ public sealed class AlgorithmDocsTests
     public async Task The_table_of_the_Python_algorithms_is_what_their_files_make_of_it()
     {
         await using var folder = new PythonFolder(misbehaving: false);
-        var files = Path.Combine(TestServers.Repository, "python", "algorithms");
+        var files = Path.Combine(Repository.Root, "python", "algorithms");
         var python = await folder.NeededAsync(o => o.PythonAlgorithms = files);
         Assert.Empty(python.Catalogue.Faults);
         Assert.Equal(Directory.EnumerateFiles(files, "*.py").Count(), python.Catalogue.Entries.Count);
@@ -34,8 +33,8 @@ public sealed class AlgorithmDocsTests
                 $"{a.Name} lacks its source or its complexity"
             )
         );
-        var page = File.ReadAllText(AlgorithmPage.PathIn(TestServers.Repository));
-        var wanted = AlgorithmPage.With(page, engine, algorithms, AlgorithmPage.Measured(TestServers.Repository));
+        var page = File.ReadAllText(AlgorithmPage.PathIn(Repository.Root));
+        var wanted = AlgorithmPage.With(page, engine, algorithms, AlgorithmPage.Measured(Repository.Root));
         Assert.True(
             page == wanted,
             $"docs/algorithms.md lags behind; ./dev bench algorithm-page writes it. It lacks:\n{string.Join('\n', wanted.Split('\n').Except(page.Split('\n')))}"

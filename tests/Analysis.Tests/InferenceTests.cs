@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Pipeline.Analysis.Tests.Python;
 using Pipeline.Contracts.Analysis;
+using Pipeline.Helpers.Algorithms;
 
 namespace Pipeline.Analysis.Tests;
 

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Pipeline.Analysis.Native;
 using Pipeline.Analysis.Tests.Python;
 using Pipeline.Contracts.Analysis;
+using Pipeline.Helpers.Algorithms;
 
 namespace Pipeline.Analysis.Tests;
 

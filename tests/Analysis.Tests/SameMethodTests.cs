@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Pipeline.Analysis.Python;
 using Pipeline.Analysis.Tests.Python;
 using Pipeline.Contracts.Analysis;
-using Pipeline.Support;
+using Pipeline.Helpers.Algorithms;
 
 namespace Pipeline.Analysis.Tests;
 

@@ -17,7 +17,7 @@ public sealed class BrowserTests
     public Task The_console_passes_the_specs_that_share_a_pipeline() =>
         RunAsync(
             new ConsolePipeline(),
-            from path in Directory.GetFiles(Path.Combine(TestServers.Repository, "src/Console/tests"), "*.spec.js")
+            from path in Directory.GetFiles(Path.Combine(Repository.Root, "src/Console/tests"), "*.spec.js")
             where Path.GetFileName(path) is not (CompanySpec or DefaultsSpec or PerformanceSpec or ReplaysSpec)
             select $"tests/{Path.GetFileName(path)}"
         );
@@ -67,7 +67,7 @@ public sealed class BrowserTests
         Chromium.Require();
         await using var own = await PipelineUnderTest.CreateAsync(1);
         var key = await ConsolePipeline.CreateAdminKeyAsync(own);
-        var issuer = $"http://127.0.0.1:{TestServers.FreePort()}";
+        var issuer = $"http://127.0.0.1:{Ports.Free()}";
         var ingest = await own.StartIngestAsync(
             ("Pipeline__Auth__Mode", "Keys"),
             ("Pipeline__Auth__JwtIssuer", issuer),

@@ -34,7 +34,7 @@ public sealed class ConsolePipeline : IAsyncDisposable
             ("Pipeline__Kafka__EventTopics__0__TrustHeaders", "true"),
             ("Pipeline__Kafka__RequestTopics__0__TrustHeaders", "true"),
             ("Pipeline__Processors__Roles", "events-postgres,analysis,results-postgres"),
-            ("Pipeline__Analysis__PythonFolder", Path.Combine(TestServers.Repository, "python"))
+            ("Pipeline__Analysis__PythonFolder", Path.Combine(Repository.Root, "python"))
         );
         using var signingKey = RSA.Create(2048);
         var ingest = await _pipeline.StartIngestAsync(

@@ -15,11 +15,7 @@ public sealed class SourceTests
     [Fact]
     public void Every_number_field_is_a_NumberInput() =>
         Assert.DoesNotContain(
-            Directory.GetFiles(
-                Path.Combine(TestServers.Repository, "src/Console/src"),
-                "*.tsx",
-                SearchOption.AllDirectories
-            ),
+            Directory.GetFiles(Path.Combine(Repository.Root, "src/Console/src"), "*.tsx", SearchOption.AllDirectories),
             file => Regex.IsMatch(File.ReadAllText(file), """\btype(=|: )(\{[^}]*)?["'`]number["'`]""")
         );
 

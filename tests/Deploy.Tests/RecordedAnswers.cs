@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Pipeline.Support;
 
 namespace Pipeline.Deploy.Tests;
 
@@ -10,7 +9,7 @@ static class RecordedAnswers
     /// <param name="changing">The prefixes of the paths whose responses the test itself changes.</param>
     public static async Task AssertAsync(Func<string, Task<JsonNode>> request, params string[] changing)
     {
-        var file = TestServers.Fixture($"{Builds.PreviousFormat}/answers.json");
+        var file = Repository.Fixture($"{Builds.PreviousFormat}/answers.json");
         foreach (var (path, answer) in JsonNode.Parse(await File.ReadAllTextAsync(file))!["answers"]!.AsObject())
             if (!changing.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal)))
                 AssertIncludes(path, answer, await FinalAsync(path));

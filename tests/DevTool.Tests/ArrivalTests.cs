@@ -91,7 +91,7 @@ public sealed class ArrivalTests : IAsyncDisposable
     public async Task A_server_that_does_not_answer_is_named()
     {
         await using var books = Arguments
-            .Parse(["--postgres", $"postgres://nobody:x@127.0.0.1:{TestServers.FreePort()}/none"])
+            .Parse(["--postgres", $"postgres://nobody:x@127.0.0.1:{Ports.Free()}/none"])
             .OpenBooks();
         using var log = new LogEnds(TestServers.Kafka, "efficiency.events");
         var seen = await new Arrival(books, log) { Say = _said.Add }.Wait(

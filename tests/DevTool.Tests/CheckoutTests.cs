@@ -10,10 +10,7 @@ public sealed class CheckoutTests : IDisposable
     [Fact]
     public async Task A_checkout_with_autocrlf_has_the_same_bytes()
     {
-        Assert.SkipUnless(
-            Path.Exists(Path.Combine(TestServers.Repository, ".git")),
-            "The source tree is not a Git checkout."
-        );
+        Assert.SkipUnless(Path.Exists(Path.Combine(Repository.Root, ".git")), "The source tree is not a Git checkout.");
         await RunAsync(
             $"""
             git -c core.autocrlf=false checkout-index --all --prefix={_folder}/plain/

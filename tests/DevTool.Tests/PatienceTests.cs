@@ -1,5 +1,3 @@
-using Pipeline.Support;
-
 namespace Pipeline.DevTool.Tests;
 
 public sealed class PatienceTests

@@ -62,7 +62,7 @@ public sealed class PreparePostgresTests : IAsyncDisposable
 
     [Fact]
     public async Task A_port_where_nobody_listens_accepts_none() =>
-        Assert.NotNull(await PingPostgres.Problem("127.0.0.1", TestServers.FreePort(), CancellationToken.None));
+        Assert.NotNull(await PingPostgres.Problem("127.0.0.1", Ports.Free(), CancellationToken.None));
 
     /// <summary>Who owns the database, and what the role may do, as the role itself sees it.</summary>
     async Task<(string Owner, bool IsSuperuser, bool MakesDatabases)> SeenAsync(string password)

@@ -22,17 +22,17 @@ public sealed class VirtualEnvironmentTests : IAsyncDisposable
 
     readonly string _folder = Directory.CreateTempSubdirectory("pipeline-test-venv-").FullName;
     readonly HttpListener _index = new();
-    readonly int _port = TestServers.FreePort();
+    readonly int _port = Ports.Free();
 
     public VirtualEnvironmentTests()
     {
         Directory.CreateDirectory(Path.Combine(_folder, ".dev", "log"));
         Directory.CreateDirectory(Path.Combine(_folder, "python"));
         foreach (var file in (string[])["worker.py", "pyproject.toml"])
-            File.Copy(Path.Combine(TestServers.Repository, "python", file), Path.Combine(_folder, "python", file));
+            File.Copy(Path.Combine(Repository.Root, "python", file), Path.Combine(_folder, "python", file));
         Directory.CreateSymbolicLink(
             Path.Combine(_folder, "python", "pipeline_runtime"),
-            Path.Combine(TestServers.Repository, "python", "pipeline_runtime")
+            Path.Combine(Repository.Root, "python", "pipeline_runtime")
         );
         _index.Prefixes.Add($"http://127.0.0.1:{_port}/");
         _index.Start();

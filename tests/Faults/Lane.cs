@@ -111,7 +111,7 @@ public sealed class Lane : IAsyncDisposable
 
     async Task<(OwnKafka, Wire)> StartKafkaAsync()
     {
-        var port = TestServers.FreePort();
+        var port = Ports.Free();
         var broker = await TrackAsync(OwnKafka.StartBehindProxyAsync(port));
         return (broker, await (await Proxy).OpenAsync("kafka", broker.ProxyTarget, port));
     }

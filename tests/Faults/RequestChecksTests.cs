@@ -1,6 +1,5 @@
 using Pipeline.Faults.Harness;
 using Pipeline.Faults.Requests;
-using Pipeline.Support;
 
 namespace Pipeline.Faults;
 

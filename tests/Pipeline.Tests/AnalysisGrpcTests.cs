@@ -60,7 +60,7 @@ public sealed class AnalysisGrpcTests
         var example = Regex
             .Match(
                 await File.ReadAllTextAsync(
-                    Path.Combine(TestServers.Repository, "docs", "algorithms.md"),
+                    Path.Combine(Repository.Root, "docs", "algorithms.md"),
                     TestContext.Current.CancellationToken
                 ),
                 "(?s)```js\n(.*?)```"
@@ -91,7 +91,7 @@ public sealed class AnalysisGrpcTests
     static async Task CallAsync(string address, string what)
     {
         var (exit, output) = await Bash.RunAsync(
-            $"{Python} -B {TestServers.Fixture("grpc/engine.py")} {address} {what}",
+            $"{Python} -B {Repository.Fixture("grpc/engine.py")} {address} {what}",
             TimeSpan.FromMinutes(3)
         );
         Assert.True(exit == 0 && output.TrimEnd().EndsWith("all is well", StringComparison.Ordinal), output);

@@ -102,7 +102,7 @@ public sealed class AnalysisTaskTests
     /// <summary>What docs/algorithms.md tells to type.</summary>
     static async Task AssertDocumentedCallsAsync(Uri api)
     {
-        var typed = File.ReadLines(Path.Combine(TestServers.Repository, "docs", "algorithms.md"))
+        var typed = File.ReadLines(Path.Combine(Repository.Root, "docs", "algorithms.md"))
             .Where(l => l.StartsWith("curl ", StringComparison.Ordinal))
             .ToList();
         Assert.Equal(3, typed.Count);

@@ -62,8 +62,8 @@ static class AnalysisTasks
             queues,
             [
                 ("Pipeline__Analysis__Python", "on"),
-                ("Pipeline__Analysis__PythonFolder", Path.Combine(TestServers.Repository, "python")),
-                ("Pipeline__Analysis__PythonAlgorithms", TestServers.Fixture("python")),
+                ("Pipeline__Analysis__PythonFolder", Path.Combine(Repository.Root, "python")),
+                ("Pipeline__Analysis__PythonAlgorithms", Repository.Fixture("python")),
                 .. more,
             ]
         );

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
+using Pipeline.Helpers.Samples;
 using Pipeline.Support;
-using Pipeline.Support.Samples;
 using static Pipeline.Pipeline.Tests.AnalysisTasks;
 
 namespace Pipeline.Pipeline.Tests;

@@ -5,10 +5,10 @@ using CloudNative.CloudEvents;
 using CloudNative.CloudEvents.Kafka;
 using CloudNative.CloudEvents.SystemTextJson;
 using Pipeline.Contracts.Events;
+using Pipeline.Helpers.Samples;
 using Pipeline.Pipeline.Tests.Metrics;
 using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Support;
-using Pipeline.Support.Samples;
 
 namespace Pipeline.Pipeline.Tests;
 

@@ -28,8 +28,8 @@ public sealed class FormatTests
     public async Task A_database_of_format_1_gives_the_answers_that_its_release_gave()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
-        await RestoreAsync(pipeline.Database, TestServers.Fixture("format-1/postgres.dump"));
-        using var told = JsonDocument.Parse(await File.ReadAllBytesAsync(TestServers.Fixture("format-1/answers.json")));
+        await RestoreAsync(pipeline.Database, Repository.Fixture("format-1/postgres.dump"));
+        using var told = JsonDocument.Parse(await File.ReadAllBytesAsync(Repository.Fixture("format-1/answers.json")));
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
         await pipeline.StartProcessorsAsync(("Pipeline__Processors__DaysInterval", "00:00:01"));
         await Until.TrueAsync("known objects are recounted", Within, async () =>
@@ -90,8 +90,8 @@ public sealed class FormatTests
         var before = await pipeline.Database.ValueAsync<string>(counts);
         await pipeline.StartProcessorsAsync();
 
-        var tables = Directory.GetFiles(TestServers.Fixture(format), "*.csv");
-        foreach (var file in tables.Append(TestServers.Fixture("label-studio/04-drafts/export.json")))
+        var tables = Directory.GetFiles(Repository.Fixture(format), "*.csv");
+        foreach (var file in tables.Append(Repository.Fixture("label-studio/04-drafts/export.json")))
         {
             using var body = new ByteArrayContent(await File.ReadAllBytesAsync(file));
             using var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/sources"), body);
@@ -128,7 +128,7 @@ public sealed class FormatTests
     public async Task A_database_is_migrated_in_place_while_events_arrive(string format)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2, isEmpty: true);
-        await RestoreAsync(pipeline.Database, TestServers.Fixture($"{format}/postgres.dump"));
+        await RestoreAsync(pipeline.Database, Repository.Fixture($"{format}/postgres.dump"));
         const string earlier = """
             SELECT md5(string_agg(concat(log_id, "offset", event_id, occurred_at, header, value), '' ORDER BY log_id, "offset"))
             FROM pipeline.events WHERE tenant <> 'arriving'
@@ -137,7 +137,7 @@ public sealed class FormatTests
         var sent = new List<byte[]>();
 
         var starting = pipeline.StartProcessorsAsync(("Pipeline__Kafka__EventTopics__0__Tenant", "arriving"));
-        foreach (var lines in File.ReadLines(TestServers.Fixture("activity-2000.ndjson")).Chunk(20))
+        foreach (var lines in File.ReadLines(Repository.Fixture("activity-2000.ndjson")).Chunk(20))
         {
             var values = lines.Select(System.Text.Encoding.UTF8.GetBytes).ToList();
             await pipeline.Topic.PublishAsync(values.Select(v => new TopicRecord(v[..20], v)));
@@ -182,8 +182,8 @@ public sealed class FormatTests
     public async Task A_database_of_format_1_is_replayed_and_then_counted_by_the_definitions_of_today()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(3, isEmpty: true);
-        await RestoreAsync(pipeline.Database, TestServers.Fixture("format-1/postgres.dump"));
-        using var told = JsonDocument.Parse(await File.ReadAllBytesAsync(TestServers.Fixture("format-1/answers.json")));
+        await RestoreAsync(pipeline.Database, Repository.Fixture("format-1/postgres.dump"));
+        using var told = JsonDocument.Parse(await File.ReadAllBytesAsync(Repository.Fixture("format-1/answers.json")));
         // As if this topic were the one of then, made anew.
         await pipeline.Database.RowsAsync("UPDATE rev_1.offsets SET topic = $1", r => 0, pipeline.Topic.Name);
         var ingest = await pipeline.StartIngestAsync(ReplayCalls.Operations);
@@ -221,7 +221,7 @@ public sealed class FormatTests
     /// <summary>Restores and migrates a database, and starts Ingest on it.</summary>
     static async Task<HostProcess> OpenAsync(PipelineUnderTest pipeline, string format)
     {
-        await RestoreAsync(pipeline.Database, TestServers.Fixture($"{format}/postgres.dump"));
+        await RestoreAsync(pipeline.Database, Repository.Fixture($"{format}/postgres.dump"));
         // Only migrate: running processors would apply retention, so the result would depend on today's date.
         var (exitCode, output) = await pipeline.CommandAsync("Processors", ["--migrate"]);
         Assert.True(exitCode == 0, output);
@@ -231,7 +231,7 @@ public sealed class FormatTests
     static async Task AssertRecordedAsync(HostProcess ingest, string format, string? except = null)
     {
         using var recorded = JsonDocument.Parse(
-            await File.ReadAllBytesAsync(TestServers.Fixture($"{format}/answers.json"))
+            await File.ReadAllBytesAsync(Repository.Fixture($"{format}/answers.json"))
         );
         var differences = new List<string>();
         foreach (

@@ -123,7 +123,7 @@ public sealed class ImportCommandTests(SmokePipeline pipeline) : IClassFixture<S
     [InlineData("export-min.json", "JSON-MIN")]
     public async Task A_flat_export_without_a_project_is_shown_but_not_stored(string file, string format)
     {
-        var export = File.ReadAllText(TestServers.Fixture($"label-studio/06-three-annotators/{file}"));
+        var export = File.ReadAllText(Repository.Fixture($"label-studio/06-three-annotators/{file}"));
         var (code, output) = await RunAsync(export, "IMPORT file --dry-run");
         Assert.True(code == 0, output);
         Assert.Matches(

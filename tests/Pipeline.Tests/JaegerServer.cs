@@ -18,7 +18,7 @@ sealed class JaegerServer : IAsyncDisposable
 {
     readonly string _script,
         _folder = Directory.CreateTempSubdirectory("pipeline-jaeger-").FullName;
-    readonly int _port = TestServers.FreePort(inARow: 7);
+    readonly int _port = Ports.Free(inARow: 7);
 
     JaegerServer(string script) => _script = script;
 
@@ -26,7 +26,7 @@ sealed class JaegerServer : IAsyncDisposable
 
     public static async Task<JaegerServer> StartAsync()
     {
-        var script = TestServers.Toolbox is { } toolbox ? Path.Combine(toolbox, "jaeger", "jaeger") : "";
+        var script = Repository.Toolbox is { } toolbox ? Path.Combine(toolbox, "jaeger", "jaeger") : "";
         if (!File.Exists(script))
             Assert.Skip("PIPELINE_TOOLBOX holds no Jaeger that this test could start for itself.");
         var jaeger = new JaegerServer(script);

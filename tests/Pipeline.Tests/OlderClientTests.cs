@@ -19,7 +19,7 @@ public sealed class OlderClientTests
         for (var i = 0; i < 2; i++)
         {
             using var content = new ByteArrayContent(
-                await File.ReadAllBytesAsync(TestServers.Fixture("older-client-batch.json"))
+                await File.ReadAllBytesAsync(Repository.Fixture("older-client-batch.json"))
             );
             content.Headers.TryAddWithoutValidation("Content-Type", contentType);
             using var answer = await PipelineUnderTest.Http.PostAsync(

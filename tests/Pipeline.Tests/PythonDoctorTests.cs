@@ -44,7 +44,7 @@ public sealed class PythonDoctorTests : IDisposable
     public async Task Each_file_that_fails_to_load_is_a_problem()
     {
         await InterpreterAsync();
-        File.Copy(Path.Combine(TestServers.Repository, "python/algorithms/pca.py"), Path.Combine(_folder, "pca.py"));
+        File.Copy(Path.Combine(Repository.Root, "python/algorithms/pca.py"), Path.Combine(_folder, "pca.py"));
         File.WriteAllText(Path.Combine(_folder, "boost.py"), "import no_such_package\n");
         File.WriteAllText(Path.Combine(_folder, "typo.py"), "\ndef (:\n");
         var (code, report) = await CheckAsync($"{Setting}Algorithms", _folder);
@@ -109,7 +109,7 @@ public sealed class PythonDoctorTests : IDisposable
     /// <summary>The first interpreter on PATH that has the packages.</summary>
     static async Task<string> InterpreterAsync(string mode = "on")
     {
-        var worker = Path.Combine(TestServers.Repository, "python", "worker.py");
+        var worker = Path.Combine(Repository.Root, "python", "worker.py");
         string[] check = mode == "on" ? [worker, "--check"] : [worker, "--check", "--embedded"];
         var folders = $"{Environment.GetEnvironmentVariable("PATH")}:/usr/bin".Split(':');
         foreach (var candidate in folders.Select(f => Path.Combine(f, "python3")).Where(File.Exists))

@@ -18,7 +18,7 @@ public sealed class ReadmeTests
         [
             .. Regex
                 .Matches(
-                    File.ReadAllText(Path.Combine(TestServers.Repository, page)),
+                    File.ReadAllText(Path.Combine(Repository.Root, page)),
                     @"(?ms)^```sh\n(.*?)\n```$(?:\n\n```text\n(.*?)\n```$)?"
                 )
                 .Select(match => (match.Groups[1].Value, match.Groups[2].Value)),
@@ -54,7 +54,7 @@ public sealed class ReadmeTests
             Assert.InRange(line.Length, 0, 80)
         );
         Assert.Matches(@"\./dev demo --keep .*/console$", result[^1]);
-        Assert.False(Directory.Exists(Path.Combine(TestServers.Repository, ".dev", "demo", "data")));
+        Assert.False(Directory.Exists(Path.Combine(Repository.Root, ".dev", "demo", "data")));
     }
 
     [Fact]

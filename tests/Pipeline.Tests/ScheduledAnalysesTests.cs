@@ -93,10 +93,7 @@ public sealed class ScheduledAnalysesTests
         await File.WriteAllTextAsync(
             file,
             System.Text.RegularExpressions.Regex.Replace(
-                await File.ReadAllTextAsync(
-                    Path.Combine(TestServers.Repository, "src", "Processors", "schedules.yaml"),
-                    Stop
-                ),
+                await File.ReadAllTextAsync(Path.Combine(Repository.Root, "src", "Processors", "schedules.yaml"), Stop),
                 "cron: .*",
                 "cron: \"* * * * *\""
             ),

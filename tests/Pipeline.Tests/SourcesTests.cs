@@ -188,10 +188,7 @@ public sealed partial class SourcesTests
     [Fact]
     public async Task Tables_are_taken_by_the_commands_of_the_page_and_give_the_hours_that_it_names()
     {
-        var page = await File.ReadAllTextAsync(
-            Path.Combine(TestServers.Repository, "docs", "guides", "importing.md"),
-            Stop
-        );
+        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "guides", "importing.md"), Stop);
         var commands = CodeBlock()
             .Matches(page[page.IndexOf("## Spreadsheets", StringComparison.Ordinal)..])
             .Select(m => m.Groups[1].Value)

@@ -156,7 +156,7 @@ public sealed class StopInTroubleTests
 
     static Task<HttpResponseMessage> PostAsync(HostProcess ingest)
     {
-        var content = new ByteArrayContent(File.ReadAllBytes(TestServers.Fixture("older-client-batch.json")));
+        var content = new ByteArrayContent(File.ReadAllBytes(Repository.Fixture("older-client-batch.json")));
         content.Headers.ContentType = new("application/json");
         return PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
     }
@@ -173,7 +173,7 @@ public sealed class StopInTroubleTests
                 await (await PipelineUnderTest.Http.GetAsync(new Uri(ingest.Url, "health"))).Content.ReadAsStringAsync()
             );
             return health.RootElement.GetProperty("in_flight_bytes").GetInt64()
-                > bodies * new FileInfo(TestServers.Fixture("older-client-batch.json")).Length;
+                > bodies * new FileInfo(Repository.Fixture("older-client-batch.json")).Length;
         });
 
     static async Task<(int Status, string? Reason)> StatusAsync(HostProcess host, string path)

@@ -6,8 +6,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
-using Pipeline.Support;
-using Pipeline.Support.Fuzzing;
+using Pipeline.Helpers.Fuzzing;
 
 namespace Pipeline.Pipeline.Tests;
 

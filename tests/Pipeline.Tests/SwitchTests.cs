@@ -1,10 +1,10 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
+using Pipeline.Helpers.Samples;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Support;
-using Pipeline.Support.Samples;
 
 namespace Pipeline.Pipeline.Tests;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests;
 

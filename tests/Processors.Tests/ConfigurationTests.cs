@@ -110,10 +110,10 @@ public sealed class ConfigurationTests
     {
         var settings = Valid();
         settings["Pipeline__Processors__Roles"] = "analysis,schedules";
-        settings["Pipeline__Analysis__PythonFolder"] = Path.Combine(TestServers.Repository, "python");
+        settings["Pipeline__Analysis__PythonFolder"] = Path.Combine(Repository.Root, "python");
         Assert.Equal(0, (await RunAsync(settings, "--validate")).Exit);
         var shipped = await File.ReadAllTextAsync(
-            Path.Combine(TestServers.Repository, "src", "Processors", "schedules.yaml"),
+            Path.Combine(Repository.Root, "src", "Processors", "schedules.yaml"),
             TestContext.Current.CancellationToken
         );
         var file = Path.GetTempFileName();

@@ -10,7 +10,7 @@ public static class Bash
     {
         var start = new ProcessStartInfo("bash", ["-c", command + " 2>&1"])
         {
-            WorkingDirectory = TestServers.Repository,
+            WorkingDirectory = Repository.Root,
             RedirectStandardOutput = true,
             RedirectStandardInput = true,
         };

@@ -9,7 +9,7 @@ public static partial class Manual
     /// <param name="page">An absolute path, or one relative to the repository.</param>
     public static string Commands(string page, string heading)
     {
-        var sections = Heading().Split("\n" + File.ReadAllText(Path.Combine(TestServers.Repository, page)));
+        var sections = Heading().Split("\n" + File.ReadAllText(Path.Combine(Repository.Root, page)));
         var section = Assert.Single(sections, s => s.StartsWith(heading + "\n", StringComparison.Ordinal));
         return string.Join('\n', Block().Matches(section).Select(b => b.Groups[1].Value));
     }

@@ -22,7 +22,7 @@ public static class NodeJs
     {
         await RequireAsync();
         Assert.SkipUnless(
-            Directory.Exists(Path.Combine(TestServers.Repository, folder, "node_modules")),
+            Directory.Exists(Path.Combine(Repository.Root, folder, "node_modules")),
             $"The npm packages of {folder} are not installed. Run npm ci in that folder."
         );
     }

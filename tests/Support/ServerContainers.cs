@@ -125,7 +125,7 @@ public sealed class ServerContainers : IAsyncDisposable
             ["INFLUXD_REPORTING_DISABLED"] = "true",
         };
 
-    static FileInfo RabbitMqFile(string name) => new(Path.Combine(TestServers.Repository, "compose", "rabbitmq", name));
+    static FileInfo RabbitMqFile(string name) => new(Path.Combine(Repository.Root, "compose", "rabbitmq", name));
 
     /// <summary>An engine publishes ports to the whole network unless it is told an address.</summary>
     static void OnLoopback(CreateContainerParameters container)

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Npgsql;
 
 namespace Pipeline.Support;
@@ -39,52 +37,6 @@ public static class TestServers
     static bool InfluxIsContainer => Environment.GetEnvironmentVariable("PIPELINE_TEST_INFLUX_URL") is null;
 
     public static bool InfluxIsV1 => Environment.GetEnvironmentVariable("PIPELINE_TEST_INFLUX_API") == "v1";
-
-    /// <summary>
-    /// A port for a server that is a while in coming: none of those that Linux gives to outgoing connections, which
-    /// could take it before, and none that was given away already.
-    /// </summary>
-    /// <param name="inARow">How many from it on are to be free.</param>
-    public static int FreePort(int inARow = 1)
-    {
-        lock (Given)
-            while (true)
-            {
-                var ports = Enumerable.Range(Random.Shared.Next(20_000, 32_000 - inARow), inARow).ToList();
-                if (Given.Overlaps(ports) || !ports.TrueForAll(IsFree))
-                    continue;
-                Given.UnionWith(ports);
-                return ports[0];
-            }
-    }
-
-    static readonly HashSet<int> Given = [];
-
-    static bool IsFree(int port)
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, port);
-        try
-        {
-            listener.Start();
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
-    }
-
-    /// <summary>
-    /// The working tree that is tested: <c>PIPELINE_REPO</c>, else the folder above this test that holds the solution.
-    /// </summary>
-    public static string Repository { get; } = Optional("PIPELINE_REPO") ?? FindRepository();
-
-    public static string? Toolbox => Optional("PIPELINE_TOOLBOX");
-
-    /// <summary>The whole trace, compressed; where it is absent the excerpt among the fixtures stands in.</summary>
-    public static string? WholeTrace => Optional("PIPELINE_TRACE") is { } path && File.Exists(path) ? path : null;
-
-    public static string Fixture(string name) => Path.Combine(Repository, "tests", "Fixtures", name);
 
     public static void NeedsRealKafka(string what)
     {
@@ -140,15 +92,4 @@ public static class TestServers
             Assert.Skip($"{name} is not set and no container engine answers: run ./dev test, or start Docker.");
         return address;
     }
-
-    static string FindRepository()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-            if (File.Exists(Path.Combine(folder.FullName, "Pipeline.sln")))
-                return folder.FullName;
-        throw new InvalidOperationException("Pipeline.sln is in no folder above the tests; set PIPELINE_REPO.");
-    }
-
-    static string? Optional(string name) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

@@ -1,5 +1,3 @@
-using Pipeline.Support;
-
 namespace Pipeline.Tracker.Tests;
 
 /// <summary>What happens to pages: they close, die, go offline, are several or many events.</summary>

@@ -23,7 +23,7 @@ sealed record Scenario(
     /// <summary>Ends what hangs. Every wait of a scenario ends itself where nothing changes any more.</summary>
     static readonly TimeSpan Deadline = Patience.OfWork.InAll;
 
-    static readonly string Folder = Path.Combine(TestServers.Repository, "tests", "Tracker.Tests", "Scenarios");
+    static readonly string Folder = Path.Combine(Repository.Root, "tests", "Tracker.Tests", "Scenarios");
 
     /// <summary><c>PIPELINE_TRACKER_RUNS=10</c> plays each scenario ten times.</summary>
     static int Runs =>

@@ -4,6 +4,7 @@ using Npgsql;
 using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Python;
 using Pipeline.Contracts.Analysis;
+using Pipeline.Helpers.Algorithms;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Support;

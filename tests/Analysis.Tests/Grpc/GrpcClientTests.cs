@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Pipeline.Helpers.Algorithms;
 using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Grpc;
@@ -17,7 +18,7 @@ public sealed class GrpcClientTests
     public async Task Grpcio_calls_without_the_proto(bool bySocket)
     {
         await SkipWithoutGrpcioAsync();
-        await CallAsync(bySocket, address => RunAsync(Python, ["-B", TestServers.Fixture("grpc/client.py"), address]));
+        await CallAsync(bySocket, address => RunAsync(Python, ["-B", Repository.Fixture("grpc/client.py"), address]));
     }
 
     [Theory]
@@ -26,9 +27,9 @@ public sealed class GrpcClientTests
     public async Task Grpc_js_calls_with_the_proto(bool bySocket)
     {
         var modules = await NodeJs.RequireGrpcClientAsync();
-        var protos = Path.Combine(TestServers.Repository, "src", "Analysis", "Grpc");
+        var protos = Path.Combine(Repository.Root, "src", "Analysis", "Grpc");
         await CallAsync(bySocket, address =>
-            RunAsync("node", [TestServers.Fixture("grpc/client.cjs"), address, protos], ("NODE_PATH", modules))
+            RunAsync("node", [Repository.Fixture("grpc/client.cjs"), address, protos], ("NODE_PATH", modules))
         );
     }
 

@@ -1,6 +1,6 @@
 using Google.Protobuf.Reflection;
+using Pipeline.Helpers.Algorithms;
 using Pipeline.Processors.Analysis.Grpc.Messages;
-using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Grpc;
 
@@ -47,7 +47,7 @@ public sealed class OlderClientTests
             );
             var (exit, output) = await GrpcClientTests.RunAsync(
                 GrpcClientTests.Python,
-                ["-B", TestServers.Fixture("grpc/older.py"), server.Http2.Authority, stubs]
+                ["-B", Repository.Fixture("grpc/older.py"), server.Http2.Authority, stubs]
             );
             Assert.True(exit == 0 && output.TrimEnd().EndsWith("all is well", StringComparison.Ordinal), output);
         }

@@ -2,8 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Analysis.Tests.Grpc;
 using Pipeline.Benchmarks.Labels;
-using Pipeline.Support;
-using static Pipeline.Analysis.Tests.Labels.LabelRequests;
+using static Pipeline.Helpers.Algorithms.LabelRequests;
 
 namespace Pipeline.Analysis.Tests.Labels;
 
@@ -67,7 +66,7 @@ public sealed class LabelOracleTests
             await File.WriteAllTextAsync(file, JsonSerializer.Serialize(cases), TestContext.Current.CancellationToken);
             var (exit, output) = await GrpcClientTests.RunAsync(
                 GrpcClientTests.Python,
-                ["-B", TestServers.Fixture("labels/oracles.py"), algorithm, file]
+                ["-B", Repository.Fixture("labels/oracles.py"), algorithm, file]
             );
             Assert.SkipWhen(output.Contains("No module named", StringComparison.Ordinal), Install);
             Assert.True(exit == 0, output);

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Pipeline.Analysis.Python;
 using Pipeline.Contracts.Analysis;
-using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Python;
 

@@ -88,7 +88,7 @@ public sealed class EmbeddedWorkerTests
             "FailingProcessor",
             [],
             "--python",
-            Path.Combine(TestServers.Repository, "python"),
+            Path.Combine(Repository.Root, "python"),
             folder.Folder,
             "embedded"
         );

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Pipeline.Analysis.Python;
-using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Python;
 

@@ -65,7 +65,7 @@ public sealed class PythonFaultTests
             "FailingProcessor",
             [],
             "--python",
-            Path.Combine(TestServers.Repository, "python"),
+            Path.Combine(Repository.Root, "python"),
             folder.Folder,
             "on"
         );

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Pipeline.Analysis.Python;
-using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Python;
 
@@ -18,7 +17,7 @@ sealed class PythonFolder : IAsyncDisposable
     public PythonFolder(bool misbehaving = true)
     {
         if (misbehaving)
-            File.Copy(TestServers.Fixture("python/misbehaving.py"), Path.Combine(Folder, "misbehaving.py"));
+            File.Copy(Repository.Fixture("python/misbehaving.py"), Path.Combine(Folder, "misbehaving.py"));
     }
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("pipeline-test-python-").FullName;
@@ -43,7 +42,7 @@ sealed class PythonFolder : IAsyncDisposable
     {
         var options = new PythonOptions
         {
-            PythonFolder = Path.Combine(TestServers.Repository, "python"),
+            PythonFolder = Path.Combine(Repository.Root, "python"),
             PythonAlgorithms = Folder,
             PythonWorkersMax = 2,
             PythonStartTimeout = TimeSpan.FromMinutes(2),

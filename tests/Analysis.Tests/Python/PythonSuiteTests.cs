@@ -71,7 +71,7 @@ public sealed class PythonSuiteTests
     {
         var start = new ProcessStartInfo(Interpreter, arguments)
         {
-            WorkingDirectory = Path.Combine(TestServers.Repository, "python"),
+            WorkingDirectory = Path.Combine(Repository.Root, "python"),
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };

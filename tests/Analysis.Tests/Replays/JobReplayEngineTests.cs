@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Pipeline.Analysis.Python;
 using Pipeline.Analysis.Replays;
 using Pipeline.Contracts.Analysis;
-using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Replays;
 

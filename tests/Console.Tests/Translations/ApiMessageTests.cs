@@ -1,7 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Pipeline.Support;
 
 namespace Pipeline.Console.Tests.Translations;
 
@@ -16,7 +15,7 @@ public sealed class ApiMessageTests
     [Fact]
     public void Each_language_translates_the_current_API_messages()
     {
-        var source = Path.Combine(TestServers.Repository, "src");
+        var source = Path.Combine(Repository.Root, "src");
         var templates = ApiMessages.Templates(source);
 
         Assert.All(Directory.GetFiles(Path.Combine(source, "Console/locales"), "*.json"), path =>

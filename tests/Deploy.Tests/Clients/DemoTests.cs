@@ -176,11 +176,7 @@ public sealed class DemoTests
         var server = new Uri(TestServers.Postgres);
         await AssertFailsAsync("", 2, "Pass --postgres");
         await AssertFailsAsync("127.0.0.1:5432", 2, "Expected an address like postgres://");
-        await AssertFailsAsync(
-            $"postgres://ada:wrong-password@127.0.0.1:{TestServers.FreePort()}",
-            3,
-            "Connection refused"
-        );
+        await AssertFailsAsync($"postgres://ada:wrong-password@127.0.0.1:{Ports.Free()}", 3, "Connection refused");
         await AssertFailsAsync(
             $"postgres://{_name}:wrong-password@{server.Authority}",
             1,

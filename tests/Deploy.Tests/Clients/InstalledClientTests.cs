@@ -96,7 +96,7 @@ public sealed class InstalledClientTests(RunningPipeline running) : IClassFixtur
         await RequireKafkaClientAsync();
 
         var (exitCode, output) = await Bash.RunAsync(
-            $"{Python} examples/python/produce.py 127.0.0.1:{TestServers.FreePort()} --timeout-ms 100",
+            $"{Python} examples/python/produce.py 127.0.0.1:{Ports.Free()} --timeout-ms 100",
             TimeSpan.FromMinutes(5)
         );
 

@@ -158,7 +158,7 @@ public sealed class ProducerTests(RunningPipeline running) : IClassFixture<Runni
     {
         var (pipeline, healthy) = await running.GetAsync();
         var ingest = await pipeline.LaunchIngestAsync(
-            ("Pipeline__Kafka__BootstrapServers", $"127.0.0.1:{TestServers.FreePort()}"),
+            ("Pipeline__Kafka__BootstrapServers", $"127.0.0.1:{Ports.Free()}"),
             ("Pipeline__Kafka__DeliveryTimeout", "1s")
         );
         using var observer = new Observer();

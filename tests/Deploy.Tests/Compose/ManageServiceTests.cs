@@ -175,10 +175,7 @@ public sealed class ManageServiceTests : IDisposable
     )
     {
         foreach (var name in (string[])["compose.yaml", script])
-            Write(
-                $"compose/{name}",
-                await File.ReadAllTextAsync(Path.Combine(TestServers.Repository, "compose", name))
-            );
+            Write($"compose/{name}", await File.ReadAllTextAsync(Path.Combine(Repository.Root, "compose", name)));
         Write("input", input);
         Write("changes", "");
         Write(

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Pipeline.Support;
 
 namespace Pipeline.Deploy.Tests.Descriptions;
 
@@ -139,7 +138,7 @@ public sealed class ComposeOverrideTests : IDisposable
     async Task<JsonObject> ConfigAsync(string[] files)
     {
         File.AppendAllText(_work["test.env"], "");
-        var compose = Path.Combine(TestServers.Repository, "compose", "compose.yaml");
+        var compose = Path.Combine(Repository.Root, "compose", "compose.yaml");
         var result = await _work.RunAsync(
             DeployTools.Compose,
             ["--env-file", "test.env", "-f", compose, .. files, "config", "--format", "json"]
@@ -150,7 +149,7 @@ public sealed class ComposeOverrideTests : IDisposable
     /// <summary>Runs Prometheus' start script in the workspace, up to the point where it starts the server.</summary>
     async Task<string> PrometheusConfigAsync(Dictionary<string, string> variables)
     {
-        var source = Path.Combine(TestServers.Repository, "ops", "prometheus");
+        var source = Path.Combine(Repository.Root, "ops", "prometheus");
         var script = File.ReadAllText(Path.Combine(source, "start.sh")).Replace("/tmp/", "./").Split("exec prometheus")[
             0
         ];

@@ -1,5 +1,4 @@
 using System.Text;
-using Pipeline.Support;
 
 namespace Pipeline.Deploy.Tests.Descriptions;
 
@@ -111,7 +110,7 @@ public sealed class FileTests : IDisposable
     [Fact]
     public async Task The_file_in_the_guide_is_valid()
     {
-        var guide = File.ReadAllText(Path.Combine(TestServers.Repository, "docs/guides/deployment-file.md"));
+        var guide = File.ReadAllText(Path.Combine(Repository.Root, "docs/guides/deployment-file.md"));
         var result = await _work.DeployAsync(guide.Split("```yaml\n")[1].Split("```")[0], "check");
         Assert.Contains(result.Succeeded(), guide);
     }

@@ -1,4 +1,3 @@
-using Pipeline.Support;
 using YamlDotNet.RepresentationModel;
 
 namespace Pipeline.Deploy.Tests.Descriptions;
@@ -81,7 +80,7 @@ public sealed class HelmValuesTests : IDisposable
     async Task<Dictionary<string, YamlNode>> TemplateAsync(string yaml)
     {
         (await _work.DeployAsync(yaml, "render", "helm", "--output", "values.yaml")).Succeeded();
-        var chart = Path.Combine(TestServers.Repository, "deploy", "helm", "pipeline");
+        var chart = Path.Combine(Repository.Root, "deploy", "helm", "pipeline");
         var manifests = new YamlStream();
         manifests.Load(
             new StringReader(

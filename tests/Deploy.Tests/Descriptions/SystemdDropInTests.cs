@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Pipeline.Support;
 
 namespace Pipeline.Deploy.Tests.Descriptions;
 
@@ -90,7 +89,7 @@ public sealed class SystemdDropInTests : IDisposable
     {
         (await _work.DeployAsync(yaml, "render", "systemd", "--output", "units")).Succeeded();
         // systemd-analyze rejects a unit whose program is not installed.
-        foreach (var unit in Directory.GetFiles(Path.Combine(TestServers.Repository, "deploy", "systemd"), "*.service"))
+        foreach (var unit in Directory.GetFiles(Path.Combine(Repository.Root, "deploy", "systemd"), "*.service"))
             File.WriteAllText(
                 _work[$"units/{Path.GetFileName(unit)}"],
                 Regex.Replace(File.ReadAllText(unit), @"/opt/pipeline/\S+", "/bin/true")

@@ -22,7 +22,7 @@ sealed class Workspace : IDisposable
     public string this[string name] => Path.Combine(Folder, name);
 
     public static string Example(string name) =>
-        File.ReadAllText(Path.Combine(TestServers.Repository, "deploy", "examples", $"{name}.yaml"));
+        File.ReadAllText(Path.Combine(Repository.Root, "deploy", "examples", $"{name}.yaml"));
 
     /// <summary>Runs <c>pipeline deploy</c> on this text.</summary>
     public Task<Result> DeployAsync(string yaml, params string[] arguments)

@@ -12,7 +12,7 @@ static class Chart
 {
     public static readonly TimeSpan Deadline = TimeSpan.FromMinutes(5);
 
-    public static string Folder => Path.Combine(TestServers.Repository, "deploy/helm/pipeline");
+    public static string Folder => Path.Combine(Repository.Root, "deploy/helm/pipeline");
 
     /// <param name="file">A file in the chart's folder <c>ci</c>, without <c>-values.yaml</c>.</param>
     public static string Template(string file) =>

@@ -19,7 +19,7 @@ public sealed class ChartTests
     [MemberData(nameof(ValuesFiles))]
     public Task The_objects_match_the_schemas_of_Kubernetes(string file)
     {
-        var check = $"{TestServers.Toolbox}/deploy/deploy-check";
+        var check = $"{Repository.Toolbox}/deploy/deploy-check";
         Assert.SkipUnless(File.Exists(check), "The Kubernetes schemas are in the toolbox. Set PIPELINE_TOOLBOX.");
         return PassAsync(
             $"set -o pipefail; {Chart.Template(file)} | '{check}' k8s -skip ServiceMonitor,PrometheusRule -"
@@ -181,7 +181,7 @@ public sealed class ChartTests
     {
         var objects = await Chart.ObjectsAsync("everything");
         var dashboards = Directory.GetFiles(
-            $"{TestServers.Repository}/ops/grafana/dashboards",
+            $"{Repository.Root}/ops/grafana/dashboards",
             "*.json",
             SearchOption.AllDirectories
         );
@@ -222,7 +222,7 @@ public sealed class ChartTests
         try
         {
             await File.WriteAllTextAsync($"{folder}/rules.yml", rules);
-            File.Copy($"{TestServers.Repository}/tests/Deploy.Tests/Kubernetes/alerts.yml", $"{folder}/test.yml");
+            File.Copy($"{Repository.Root}/tests/Deploy.Tests/Kubernetes/alerts.yml", $"{folder}/test.yml");
             await PassAsync($"cd '{folder}' && promtool check rules rules.yml && promtool test rules test.yml");
         }
         finally
@@ -234,7 +234,7 @@ public sealed class ChartTests
     [Fact]
     public async Task The_values_in_the_guide_are_valid()
     {
-        var guide = await File.ReadAllTextAsync($"{TestServers.Repository}/docs/guides/kubernetes.md");
+        var guide = await File.ReadAllTextAsync($"{Repository.Root}/docs/guides/kubernetes.md");
         var values = guide.Split("```yaml\n").Skip(1).Select(block => block.Split("```")[0]);
         Assert.Contains("ServiceMonitor/pipeline", await Chart.ObjectsAsync("minimal", string.Concat(values)));
     }
@@ -266,7 +266,7 @@ public sealed class ChartTests
             {string.Join('\n', lines)}
 
             """;
-        var file = $"{TestServers.Repository}/deploy/kubernetes/pipeline.yaml";
+        var file = $"{Repository.Root}/deploy/kubernetes/pipeline.yaml";
         if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
             await File.WriteAllTextAsync(file, expected);
         Assert.Equal(expected, await File.ReadAllTextAsync(file));

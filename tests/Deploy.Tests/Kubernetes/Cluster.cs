@@ -13,13 +13,13 @@ public sealed class Cluster : IAsyncDisposable
     string? _variables;
     bool _isOwn;
 
-    static string Script => $"'{TestServers.Toolbox}/kubernetes/kubernetes'";
+    static string Script => $"'{Repository.Toolbox}/kubernetes/kubernetes'";
 
     /// <returns>Shell commands that export the variables for kubectl and Helm.</returns>
     internal async Task<string> StartAsync()
     {
         Assert.SkipUnless(
-            File.Exists($"{TestServers.Toolbox}/kubernetes/kubernetes"),
+            File.Exists($"{Repository.Toolbox}/kubernetes/kubernetes"),
             "This test needs the toolbox's Kubernetes. Set PIPELINE_TOOLBOX."
         );
         if (_variables is not null)
@@ -29,7 +29,7 @@ public sealed class Cluster : IAsyncDisposable
         var output = await RunAsync($"{Script} up");
         await RunAsync(
             $$"""
-            eval "$('{{TestServers.Toolbox}}/containers/containers' up)"
+            eval "$('{{Repository.Toolbox}}/containers/containers' up)"
             folder=$(mktemp -d) && trap 'rm -r "$folder"' EXIT
             printf '%s\n' 'FROM {{image}}:{{version}}-slim' \
               'ENTRYPOINT ["sh", "-c", "[ $0 != $BROKEN_HOST ] && exec pipeline $0"]' > "$folder/Dockerfile"

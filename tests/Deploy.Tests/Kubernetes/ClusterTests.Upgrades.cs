@@ -53,7 +53,7 @@ public sealed partial class ClusterTests(Cluster cluster) : IClassFixture<Cluste
     {
         await site.RunAsync(
             $"kubectl -n {site.Servers} exec -i postgres -- pg_restore -U pipeline -d pipeline --no-owner --no-privileges"
-                + $" < '{TestServers.Fixture(Builds.PreviousFormat + "/postgres.dump")}'"
+                + $" < '{Repository.Fixture(Builds.PreviousFormat + "/postgres.dump")}'"
         );
         await site.UsePreviousChartAsync();
         await site.FollowAsync("Install");

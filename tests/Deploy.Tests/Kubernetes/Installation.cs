@@ -38,7 +38,7 @@ sealed partial class Installation : IAsyncDisposable
     public string Servers => $"{_namespace}-servers";
 
     /// <summary>Ingest's Service, through the relay.</summary>
-    public Uri Ingest { get; } = new($"http://127.0.0.1:{TestServers.FreePort()}");
+    public Uri Ingest { get; } = new($"http://127.0.0.1:{Ports.Free()}");
 
     public string Host(string server) => $"{server}.servers.{Servers}";
 
@@ -63,7 +63,7 @@ sealed partial class Installation : IAsyncDisposable
             kubectl create namespace {Servers}
             until kubectl -n {Servers} get serviceaccount default; do sleep 1; done
             sed 's/NAMESPACE/{Servers}/; s/RELEASE/{_namespace}/; s/IMAGE/{Builds.Image}:{Builds.CurrentVersion}/' \
-              '{TestServers.Repository}/tests/Deploy.Tests/Kubernetes/servers.yaml' |
+              '{Repository.Root}/tests/Deploy.Tests/Kubernetes/servers.yaml' |
               kubectl -n {Servers} apply -f - {(withOptional ? "" : "-l '!optional'")}
             kubectl -n {Servers} wait --for=condition=Ready pod --all --timeout=10m
             echo 'postgres://{Login("postgres")}/pipeline' > postgres-uri.txt
@@ -115,7 +115,7 @@ sealed partial class Installation : IAsyncDisposable
             .Replace("namespace pipeline", $"namespace {_namespace}", StringComparison.Ordinal)
             .Replace("registry.example/pipeline", Builds.Image, StringComparison.Ordinal)
             .Replace("kafka.example", Host("kafka"), StringComparison.Ordinal)
-            .Replace("deploy/kubernetes", $"'{TestServers.Repository}/deploy/kubernetes'", StringComparison.Ordinal);
+            .Replace("deploy/kubernetes", $"'{Repository.Root}/deploy/kubernetes'", StringComparison.Ordinal);
         foreach (Match function in ShellFunction().Matches(commands))
             _variables += $"\n{function.Value}";
         return commands;

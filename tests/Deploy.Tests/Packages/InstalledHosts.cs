@@ -12,9 +12,9 @@ sealed class InstalledHosts(PipelineUnderTest servers, ReleaseFolder folder) : I
     readonly List<Process> _processes = [];
     readonly List<string> _containers = [];
 
-    public string Ingest { get; } = $"http://127.0.0.1:{TestServers.FreePort()}";
+    public string Ingest { get; } = $"http://127.0.0.1:{Ports.Free()}";
 
-    public string Processors { get; } = $"http://127.0.0.1:{TestServers.FreePort()}";
+    public string Processors { get; } = $"http://127.0.0.1:{Ports.Free()}";
 
     string LogPath => $"{folder.Path}/hosts.log";
 

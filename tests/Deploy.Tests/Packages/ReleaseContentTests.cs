@@ -1,6 +1,5 @@
 using System.Reflection.PortableExecutable;
 using System.Text.Json.Nodes;
-using Pipeline.Support;
 
 namespace Pipeline.Deploy.Tests.Packages;
 

@@ -1,5 +1,4 @@
 using System.Net;
-using Pipeline.Support;
 
 namespace Pipeline.Deploy.Tests.Packages;
 

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Pipeline.Support;
 
 namespace Pipeline.Deploy.Tests.Packages;
 
@@ -7,9 +6,7 @@ namespace Pipeline.Deploy.Tests.Packages;
 public sealed class VersionTests
 {
     internal static string Version =>
-        Regex
-            .Match(File.ReadAllText($"{TestServers.Repository}/Directory.Build.props"), "(?<=<VersionPrefix>)[^<]+")
-            .Value;
+        Regex.Match(File.ReadAllText($"{Repository.Root}/Directory.Build.props"), "(?<=<VersionPrefix>)[^<]+").Value;
 
     [Theory]
     [InlineData("deploy/helm/pipeline/Chart.yaml", "version: ")]
@@ -18,7 +15,7 @@ public sealed class VersionTests
     [InlineData("python/pyproject.toml", "version = \"")]
     public void The_file_has_the_version_of_the_build(string file, string lineStart)
     {
-        var path = Path.Combine(TestServers.Repository, file);
+        var path = Path.Combine(Repository.Root, file);
         var pattern = $"(?m)(?<=^{lineStart})[^\"\n]+";
         if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
             File.WriteAllText(path, Regex.Replace(File.ReadAllText(path), pattern, Version));

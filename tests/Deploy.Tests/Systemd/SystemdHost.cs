@@ -30,12 +30,12 @@ sealed class SystemdHost : IAsyncDisposable
     /// <summary>A temporary folder on the machine that runs the test.</summary>
     public string LocalFolder => _folder.FullName;
 
-    static string Tool => Quote($"{TestServers.Toolbox}/systemd/systemd-host");
+    static string Tool => Quote($"{Repository.Toolbox}/systemd/systemd-host");
 
     /// <param name="packages">Debian packages to install.</param>
     public static async Task<SystemdHost> StartAsync(string packages)
     {
-        Assert.SkipWhen(TestServers.Toolbox is null, "This test needs a systemd host. Set PIPELINE_TOOLBOX.");
+        Assert.SkipWhen(Repository.Toolbox is null, "This test needs a systemd host. Set PIPELINE_TOOLBOX.");
         var host = new SystemdHost();
         try
         {
@@ -59,7 +59,7 @@ sealed class SystemdHost : IAsyncDisposable
             . ./variables
             printf '#!/bin/sh\nexec %s -F %s "$@"\n' "$(command -v ssh)" "$SSH_CONFIG" > ssh
             chmod +x ssh
-            eval "$({{Quote($"{TestServers.Toolbox}/containers/containers")}} up)"
+            eval "$({{Quote($"{Repository.Toolbox}/containers/containers")}} up)"
             declare -p CONTAINERS_CONF CONTAINERS_REGISTRIES_CONF > variables
             podman run -d --name {{Name}}-postgres -e POSTGRES_USER=pipeline -e POSTGRES_PASSWORD=s3cret postgres:17
             podman run -d --name {{Name}}-kafka -e KAFKA_NODE_ID=1 -e KAFKA_PROCESS_ROLES=broker,controller \

@@ -13,7 +13,7 @@ public sealed partial class UnitFileTests
     public static TheoryData<string> Services =>
         [
             .. Directory
-                .GetFiles(Path.Combine(TestServers.Repository, "deploy/systemd"), "*.service")
+                .GetFiles(Path.Combine(Repository.Root, "deploy/systemd"), "*.service")
                 .Select(file => Path.GetFileName(file)),
         ];
 

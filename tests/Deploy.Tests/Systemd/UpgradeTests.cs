@@ -47,7 +47,7 @@ public sealed class UpgradeTests
     static async Task InstallPreviousAsync(SystemdHost host)
     {
         await host.CopyAsync(Builds.PreviousArchive, "previous");
-        await host.CopyAsync(TestServers.Fixture($"{Builds.PreviousFormat}/postgres.dump"), "previous");
+        await host.CopyAsync(Repository.Fixture($"{Builds.PreviousFormat}/postgres.dump"), "previous");
         await host.RunAsync(
             $"pg_restore --no-owner --no-privileges --single-transaction -d {host.Postgres} previous/postgres.dump"
         );
@@ -232,7 +232,7 @@ public sealed class UpgradeTests
         var invocations = await host.InvocationsAsync();
         Assert.Equal(units, await host.RunningUnitsAsync());
         // From a checkout, with the archive as an argument.
-        var checkout = SystemdHost.Quote(Path.Combine(TestServers.Repository, "deploy/systemd/deploy"));
+        var checkout = SystemdHost.Quote(Path.Combine(Repository.Root, "deploy/systemd/deploy"));
         Assert.Contains(
             "already running",
             await host.LocalAsync($"{checkout} --remote-host {host.Name} {SystemdHost.Quote(Builds.NextArchive)}")

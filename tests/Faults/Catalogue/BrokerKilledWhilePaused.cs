@@ -1,5 +1,4 @@
 using Pipeline.Faults.Harness;
-using Pipeline.Support;
 
 namespace Pipeline.Faults.Catalogue;
 

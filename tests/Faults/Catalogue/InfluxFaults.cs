@@ -1,6 +1,5 @@
 using Pipeline.Faults.Harness;
 using Pipeline.Faults.Servers;
-using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
 namespace Pipeline.Faults.Catalogue;

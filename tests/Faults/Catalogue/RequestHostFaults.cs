@@ -1,6 +1,5 @@
 using Pipeline.Faults.Harness;
 using Pipeline.Faults.Requests;
-using Pipeline.Support;
 
 namespace Pipeline.Faults.Catalogue;
 
@@ -112,7 +111,7 @@ sealed class PythonKilledUnderRequests() : RequestFault("Python workers killed",
         [
             .. base.ProcessorsSettings,
             ("Pipeline__Analysis__Python", "on"),
-            ("Pipeline__Analysis__PythonFolder", Path.Combine(TestServers.Repository, "python")),
+            ("Pipeline__Analysis__PythonFolder", Path.Combine(Repository.Root, "python")),
             ("Pipeline__Analysis__PythonAlgorithms", _algorithms),
             ("Pipeline__Analysis__LongFrom", "00:00:10"),
             ("Pipeline__RabbitMq__AttemptsMax", "8"),

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Pipeline.Faults.Requests;
-using Pipeline.Support;
 
 namespace Pipeline.Faults.Harness;
 

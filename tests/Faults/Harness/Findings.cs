@@ -1,5 +1,3 @@
-using Pipeline.Support;
-
 namespace Pipeline.Faults.Harness;
 
 /// <summary>Everything that was not as promised. All of it is collected, so that one run says all.</summary>

@@ -59,10 +59,7 @@ static class PythonWorkers
         try
         {
             using var process = Process.Start(
-                new ProcessStartInfo(
-                    interpreter,
-                    [Path.Combine(TestServers.Repository, "python", "worker.py"), "--check"]
-                )
+                new ProcessStartInfo(interpreter, [Path.Combine(Repository.Root, "python", "worker.py"), "--check"])
                 {
                     RedirectStandardOutput = true,
                     RedirectStandardError = true,

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Pipeline.Support;
 
 namespace Pipeline.Faults.Harness;
 

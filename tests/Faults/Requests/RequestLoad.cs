@@ -1,7 +1,6 @@
 using Npgsql;
 using Pipeline.Faults.Catalogue;
 using Pipeline.Faults.Harness;
-using Pipeline.Support;
 
 namespace Pipeline.Faults.Requests;
 

@@ -40,7 +40,7 @@ sealed class HarmedProxy : IAsyncDisposable
     /// <returns>The port that clients connect to.</returns>
     public async Task<Wire> OpenAsync(string name, string upstream, int? listen = null)
     {
-        var port = listen ?? TestServers.FreePort();
+        var port = listen ?? Ports.Free();
         using var answer = await _http.PostAsJsonAsync(
             "/proxies",
             new

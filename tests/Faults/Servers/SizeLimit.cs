@@ -1,5 +1,4 @@
 using System.Net;
-using Pipeline.Support;
 
 namespace Pipeline.Faults.Servers;
 
@@ -17,7 +16,7 @@ sealed class SizeLimit : IAsyncDisposable
     public SizeLimit(Uri upstream, int bytesMax)
     {
         (_http, _bytesMax) = (new HttpClient { BaseAddress = upstream }, bytesMax);
-        Url = new Uri($"http://127.0.0.1:{TestServers.FreePort()}/");
+        Url = new Uri($"http://127.0.0.1:{Ports.Free()}/");
         _listener.Prefixes.Add(Url.ToString());
         _listener.Start();
         _serving = Task.Run(ServeAsync);

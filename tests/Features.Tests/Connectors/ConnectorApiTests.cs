@@ -1,4 +1,4 @@
-using Pipeline.Support;
+using Pipeline.Helpers.Connectors;
 
 namespace Pipeline.Features.Tests.Connectors;
 

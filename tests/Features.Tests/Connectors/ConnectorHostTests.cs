@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Pipeline.Helpers.Connectors;
 using Pipeline.Support;
 
 namespace Pipeline.Features.Tests.Connectors;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
-using Pipeline.Support;
+using Pipeline.Helpers.Connectors;
 
 namespace Pipeline.Features.Tests.Connectors;
 

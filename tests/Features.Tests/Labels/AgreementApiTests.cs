@@ -2,7 +2,6 @@ using Pipeline.Contracts.Labels;
 using Pipeline.Features.Labels.Scoring;
 using Pipeline.Features.Tests.Imports.Uploads;
 using Pipeline.Features.Tests.Pay.Statements;
-using Pipeline.Support;
 using static Pipeline.Features.Tests.Labels.LabelCalls;
 
 namespace Pipeline.Features.Tests.Labels;

@@ -3,7 +3,6 @@ using Pipeline.Contracts.Labels;
 using Pipeline.Features.Labels.Scoring;
 using Pipeline.Features.Tests.Imports.Uploads;
 using Pipeline.Features.Tests.Pay.Statements;
-using Pipeline.Support;
 
 namespace Pipeline.Features.Tests.Labels;
 

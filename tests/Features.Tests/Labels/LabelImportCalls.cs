@@ -4,8 +4,8 @@ using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Imports;
 using Pipeline.Features.Imports.Files;
-using Pipeline.Features.Tests.Connectors;
 using Pipeline.Features.Tests.Imports.Uploads;
+using Pipeline.Helpers.Connectors;
 
 namespace Pipeline.Features.Tests.Labels;
 

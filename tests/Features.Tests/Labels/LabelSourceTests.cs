@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Pipeline.Features.Tests.Connectors;
 using Pipeline.Features.Tests.Imports.Uploads;
+using Pipeline.Helpers.Connectors;
 using Pipeline.Support;
 using static Pipeline.Features.Tests.Labels.LabelImportCalls;
 

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 using Pipeline.Features.Imports.Labels.LabelStudio;
 using Pipeline.Features.Imports.LabelStudio;
 using Pipeline.Features.Tests.Imports.Uploads;
-using Pipeline.Support.Fuzzing;
+using Pipeline.Helpers.Fuzzing;
 using static Pipeline.Features.Tests.Labels.LabelImportCalls;
 
 namespace Pipeline.Features.Tests.Labels;

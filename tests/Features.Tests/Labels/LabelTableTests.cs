@@ -3,9 +3,9 @@ using Microsoft.AspNetCore.WebUtilities;
 using Pipeline.Features.Imports;
 using Pipeline.Features.Imports.Spreadsheets;
 using Pipeline.Features.Tests.Imports.Uploads;
-using Pipeline.Features.Tests.Imports.Workbooks;
 using Pipeline.Features.Tests.Pay.Statements;
-using Pipeline.Support.Fuzzing;
+using Pipeline.Helpers.Fuzzing;
+using Pipeline.Helpers.Imports;
 using static Pipeline.Features.Tests.Labels.LabelImportCalls;
 
 namespace Pipeline.Features.Tests.Labels;

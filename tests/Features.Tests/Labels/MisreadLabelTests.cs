@@ -1,5 +1,4 @@
 using Pipeline.Features.Tests.Imports.Uploads;
-using Pipeline.Support;
 using static Pipeline.Features.Tests.Labels.LabelImportCalls;
 
 namespace Pipeline.Features.Tests.Labels;

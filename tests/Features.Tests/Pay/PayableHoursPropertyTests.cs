@@ -1,5 +1,3 @@
-using Pipeline.Support;
-
 namespace Pipeline.Features.Tests.Pay;
 
 /// <summary>Compares timesheets with a calculation from the rows and events that were sent.</summary>

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Pipeline.Support;
 
 namespace Pipeline.Features.Tests.Pay;
 

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Pipeline.Hosting.Access;
-using Pipeline.Support;
 using Pipeline.Support.Http;
 
 namespace Pipeline.Ingest.Tests.Access;

@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Routing;
 using Pipeline.Hosting.Access;
-using Pipeline.Support;
 
 namespace Pipeline.Ingest.Tests.Access;
 
@@ -154,7 +153,7 @@ public sealed partial class EndpointAccessTests
     public async Task Each_role_can_do_exactly_what_the_documented_tables_say()
     {
         var ingest = await GuardedIngest.GetAsync();
-        var page = await File.ReadAllTextAsync(Path.Combine(TestServers.Repository, "docs", "guides", "access.md"));
+        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "guides", "access.md"));
         Assert.Equal(
             Rights.Roles.Select(r => (r.Key, Rights.Names(r.Value))),
             Table(page, "| Role |").Select(row => (Quoted(row[0]).Single(), string.Join(", ", Quoted(row[1]))))

@@ -3,11 +3,11 @@ using System.Text;
 using System.Text.Json;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
+using Pipeline.Helpers.Samples;
 using Pipeline.Ingest.Backlog;
-using Pipeline.Ingest.Tests.Events;
 using Pipeline.Support;
 using Pipeline.Support.Http;
-using static Pipeline.Ingest.Tests.Events.Bodies;
+using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Backlog;
 

@@ -2,14 +2,14 @@ using System.Diagnostics.Metrics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Contracts;
+using Pipeline.Helpers.Samples;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Ingest.Events;
-using Pipeline.Ingest.Tests.Events;
 using Pipeline.Ingest.Tests.Host;
 using Pipeline.Support;
-using static Pipeline.Ingest.Tests.Events.Bodies;
+using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Backlog;
 

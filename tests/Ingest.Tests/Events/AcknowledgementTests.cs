@@ -1,7 +1,7 @@
 using Pipeline.Ingest.Tests.Host;
 using Pipeline.Support;
 using Pipeline.Support.Http;
-using static Pipeline.Ingest.Tests.Events.Bodies;
+using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Events;
 

@@ -2,9 +2,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 using Pipeline.Ingest.Events;
 using Pipeline.Sinks.IngestCounts;
-using Pipeline.Support;
 using Pipeline.Support.Http;
-using static Pipeline.Ingest.Tests.Events.Bodies;
+using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Events;
 

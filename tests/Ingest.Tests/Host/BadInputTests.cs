@@ -1,8 +1,8 @@
 using System.Text;
-using Pipeline.Ingest.Tests.Events;
+using Pipeline.Helpers.Samples;
 using Pipeline.Support;
 using Pipeline.Support.Http;
-using static Pipeline.Ingest.Tests.Events.Bodies;
+using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Host;
 

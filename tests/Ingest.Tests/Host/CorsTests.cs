@@ -1,7 +1,6 @@
 using System.Diagnostics;
-using Pipeline.Support;
 using Pipeline.Support.Http;
-using static Pipeline.Ingest.Tests.Events.Bodies;
+using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Host;
 
@@ -50,7 +49,7 @@ public sealed class CorsTests
         await using var host = await IngestUnderTest.StartAsync(
             new() { ["Pipeline__Ingest__AllowedOrigins__0"] = "https://label.example" }
         );
-        var page = await File.ReadAllLinesAsync(Path.Combine(TestServers.Repository, "docs/guides/sending-events.md"));
+        var page = await File.ReadAllLinesAsync(Path.Combine(Repository.Root, "docs/guides/sending-events.md"));
         var command = Assert.Single(page, l => l.StartsWith("curl -si -X OPTIONS ", StringComparison.Ordinal));
         var shown = page.SkipWhile(l => l != "```text").Skip(1).TakeWhile(l => l != "```").ToList();
         Assert.NotEmpty(shown);

@@ -1,9 +1,9 @@
 using System.Text;
 using Pipeline.Contracts;
-using Pipeline.Ingest.Tests.Events;
+using Pipeline.Helpers.Samples;
 using Pipeline.Support;
 using Pipeline.Support.Http;
-using static Pipeline.Ingest.Tests.Events.Bodies;
+using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Host;
 
@@ -14,7 +14,7 @@ public sealed class DeliveryTests
     public async Task The_older_clients_request_works_unchanged()
     {
         await using var host = await IngestUnderTest.StartAsync();
-        var answer = await host.PostAsync(await File.ReadAllBytesAsync(TestServers.Fixture("older-client-batch.json")));
+        var answer = await host.PostAsync(await File.ReadAllBytesAsync(Repository.Fixture("older-client-batch.json")));
         Assert.Equal(
             (200, "success", "batch_001", 1, 1),
             (

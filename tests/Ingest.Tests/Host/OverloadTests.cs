@@ -1,9 +1,8 @@
 using System.Net.Sockets;
 using System.Text;
-using Pipeline.Ingest.Tests.Events;
-using Pipeline.Support;
+using Pipeline.Helpers.Samples;
 using Pipeline.Support.Http;
-using static Pipeline.Ingest.Tests.Events.Bodies;
+using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Host;
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Pipeline.Support;
 using Pipeline.Support.Http;
 
 namespace Pipeline.Ingest.Tests.Host;
@@ -117,7 +116,11 @@ public sealed class PagesTests
         var host = await SharedHost.GetAsync();
         using var request = new HttpRequestMessage(HttpMethod.Post, "/api/v1/events/batch/")
         {
-            Content = new StringContent(Events.Bodies.Batch(Events.Bodies.Performance), null, "application/json"),
+            Content = new StringContent(
+                Helpers.Samples.Bodies.Batch(Helpers.Samples.Bodies.Performance),
+                null,
+                "application/json"
+            ),
         };
         Assert.Equal(200, (await host.SendAsync(request)).Status);
         Assert.Equal(JsonValueKind.Object, (await host.GetAsync("/api/v1/events/stats/u/")).Json.ValueKind);

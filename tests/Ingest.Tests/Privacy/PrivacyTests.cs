@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using Confluent.Kafka;
 using Pipeline.Contracts;
-using Pipeline.Support;
 using Pipeline.Support.Http;
 using static Pipeline.Ingest.Tests.Privacy.PrivateHost;
 

@@ -1,5 +1,5 @@
+using Pipeline.Helpers.Samples;
 using Pipeline.Hosting.Privacy;
-using Pipeline.Support;
 using Pipeline.Support.Http;
 
 namespace Pipeline.Ingest.Tests.Privacy;
@@ -8,7 +8,7 @@ namespace Pipeline.Ingest.Tests.Privacy;
 public sealed class PrivateHost : IAsyncLifetime
 {
     internal static readonly Pseudonyms Pseudonyms = new(
-        new PrivacyOptions { PseudonymKey = PseudonymTests.Hexadecimal }
+        new PrivacyOptions { PseudonymKey = PseudonymKey.Hexadecimal }
     );
 
     internal IngestUnderTest Ingest { get; private set; } = null!;
@@ -21,7 +21,7 @@ public sealed class PrivateHost : IAsyncLifetime
             new()
             {
                 ["Pipeline__Ingest__Operations"] = "true",
-                ["Pipeline__Privacy__PseudonymKey"] = PseudonymTests.Base64,
+                ["Pipeline__Privacy__PseudonymKey"] = PseudonymKey.Base64,
                 ["Pipeline__Privacy__RemoveFields__0"] = "metadata.address",
                 ["Pipeline__Privacy__RemovePatterns__0"] = @"\w+@[\w.]+\w",
             },

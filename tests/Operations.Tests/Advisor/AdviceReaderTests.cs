@@ -3,7 +3,7 @@ using Pipeline.Operations.Advisor;
 using Pipeline.Operations.Advisor.Snapshots;
 using Pipeline.Operations.Advisor.Tuning;
 using Pipeline.Support;
-using static Pipeline.Operations.Tests.Advisor.Examples;
+using static Pipeline.Helpers.Samples.Examples;
 
 namespace Pipeline.Operations.Tests.Advisor;
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Pipeline.Support;
 using Pipeline.Support.Http;
 
 namespace Pipeline.Operations.Tests.DeadLetters;

@@ -3,7 +3,7 @@ using Pipeline.Operations.Replays.Points;
 using Pipeline.Operations.Retention;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Rows;
+using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Operations.Tests.Retention;
 

@@ -2,7 +2,7 @@ using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Retention;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Rows;
+using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Operations.Tests.Retention;
 

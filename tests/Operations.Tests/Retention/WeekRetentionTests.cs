@@ -5,7 +5,7 @@ using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Rows;
+using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Operations.Tests.Retention;
 

@@ -1,7 +1,7 @@
 using Pipeline.Contracts;
 using Pipeline.Operations.Trail;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Rows;
+using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Operations.Tests.Trail;
 

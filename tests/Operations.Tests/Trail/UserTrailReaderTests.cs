@@ -1,6 +1,6 @@
 using Pipeline.Operations.Trail;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Rows;
+using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Operations.Tests.Trail;
 

@@ -101,7 +101,7 @@ public sealed partial class AlertRulesTests
         Assert.True(exit == 0, output);
     }
 
-    static string Of(string path) => Path.Combine(TestServers.Repository, path);
+    static string Of(string path) => Path.Combine(Repository.Root, path);
 
     [GeneratedRegex(@"- alert: (?<name>\w+)\n.*?severity: (?<severity>\w+)", RegexOptions.Singleline)]
     private static partial Regex Alert();

@@ -83,7 +83,7 @@ public sealed class AlertmanagerTests
             $"{Program} is not installed: apt-get install {Program}"
         );
         var process = await OwnProcess.NewAsync();
-        foreach (var file in Directory.GetFiles(Path.Combine(TestServers.Repository, "ops/alertmanager")))
+        foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, "ops/alertmanager")))
             await process.WriteAsync(Path.GetFileName(file), Soon(await File.ReadAllTextAsync(file)));
         var (exit, configuration) = await Bash.RunAsync(
             $"ALERT_WEBHOOK_URL={receiver.Url}webhook ALERT_SLACK_URL={receiver.Url}slack "

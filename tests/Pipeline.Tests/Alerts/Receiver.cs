@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Alerts;
 
@@ -13,7 +12,7 @@ sealed class Receiver : IAsyncDisposable
 
     public Receiver()
     {
-        Url = $"http://127.0.0.1:{TestServers.FreePort()}/";
+        Url = $"http://127.0.0.1:{Ports.Free()}/";
         _listener.Prefixes.Add(Url);
         _listener.Start();
         _receiving = ReceiveAsync();

@@ -52,7 +52,7 @@ public sealed class BackupRefusalTests
             pipeline,
             "pipeline backup did not write it",
             "restore",
-            TestServers.Fixture("format-1/postgres.dump"),
+            Repository.Fixture("format-1/postgres.dump"),
             "--without-erasures"
         );
     }

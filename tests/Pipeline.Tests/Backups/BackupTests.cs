@@ -142,7 +142,7 @@ public sealed class BackupTests
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
         using var folder = new BackupFolder(pipeline);
-        await FormatTests.RestoreAsync(pipeline.Database, TestServers.Fixture("format-1/postgres.dump"));
+        await FormatTests.RestoreAsync(pipeline.Database, Repository.Fixture("format-1/postgres.dump"));
         const string stored =
             "SELECT md5(string_agg(event_id::text || md5(value), '' ORDER BY event_id)) FROM rev_1.events";
         var before = await pipeline.Database.ValueAsync<string>(stored);

@@ -23,21 +23,21 @@ sealed partial class ComposeCopy : IAsyncDisposable
     ComposeCopy(string composeFile)
     {
         // In the working tree, because some engines cannot mount folders of /tmp.
-        _folder = Path.Combine(TestServers.Repository, ".dev", _name);
-        _ports = Port().Matches(composeFile).ToDictionary(p => p.Groups[1].Value, _ => TestServers.FreePort());
+        _folder = Path.Combine(Repository.Root, ".dev", _name);
+        _ports = Port().Matches(composeFile).ToDictionary(p => p.Groups[1].Value, _ => Ports.Free());
     }
 
     /// <param name="commit">Starts with the files of this commit instead of the working tree.</param>
     public static async Task<ComposeCopy> CreateAsync(string? commit = null)
     {
         var copy = new ComposeCopy(
-            await File.ReadAllTextAsync(Path.Combine(TestServers.Repository, "compose", "compose.yaml"))
+            await File.ReadAllTextAsync(Path.Combine(Repository.Root, "compose", "compose.yaml"))
         );
         Directory.CreateDirectory(copy._folder);
         if (commit is null)
             await copy.PullAsync();
         else
-            await copy.RunAsync($"git -C '{TestServers.Repository}' archive {commit} | tar -x; chmod -R go= .");
+            await copy.RunAsync($"git -C '{Repository.Root}' archive {commit} | tar -x; chmod -R go= .");
         return copy;
     }
 
@@ -45,8 +45,8 @@ sealed partial class ComposeCopy : IAsyncDisposable
     public Task PullAsync() =>
         RunAsync(
             $"find '{_folder}' ! -type d -delete;"
-                + $" git -C '{TestServers.Repository}' ls-files -z --cached --others --exclude-standard |"
-                + $" tar -C '{TestServers.Repository}' --null --ignore-failed-read -T - -c | tar -x; chmod -R go= ."
+                + $" git -C '{Repository.Root}' ls-files -z --cached --others --exclude-standard |"
+                + $" tar -C '{Repository.Root}' --null --ignore-failed-read -T - -c | tar -x; chmod -R go= ."
         );
 
     /// <summary>Where a published port answers: <c>INGEST_PORT</c> and the like.</summary>

@@ -10,7 +10,7 @@ namespace Pipeline.Pipeline.Tests.Compose;
 /// </summary>
 public sealed partial class ComposeFileTests : IDisposable
 {
-    static readonly string Sources = Path.Combine(TestServers.Repository, "compose");
+    static readonly string Sources = Path.Combine(Repository.Root, "compose");
 
     readonly string _folder = Directory.CreateTempSubdirectory("pipeline-compose-").FullName;
 

@@ -1,7 +1,6 @@
 using System.Text.Json;
+using Pipeline.Helpers.Samples;
 using Pipeline.Oracle;
-using Pipeline.Pipeline.Tests.Metrics;
-using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 

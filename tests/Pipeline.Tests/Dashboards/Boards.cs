@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
@@ -16,7 +15,7 @@ static class Boards
     /// <summary>What a URL holds for the option "All".</summary>
     public const string AllValue = "$__all";
 
-    public static string Folder => Path.Combine(TestServers.Repository, "ops", "grafana");
+    public static string Folder => Path.Combine(Repository.Root, "ops", "grafana");
 
     public static IReadOnlyDictionary<string, JsonElement> All { get; } =
         Directory

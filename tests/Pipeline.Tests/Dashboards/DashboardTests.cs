@@ -52,7 +52,7 @@ public sealed partial class DashboardTests
     [Fact]
     public void The_home_dashboard_of_Compose_exists()
     {
-        var line = File.ReadLines(Path.Combine(TestServers.Repository, "compose", "compose.yaml"))
+        var line = File.ReadLines(Path.Combine(Repository.Root, "compose", "compose.yaml"))
             .Single(l => l.Contains("GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH", StringComparison.Ordinal));
         Assert.True(File.Exists(Path.Combine(Boards.Folder, line.Split("/etc/grafana/")[1])), line);
     }
@@ -178,7 +178,7 @@ public sealed partial class DashboardTests
     public void Every_metric_in_PromQL_is_one_that_the_code_has()
     {
         var code = Directory
-            .EnumerateFiles(Path.Combine(TestServers.Repository, "src"), "*.cs", SearchOption.AllDirectories)
+            .EnumerateFiles(Path.Combine(Repository.Root, "src"), "*.cs", SearchOption.AllDirectories)
             .SelectMany(p => Instrument().Matches(File.ReadAllText(p)))
             .Select(m => (m.Groups[1].Value, m.Groups[2].Value));
         var names = code.SelectMany(i =>
@@ -191,7 +191,7 @@ public sealed partial class DashboardTests
             )
             .Concat(Others)
             .Concat(
-                File.ReadLines(Path.Combine(TestServers.Repository, "ops", "prometheus", "rules", "objectives.yml"))
+                File.ReadLines(Path.Combine(Repository.Root, "ops", "prometheus", "rules", "objectives.yml"))
                     .Select(line => line.Split("- record: ")[^1])
             )
             .ToHashSet();

@@ -1,8 +1,7 @@
 using System.Globalization;
+using Pipeline.Helpers.Samples;
 using Pipeline.Oracle;
-using Pipeline.Pipeline.Tests.Metrics;
 using Pipeline.Sinks.Postgres;
-using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 

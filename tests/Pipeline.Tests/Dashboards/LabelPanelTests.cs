@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Labels.Scoring;
+using Pipeline.Helpers.Samples;
 using Pipeline.Oracle;
 using Pipeline.Pipeline.Tests.Metrics;
 using Pipeline.Support;

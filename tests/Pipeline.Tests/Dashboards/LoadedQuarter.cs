@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Npgsql;
 using Pipeline.Features.Progress.Plans;
+using Pipeline.Helpers.Samples;
 using Pipeline.Oracle;
 using Pipeline.Pipeline.Tests.Metrics;
 using Pipeline.Support;

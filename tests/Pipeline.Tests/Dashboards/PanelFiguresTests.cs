@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Pipeline.Pipeline.Tests.Metrics;
-using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 

@@ -1,5 +1,4 @@
 using Npgsql;
-using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 

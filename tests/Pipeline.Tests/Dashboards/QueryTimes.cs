@@ -1,5 +1,3 @@
-using Pipeline.Support;
-
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
 /// <summary>How long panels' queries took, to be read in a test's output.</summary>

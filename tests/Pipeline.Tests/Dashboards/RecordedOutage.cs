@@ -20,7 +20,7 @@ public sealed class RecordedOutage : IAsyncLifetime
     static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
 
     readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("outage");
-    readonly string _address = $"127.0.0.1:{TestServers.FreePort()}";
+    readonly string _address = $"127.0.0.1:{Ports.Free()}";
     Process? _server;
 
     internal Viewer Viewer

@@ -1,4 +1,3 @@
-using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;

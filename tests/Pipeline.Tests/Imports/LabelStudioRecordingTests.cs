@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Pipeline.Tests.Smoke;
-using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Imports;
 
@@ -69,7 +68,7 @@ public sealed class LabelStudioRecordingTests(SmokePipeline pipeline) : IClassFi
     {
         var folder = Directory.CreateTempSubdirectory();
         var path = Path.Combine(folder.FullName, "project-6-at-2026-12-25-21-39-1a2b3c4d.csv");
-        File.Copy(TestServers.Fixture("label-studio/06-three-annotators/export.csv"), path);
+        File.Copy(Repository.Fixture("label-studio/06-three-annotators/export.csv"), path);
         await pipeline.CommandAsync("import", path, "--set", "source=named");
         folder.Delete(recursive: true);
         await AssertAsync("named", 6, Expected["06-three-annotators"]!);
@@ -180,7 +179,7 @@ public sealed class LabelStudioRecordingTests(SmokePipeline pipeline) : IClassFi
 
     static JsonNode Json(string text) => JsonNode.Parse(text)!;
 
-    static string Read(string path) => File.ReadAllText(TestServers.Fixture($"label-studio/{path}"));
+    static string Read(string path) => File.ReadAllText(Repository.Fixture($"label-studio/{path}"));
 
     static string[] Lines(string path) => Read(path).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 

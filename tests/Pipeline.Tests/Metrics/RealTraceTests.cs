@@ -34,7 +34,7 @@ public sealed class RealTraceTests(LoadedTrace trace)
     [Fact]
     public async Task Every_figure_of_everybody_in_the_real_trace_is_what_the_definitions_say()
     {
-        if (TestServers.WholeTrace is null || TestServers.IsEmbedded)
+        if (Repository.WholeTrace is null || TestServers.IsEmbedded)
             TestContext.Current.TestOutputHelper!.WriteLine(
                 $"PIPELINE_TRACE names no file, or the embedded broker could not hold it: its excerpt of {RealEvents.Whole.Count} events stands in for it."
             );

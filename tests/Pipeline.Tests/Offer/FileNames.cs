@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Offer;
 
@@ -133,8 +132,7 @@ static class FileNames
         }
     }
 
-    static string Read(string path) =>
-        File.ReadAllText(Path.Combine(TestServers.Repository, path)).ReplaceLineEndings("\n");
+    static string Read(string path) => File.ReadAllText(Path.Combine(Repository.Root, path)).ReplaceLineEndings("\n");
 
     /// <summary>The first group of every match.</summary>
     static IEnumerable<string> Find(string text, string pattern) =>

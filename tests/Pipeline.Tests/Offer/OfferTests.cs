@@ -80,7 +80,7 @@ public sealed class OfferTests
     public async Task Every_setting_is_taken(string host)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
-        var settings = (await File.ReadAllLinesAsync(TestServers.Fixture($"offer/{host}.env"), Stop))
+        var settings = (await File.ReadAllLinesAsync(Repository.Fixture($"offer/{host}.env"), Stop))
             .Where(l => l.Length > 0 && l[0] != '#')
             .Select(l => l.Split('=', 2));
         var (exitCode, output) = await pipeline.CommandAsync(
@@ -119,7 +119,7 @@ public sealed class OfferTests
         Assert.True(sent.IsSuccessStatusCode, await sent.Content.ReadAsStringAsync(Stop));
         await pipeline.StoredToTheEndAsync();
 
-        var before = await File.ReadAllLinesAsync(TestServers.Fixture("offer/running-hosts.txt"), Stop);
+        var before = await File.ReadAllLinesAsync(Repository.Fixture("offer/running-hosts.txt"), Stop);
         var now = new SortedSet<string>(StringComparer.Ordinal);
         await Until.TrueAsync(
             "every name is there",
@@ -142,7 +142,7 @@ public sealed class OfferTests
         var errors = new List<string>();
         foreach (var (kind, names) in kinds)
         {
-            var path = TestServers.Fixture($"offer/{kind}.txt");
+            var path = Repository.Fixture($"offer/{kind}.txt");
             var present = names.Order(StringComparer.Ordinal).ToList();
             Assert.NotEmpty(present);
             var recorded = File.Exists(path) ? File.ReadAllLines(path) : [];

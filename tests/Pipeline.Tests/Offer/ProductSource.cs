@@ -1,7 +1,6 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
-using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Offer;
 
@@ -26,7 +25,7 @@ static class ProductSource
     /// <summary>Files below a folder of the repository, without build output and installed packages.</summary>
     public static IEnumerable<string> Files(string folder, string pattern)
     {
-        var path = Path.Combine(TestServers.Repository, folder);
+        var path = Path.Combine(Repository.Root, folder);
         return Directory
             .GetDirectories(path)
             .Where(d => Path.GetFileName(d) is not ("bin" or "obj" or "node_modules"))

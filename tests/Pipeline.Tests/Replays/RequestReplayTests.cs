@@ -13,7 +13,7 @@ public sealed class RequestReplayTests
     static (string, string)[] Settings(string algorithms) =>
         [
             ("Pipeline__Processors__Roles", "analysis,results-postgres"),
-            ("Pipeline__Analysis__PythonFolder", Path.Combine(TestServers.Repository, "python")),
+            ("Pipeline__Analysis__PythonFolder", Path.Combine(Repository.Root, "python")),
             ("Pipeline__Analysis__PythonAlgorithms", algorithms),
             ("Pipeline__Analysis__Lease", "00:00:03"),
             ("Pipeline__Analysis__LongFrom", "00:01:00"),
@@ -270,7 +270,7 @@ public sealed class RequestReplayTests
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
         var (host, api) = await StartAsync(
             pipeline,
-            [.. Settings(TestServers.Fixture("python")), ("Pipeline__Analysis__PythonWorkersMax", "1")],
+            [.. Settings(Repository.Fixture("python")), ("Pipeline__Analysis__PythonWorkersMax", "1")],
             ReplayCalls.Operations
         );
         await PythonAsync(host);

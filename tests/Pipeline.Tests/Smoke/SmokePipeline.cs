@@ -57,7 +57,7 @@ public sealed class SmokePipeline : IAsyncDisposable
             .. postgres,
             .. Queues?.Settings ?? [],
             ("Pipeline__Processors__Roles", "events-postgres,events-influx,failures,analysis,results-postgres"),
-            ("Pipeline__Analysis__PythonFolder", Path.Combine(TestServers.Repository, "python")),
+            ("Pipeline__Analysis__PythonFolder", Path.Combine(Repository.Root, "python")),
             ("Pipeline__Advisor__SnapshotInterval", "2s"),
             ("Pipeline__Kafka__AcceptNewLogs", $"{bare || TestServers.IsEmbedded}"),
         ]);

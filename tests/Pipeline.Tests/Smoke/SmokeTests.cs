@@ -14,7 +14,7 @@ public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pi
     public async Task Counters_that_dashboards_and_alerts_use_exist_before_their_first_increment()
     {
         _ = (TestServers.InfluxUrl, TestServers.RabbitMq);
-        var ops = Path.Combine(TestServers.Repository, "ops");
+        var ops = Path.Combine(Repository.Root, "ops");
         var counters = Directory
             .EnumerateFiles(Path.Combine(ops, "grafana", "dashboards"), "*.json", SearchOption.AllDirectories)
             .Concat(Directory.EnumerateFiles(Path.Combine(ops, "prometheus", "rules")))

@@ -18,7 +18,7 @@ public sealed class StuckClientTests : IAsyncLifetime
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(30);
 
-    readonly Relay _silent = new("127.0.0.1", TestServers.FreePort());
+    readonly Relay _silent = new("127.0.0.1", Ports.Free());
     readonly AdminClientConfig _admin = new() { AllowAutoCreateTopics = false };
     TestTopic _topic = null!;
     ServiceProvider _services = null!;

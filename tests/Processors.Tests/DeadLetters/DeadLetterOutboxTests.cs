@@ -2,7 +2,6 @@ using System.Text;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Retries.RabbitMq;
 using Pipeline.Processors.Tests.Retries.RabbitMq;
-using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.DeadLetters;
 

@@ -5,7 +5,7 @@ using Pipeline.Processors.Retries.RabbitMq;
 using Pipeline.Processors.Tests.Retries.RabbitMq;
 using Pipeline.Support;
 using RabbitMQ.Client;
-using static Pipeline.Processors.Tests.Retries.FailedRecords;
+using static Pipeline.Helpers.Samples.FailedRecords;
 
 namespace Pipeline.Processors.Tests.DeadLetters;
 

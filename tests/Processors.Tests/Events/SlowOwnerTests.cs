@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using Pipeline.Helpers.Samples;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Processors.Consuming;

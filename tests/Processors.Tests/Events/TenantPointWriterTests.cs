@@ -1,10 +1,11 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Pipeline.Helpers.Samples;
 using Pipeline.Hosting.Health;
 using Pipeline.Operations.Tenants;
 using Pipeline.Processors.Events;
 using Pipeline.Sinks.Influx;
 using Pipeline.Support;
-using static Pipeline.Processors.Tests.Records;
+using static Pipeline.Helpers.Samples.Records;
 
 namespace Pipeline.Processors.Tests.Events;
 

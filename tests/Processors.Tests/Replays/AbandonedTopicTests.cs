@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Microsoft.Extensions.Logging.Abstractions;
+using Pipeline.Helpers.Samples;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka;

@@ -3,6 +3,7 @@ using Npgsql;
 using Pipeline.Contracts;
 using Pipeline.Contracts.Events;
 using Pipeline.Features;
+using Pipeline.Helpers.Samples;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Replays;

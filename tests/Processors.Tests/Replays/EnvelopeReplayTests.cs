@@ -1,9 +1,10 @@
 using System.Text;
+using Pipeline.Helpers.Samples;
 using Pipeline.Operations.Replays;
 using Pipeline.Oracle;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres;
-using static Pipeline.Support.Samples.Wrapped;
+using static Pipeline.Helpers.Samples.Wrapped;
 
 namespace Pipeline.Processors.Tests.Replays;
 

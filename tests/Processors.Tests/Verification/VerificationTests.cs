@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using Pipeline.Helpers.Samples;
 using Pipeline.Processors.Verification;
 using Pipeline.Support;
 

@@ -12,7 +12,7 @@ using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Rows;
+using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Sinks.Tests.DeadLetters;
 

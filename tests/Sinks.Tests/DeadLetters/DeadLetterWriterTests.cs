@@ -2,7 +2,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Rows;
+using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Sinks.Tests.DeadLetters;
 

@@ -2,7 +2,7 @@ using System.Text;
 using Pipeline.Contracts;
 using Pipeline.Sinks.Influx;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Points;
+using static Pipeline.Helpers.Samples.Points;
 
 namespace Pipeline.Sinks.Tests.Influx;
 

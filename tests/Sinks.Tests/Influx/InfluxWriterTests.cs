@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Sinks.Influx;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Points;
+using static Pipeline.Helpers.Samples.Points;
 
 namespace Pipeline.Sinks.Tests.Influx;
 

@@ -5,7 +5,7 @@ using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Rows;
+using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Sinks.Tests.Postgres;
 

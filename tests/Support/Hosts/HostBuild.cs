@@ -24,7 +24,7 @@ public sealed class HostBuild : IDisposable
     static string CopyBuild(string project)
     {
         var copy = Path.Combine(Copy.Value, Path.GetFileName(project));
-        CopyFolder(Path.Combine(TestServers.Repository, project, "bin", "Release", "net10.0"), copy);
+        CopyFolder(Path.Combine(Repository.Root, project, "bin", "Release", "net10.0"), copy);
         return copy;
     }
 

@@ -89,7 +89,7 @@ public static class RealEvents
     }
 
     static Stream Open() =>
-        TestServers.WholeTrace is { } path && !TestServers.IsEmbedded
+        Repository.WholeTrace is { } path && !TestServers.IsEmbedded
             ? new GZipStream(File.OpenRead(path), CompressionMode.Decompress)
-            : File.OpenRead(TestServers.Fixture("activity-2000.ndjson"));
+            : File.OpenRead(Repository.Fixture("activity-2000.ndjson"));
 }

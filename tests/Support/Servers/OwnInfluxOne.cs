@@ -81,7 +81,7 @@ public sealed class OwnInfluxOne : IAsyncDisposable
                 "influxdb.conf",
                 $"""
                 reporting-disabled = true
-                bind-address = "127.0.0.1:{TestServers.FreePort()}"
+                bind-address = "127.0.0.1:{Ports.Free()}"
                 [meta]
                   dir = "{server.Folder}/meta"
                 [data]

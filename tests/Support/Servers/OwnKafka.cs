@@ -28,7 +28,7 @@ public sealed class OwnKafka : IAsyncDisposable
 
     // Hex digits only: a random Base64 id can start with a dash, which the storage tool reads as an option.
     readonly string _clusterId = Guid.NewGuid().ToString("N")[..22];
-    readonly int _secondPort = TestServers.FreePort();
+    readonly int _secondPort = Ports.Free();
     readonly Broker[] _brokers;
     readonly Lazy<IAdminClient> _admin;
 
@@ -203,7 +203,7 @@ public sealed class OwnKafka : IAsyncDisposable
 
         public OwnProcess Process { get; } = OwnProcess.AsCurrentUser();
 
-        public string Controller { get; } = $"127.0.0.1:{TestServers.FreePort()}";
+        public string Controller { get; } = $"127.0.0.1:{Ports.Free()}";
 
         /// <summary>In a short run, the optimizing compiler and G1 cost more CPU time than they save.</summary>
         string[] Java =>

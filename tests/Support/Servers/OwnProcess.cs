@@ -42,7 +42,7 @@ public sealed class OwnProcess : IAsyncDisposable
 
     public string Folder { get; }
 
-    public int Port { get; } = TestServers.FreePort();
+    public int Port { get; } = Ports.Free();
 
     public string Address => $"127.0.0.1:{Port}";
 

@@ -14,9 +14,9 @@ public sealed class OwnRabbit : IAsyncDisposable
 
     readonly OwnProcess _server = OwnProcess.AsCurrentUser(),
         _epmd = OwnProcess.AsCurrentUser();
-    readonly int _distribution = TestServers.FreePort(),
-        _management = TestServers.FreePort(),
-        _encrypted = TestServers.FreePort();
+    readonly int _distribution = Ports.Free(),
+        _management = Ports.Free(),
+        _encrypted = Ports.Free();
 
     OwnRabbit() { }
 
@@ -30,7 +30,7 @@ public sealed class OwnRabbit : IAsyncDisposable
     /// <summary>Available if the node was started with the management plugin.</summary>
     public string ManagementUrl => $"http://127.0.0.1:{_management}";
 
-    static string SharedSettings => Path.Combine(TestServers.Repository, "compose", "rabbitmq");
+    static string SharedSettings => Path.Combine(Repository.Root, "compose", "rabbitmq");
 
     /// <summary>The URI for a port that leads to the node, such as a proxy's.</summary>
     public static string UriAt(int port) =>

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
-using Pipeline.Features.Tests.Imports.Cvat;
-using Pipeline.Support;
-using static Pipeline.Features.Tests.Imports.Cvat.CvatBody;
+using Pipeline.Helpers.Connectors;
+using Pipeline.Helpers.Imports;
+using static Pipeline.Helpers.Imports.CvatBody;
 
 namespace Pipeline.Features.Tests.Connectors.Cvat;
 

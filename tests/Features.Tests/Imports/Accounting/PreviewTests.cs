@@ -4,7 +4,7 @@ using Pipeline.Features.Imports;
 using Pipeline.Features.Imports.Accounting;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Tests.Connectors;
-using Pipeline.Features.Tests.Imports.Cvat;
+using Pipeline.Helpers.Imports;
 using Pipeline.Hosting.Http;
 using Pipeline.Support;
 using Pipeline.Support.Http;
@@ -195,7 +195,7 @@ public sealed class PreviewTests : IAsyncLifetime
         }
     }
 
-    static string Fixture(string path) => File.ReadAllText(TestServers.Fixture(path));
+    static string Fixture(string path) => File.ReadAllText(Repository.Fixture(path));
 
     /// <param name="prefix">How the ids of the file's people start.</param>
     async Task<Reconciliation> CheckAsync(string file, string query, string prefix)
@@ -222,7 +222,7 @@ public sealed class PreviewTests : IAsyncLifetime
         var response = await PostAsync($"sources?{query}", file);
         Assert.True(response.Status == 200, response.Text);
         var report = response.Json.Deserialize<ImportReport>(ApiJson.Options)!;
-        ReconciliationTests.Balanced(report.Reconciliation);
+        ReconciliationCheck.Balanced(report.Reconciliation);
         if (report is { Accepted: > 0, Status: not "dry_run" })
             await _pipeline.Stores.StoredToTheEndAsync();
         return report;

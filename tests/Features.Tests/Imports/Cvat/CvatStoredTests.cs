@@ -2,11 +2,12 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Features.Imports.Notes;
+using Pipeline.Helpers.Imports;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Support;
-using static Pipeline.Features.Tests.Imports.Cvat.CvatBody;
+using static Pipeline.Helpers.Imports.CvatBody;
 
 namespace Pipeline.Features.Tests.Imports.Cvat;
 

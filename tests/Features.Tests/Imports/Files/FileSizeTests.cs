@@ -7,11 +7,8 @@ using Pipeline.Features.Imports.Cvat;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.LabelStudio;
 using Pipeline.Features.Imports.Spreadsheets;
-using Pipeline.Features.Tests.Imports.Cvat;
-using Pipeline.Features.Tests.Imports.LabelStudio;
-using Pipeline.Features.Tests.Imports.Workbooks;
 using Pipeline.Features.Tests.Labels;
-using Pipeline.Support;
+using Pipeline.Helpers.Imports;
 
 namespace Pipeline.Features.Tests.Imports.Files;
 

@@ -6,11 +6,12 @@ using Pipeline.Features.Imports;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Publishing;
 using Pipeline.Features.Imports.Spreadsheets.History;
+using Pipeline.Helpers.Imports;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Support;
-using static Pipeline.Features.Tests.Imports.Spreadsheets.TableUnderTest;
+using static Pipeline.Helpers.Imports.TableUnderTest;
 
 namespace Pipeline.Features.Tests.Imports.Spreadsheets;
 
@@ -93,7 +94,7 @@ public sealed class TableHistoryTests
     public async Task Nothing_that_the_first_release_imported_is_added_again()
     {
         await using var store = await Store.MigratedAsync();
-        var path = TestServers.Fixture("legacy-table-ids.ndjson");
+        var path = Repository.Fixture("legacy-table-ids.ndjson");
         foreach (var line in await File.ReadAllLinesAsync(path, Encoding.UTF8))
         {
             var pinned = JsonNode.Parse(line)!;
@@ -123,7 +124,7 @@ public sealed class TableHistoryTests
     public async Task Only_the_rows_that_the_second_release_left_out_are_added()
     {
         await using var store = await Store.MigratedAsync();
-        foreach (var line in await File.ReadAllLinesAsync(TestServers.Fixture("table-ids-0.2.0.ndjson"), Encoding.UTF8))
+        foreach (var line in await File.ReadAllLinesAsync(Repository.Fixture("table-ids-0.2.0.ndjson"), Encoding.UTF8))
         {
             var pinned = JsonNode.Parse(line)!;
             Guid[] Ids(string name) => [.. pinned[name]!.AsArray().Select(id => Guid.Parse((string)id!))];

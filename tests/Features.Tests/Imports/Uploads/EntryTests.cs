@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Pipeline.Features.Tests.Pay.Statements;
-using Pipeline.Support;
 using static Pipeline.Features.Tests.Imports.Uploads.Team;
 
 namespace Pipeline.Features.Tests.Imports.Uploads;

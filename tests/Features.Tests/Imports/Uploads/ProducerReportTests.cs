@@ -2,9 +2,9 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
-using Pipeline.Features.Tests.Imports.Cvat;
 using Pipeline.Features.Tests.Labels;
 using Pipeline.Features.Tests.Pay.Statements;
+using Pipeline.Helpers.Imports;
 using Pipeline.Support;
 using static Pipeline.Features.Tests.Imports.Uploads.Team;
 

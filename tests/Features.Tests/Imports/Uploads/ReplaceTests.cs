@@ -1,5 +1,4 @@
 using Pipeline.Features.Imports;
-using Pipeline.Support;
 using static Pipeline.Features.Tests.Imports.Uploads.Team;
 
 namespace Pipeline.Features.Tests.Imports.Uploads;

@@ -1,6 +1,6 @@
-using Pipeline.Features.Tests.Imports.Workbooks;
 using Pipeline.Features.Tests.Labels;
 using Pipeline.Features.Tests.Pay.Statements;
+using Pipeline.Helpers.Imports;
 using Pipeline.Support;
 using static Pipeline.Features.Tests.Imports.Uploads.Team;
 

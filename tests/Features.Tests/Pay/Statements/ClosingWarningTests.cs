@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Pipeline.Features.Tests.Imports.Uploads;
-using Pipeline.Support;
 using static Pipeline.Features.Tests.Pay.Statements.PayCalls;
 
 namespace Pipeline.Features.Tests.Pay.Statements;

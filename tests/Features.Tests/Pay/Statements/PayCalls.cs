@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Pipeline.Features.Tests.Imports.Uploads;
-using Pipeline.Support;
 
 namespace Pipeline.Features.Tests.Pay.Statements;
 

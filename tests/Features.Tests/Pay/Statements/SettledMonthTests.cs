@@ -1,5 +1,4 @@
 using Pipeline.Features.Tests.Imports.Uploads;
-using Pipeline.Support;
 using static Pipeline.Features.Tests.Pay.Statements.PayCalls;
 
 namespace Pipeline.Features.Tests.Pay.Statements;

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Pipeline.Features.Tests.Progress.Attention;
-using Pipeline.Support;
 
 namespace Pipeline.Features.Tests.People.Team;
 

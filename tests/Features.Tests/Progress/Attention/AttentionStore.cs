@@ -6,11 +6,11 @@ using Pipeline.Contracts.Events;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.Progress.Attention;
 using Pipeline.Features.Progress.Plans;
+using Pipeline.Helpers.Samples;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Queries;
 using Pipeline.Support;
-using Pipeline.Support.Samples;
 
 namespace Pipeline.Features.Tests.Progress.Attention;
 

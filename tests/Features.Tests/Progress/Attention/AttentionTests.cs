@@ -1,6 +1,5 @@
 using Pipeline.Features.People.Names;
 using Pipeline.Features.Progress.Attention;
-using Pipeline.Support;
 using static Pipeline.Features.Tests.Progress.Attention.SteadyTeam;
 
 namespace Pipeline.Features.Tests.Progress.Attention;

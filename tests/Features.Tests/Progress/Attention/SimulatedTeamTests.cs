@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Pipeline.Cli.Demo.Simulation;
 using Pipeline.Features.Progress.Attention;
-using Pipeline.Support;
 
 namespace Pipeline.Features.Tests.Progress.Attention;
 

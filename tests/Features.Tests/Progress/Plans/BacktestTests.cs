@@ -5,7 +5,6 @@ using MathNet.Numerics.Distributions;
 using Pipeline.Cli.Demo.Simulation;
 using Pipeline.Contracts.Events;
 using Pipeline.Features.Progress.Plans;
-using Pipeline.Support;
 
 namespace Pipeline.Features.Tests.Progress.Plans;
 
@@ -26,7 +25,7 @@ public sealed class BacktestTests(ITestOutputHelper output)
     [Fact, Slow]
     public void The_range_holds_about_80_percent_of_the_true_dates_of_the_public_trace()
     {
-        using var file = File.OpenRead(TestServers.Fixture("activity-by-day.csv.gz"));
+        using var file = File.OpenRead(Repository.Fixture("activity-by-day.csv.gz"));
         using var text = new StreamReader(new GZipStream(file, CompressionMode.Decompress));
         var projects = text.ReadToEnd()
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)

@@ -5,7 +5,6 @@ using Pipeline.Features.Progress.Plans;
 using Pipeline.Features.Tests.Progress.Attention;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Schema;
-using Pipeline.Support;
 using static Pipeline.Features.Tests.Progress.Attention.SteadyTeam;
 
 namespace Pipeline.Features.Tests.Progress.Plans;

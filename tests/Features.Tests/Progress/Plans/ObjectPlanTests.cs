@@ -2,7 +2,6 @@ using Microsoft.Extensions.Time.Testing;
 using Pipeline.Features.Progress.Plans;
 using Pipeline.Features.Tests.Progress.Attention;
 using Pipeline.Sinks.Postgres;
-using Pipeline.Support;
 using static Pipeline.Features.Tests.Progress.Attention.SteadyTeam;
 
 namespace Pipeline.Features.Tests.Progress.Plans;

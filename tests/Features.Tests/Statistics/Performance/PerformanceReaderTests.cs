@@ -4,7 +4,7 @@ using System.Text;
 using Pipeline.Features.Statistics.Performance;
 using Pipeline.Sinks.Influx;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Points;
+using static Pipeline.Helpers.Samples.Points;
 
 namespace Pipeline.Features.Tests.Statistics.Performance;
 

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
-using Pipeline.Ingest.Tests.Events;
+using Pipeline.Helpers.Samples;
 using Pipeline.Sinks.Influx;
 using Pipeline.Support;
 using Pipeline.Support.Http;

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Pipeline.Metrics;
-using Pipeline.Support;
 using Pipeline.Support.Http;
 
 namespace Pipeline.Features.Tests.Statistics.Reports;

@@ -28,7 +28,7 @@ public sealed class AlertWorkerTests
         Assert.Contains(Text, alerts["Bottleneck"].Annotations["description"], StringComparison.Ordinal);
         Assert.Contains("pipeline doctor", alerts["Bottleneck"].Annotations["description"], StringComparison.Ordinal);
         Assert.Contains(Text, alerts["AnalysisAnomaly"].Annotations["description"], StringComparison.Ordinal);
-        var runbook = await File.ReadAllTextAsync(Path.Combine(TestServers.Repository, "docs/alerts.md"));
+        var runbook = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/alerts.md"));
         foreach (var (name, alert) in alerts)
         {
             Assert.Equal(("advisor", "ticket"), (alert.Labels["job"], alert.Labels["severity"]));

@@ -51,7 +51,7 @@ sealed class OwnAlertmanager(OwnProcess process) : IAsyncDisposable
             $"{Program} is not installed: apt-get install {Program}"
         );
         var process = await OwnProcess.NewAsync();
-        var routes = await File.ReadAllTextAsync(Path.Combine(TestServers.Repository, "ops/alertmanager/routes.yml"));
+        var routes = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "ops/alertmanager/routes.yml"));
         await process.WriteAsync(
             "alertmanager.yml",
             routes.Replace("PLACE", "UTC", StringComparison.Ordinal)

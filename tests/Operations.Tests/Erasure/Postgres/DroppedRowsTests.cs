@@ -8,7 +8,7 @@ using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Subjects;
 using Pipeline.Sinks.Redaction;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Rows;
+using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Operations.Tests.Erasure.Postgres;
 

@@ -182,8 +182,8 @@ public sealed class ErasureTests
     public void A_second_event_with_the_id_of_an_erased_one_is_a_duplicate_and_not_a_dead_letter()
     {
         var (first, second) = (
-            Pipeline.Support.Samples.Rows.Row(0, Pipeline.Support.Samples.Rows.Id(1), "a"),
-            Pipeline.Support.Samples.Rows.Row(1, Pipeline.Support.Samples.Rows.Id(1), "b")
+            Pipeline.Helpers.Samples.Rows.Row(0, Pipeline.Helpers.Samples.Rows.Id(1), "a"),
+            Pipeline.Helpers.Samples.Rows.Row(1, Pipeline.Helpers.Samples.Rows.Id(1), "b")
         );
         first.IsErased = true;
         var resolved = new DuplicateDetector([first, second]).Resolve();

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.Versioning;
-using Pipeline.Support;
 using YamlDotNet.RepresentationModel;
 
 namespace Pipeline.Processors.Tests.Retries.RabbitMq;
@@ -22,7 +21,7 @@ public sealed class ComposeTests : IDisposable
         Directory.CreateDirectory(Path.Combine(_folder, "conf.d"));
         Directory.CreateSymbolicLink(
             Path.Combine(_folder, "pipeline"),
-            Path.Combine(TestServers.Repository, "compose", "rabbitmq")
+            Path.Combine(Repository.Root, "compose", "rabbitmq")
         );
         var (code, output) = await RunAsync("");
         Assert.Equal(1, code);
@@ -36,9 +35,7 @@ public sealed class ComposeTests : IDisposable
     {
         var file = new YamlStream();
         file.Load(
-            new StringReader(
-                await File.ReadAllTextAsync(Path.Combine(TestServers.Repository, "compose", "compose.yaml"))
-            )
+            new StringReader(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "compose", "compose.yaml")))
         );
         var server = file.Documents[0].RootNode["services"]["rabbitmq"];
         // A doubled dollar sign is how Compose is told to leave one alone.

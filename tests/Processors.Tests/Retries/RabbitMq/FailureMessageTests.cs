@@ -4,9 +4,8 @@ using Pipeline.Contracts.Events;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Retries;
 using Pipeline.Processors.Retries.RabbitMq;
-using Pipeline.Support;
 using RabbitMQ.Client;
-using static Pipeline.Processors.Tests.Retries.FailedRecords;
+using static Pipeline.Helpers.Samples.FailedRecords;
 
 namespace Pipeline.Processors.Tests.Retries.RabbitMq;
 

@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using Pipeline.Processors.Retries.RabbitMq;
-using Pipeline.Support;
 using RabbitMQ.Client;
-using static Pipeline.Processors.Tests.Retries.FailedRecords;
+using static Pipeline.Helpers.Samples.FailedRecords;
 
 namespace Pipeline.Processors.Tests.Retries.RabbitMq;
 

@@ -1,5 +1,4 @@
-using Pipeline.Support;
-using static Pipeline.Processors.Tests.Retries.FailedRecords;
+using static Pipeline.Helpers.Samples.FailedRecords;
 
 namespace Pipeline.Processors.Tests.Retries.RabbitMq;
 

@@ -1,6 +1,6 @@
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Rows;
+using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Sinks.Tests.Postgres.Events;
 

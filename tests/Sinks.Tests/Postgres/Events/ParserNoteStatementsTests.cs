@@ -3,7 +3,7 @@ using Pipeline.Features.Statistics.Quality;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Queries;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Rows;
+using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Sinks.Tests.Postgres.Events;
 

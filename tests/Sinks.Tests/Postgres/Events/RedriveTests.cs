@@ -4,7 +4,7 @@ using Pipeline.Operations.DeadLetters.Redrive;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Support;
-using static Pipeline.Support.Samples.Rows;
+using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Sinks.Tests.Postgres.Events;
 

@@ -13,7 +13,7 @@ public sealed partial class DeclaredTablesTests
 {
     static readonly string[] Sources =
     [
-        .. from project in Directory.GetDirectories(Path.Combine(TestServers.Repository, "src"))
+        .. from project in Directory.GetDirectories(Path.Combine(Repository.Root, "src"))
         where Directory.GetFiles(project, "*.csproj").Length > 0
         from file in Directory.GetFiles(project, "*.cs", SearchOption.AllDirectories)
         select file,
@@ -130,11 +130,7 @@ public sealed partial class DeclaredTablesTests
 
         Assert.Empty(
             from file in Sources
-            where
-                Path.GetRelativePath(TestServers.Repository, file).Split('/')[1]
-                    is "Sinks"
-                        or "Analysis"
-                        or "Operations"
+            where Path.GetRelativePath(Repository.Root, file).Split('/')[1] is "Sinks" or "Analysis" or "Operations"
             from match in names.Matches(File.ReadAllText(file))
             select $"{file}: {match.Value}"
         );
@@ -161,12 +157,12 @@ public sealed partial class DeclaredTablesTests
             from file in Sources
             where Path.GetFileName(file) == "Tables.cs"
             from name in QuotedTableName().Matches(File.ReadAllText(file))
-            select (name.Value.Trim('"'), Path.GetRelativePath(TestServers.Repository, file))
+            select (name.Value.Trim('"'), Path.GetRelativePath(Repository.Root, file))
         ).ToDictionary();
 
     static void AssertGenerated(string file, string expected)
     {
-        var path = Path.Combine(TestServers.Repository, file);
+        var path = Path.Combine(Repository.Root, file);
         if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
             File.WriteAllText(path, expected);
         Assert.True(

@@ -1,0 +1,31 @@
+using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
+using Pipeline.Analysis;
+using Pipeline.Analysis.Cache;
+using Pipeline.Analysis.Python;
+using Pipeline.Contracts.Analysis;
+
+namespace Pipeline.Helpers.Algorithms;
+
+/// <summary>An engine with its native algorithms alone, and requests as clients write them.</summary>
+static class NativeEngine
+{
+    /// <summary>Without Python.</summary>
+    public static AnalysisEngine New(AnalysisSettings settings, out ResultCache cache, TimeProvider? clock = null)
+    {
+        cache = new ResultCache(settings, clock ?? TimeProvider.System);
+        var python = new PythonEngine(
+            new PythonOptions { Python = PythonUse.Off },
+            TimeProvider.System,
+            NullLogger<PythonEngine>.Instance
+        );
+        return Engines.New(settings, python, cache, clock);
+    }
+
+    /// <summary>A request as a client writes it.</summary>
+    public static AnalysisRequest Request(string json)
+    {
+        Assert.Null(AnalysisRequestReader.Read(Encoding.UTF8.GetBytes(json), out var request));
+        return request!;
+    }
+}

@@ -1,0 +1,130 @@
+using System.Text;
+using System.Text.Json;
+using Pipeline.Contracts.Events;
+
+namespace Pipeline.Unit.Tests.Contracts.Events;
+
+/// <summary>
+/// The part of <c>docs/events.md</c> that the rules in the code say: each type with its fields, words and an example,
+/// and the table of other clients' words.
+/// </summary>
+static class EventPage
+{
+    const string Begin = "<!-- written from the rules: PIPELINE_WRITE_PAGES=1 ./dev test Contracts -->\n",
+        End = "<!-- rules end -->";
+
+    static readonly JsonSerializerOptions Plain = new()
+    {
+        Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
+
+    public static string With(string page)
+    {
+        var (from, to) = (page.IndexOf(Begin, StringComparison.Ordinal), page.IndexOf(End, StringComparison.Ordinal));
+        return from < 0 || to < from
+            ? throw new InvalidOperationException($"The page lacks {Begin.Trim()} or {End}.")
+            : page[..(from + Begin.Length)] + Rules() + page[to..];
+    }
+
+    static string Rules()
+    {
+        var text = new StringBuilder("\n## The event\n\n");
+        Table(text, EventFields.Own);
+        foreach (var type in Enum.GetValues<EventType>().Where(t => t != EventType.None))
+        {
+            text.Append($"\n## {type.Name()}\n\n");
+            if (type == EventType.Label)
+                text.Append("[Labels](#labels) explains answers, withdrawals and limits.\n\n");
+            if (EventFields.Of(type).Any())
+                Table(text, EventFields.Of(type));
+            else
+                text.Append("`data` is free and may be empty.\n");
+            text.Append($"\n```json\n{EventSchema.Example(type).ToJsonString(Plain)}\n```\n");
+        }
+        text.Append("\n## Synonyms\n\n| Field | Value | Also accepted |\n| --- | --- | --- |\n");
+        foreach (
+            var (field, words) in ((string, WordList)[])
+                [
+                    ("`type` of annotation", EventWords.Annotation),
+                    ("`type` of task_status", EventWords.Task),
+                    ("`source`", EventWords.Source),
+                ]
+        )
+        foreach (var word in words.Words)
+            text.Append($"| {field} | `{word.Word}` | {string.Join(", ", word.Forms.Select(f => $"`{f}`"))} |\n");
+        return text.Append('\n').ToString();
+    }
+
+    static void Table(StringBuilder text, IEnumerable<EventField> fields)
+    {
+        text.Append("| field | | type | meaning | example |\n| --- | --- | --- | --- | --- |\n");
+        foreach (var field in fields)
+            text.Append(
+                $"| `{field.Name}` | {(field.Required ? "required" : "")} | {TypeOf(field)} | {field.Meaning} | `{field.Example}` |\n"
+            );
+    }
+
+    static string TypeOf(EventField field) =>
+        field.Words is { } words
+            ? string.Join(", ", words.Names.Select(n => $"`{n}`"))
+            : field.Structure
+                ?? field.Format switch
+                {
+                    "date-time" => "RFC 3339",
+                    "uuid" => "UUID",
+                    _ => null,
+                }
+                ?? field.Kind switch
+                {
+                    FieldKind.Number => "number",
+                    FieldKind.Positive => "number ≥ 0",
+                    FieldKind.Boolean => "boolean",
+                    FieldKind.Text => "text of any length",
+                    _ => $"text, 1–{EventLimits.KeyCharactersMax} characters",
+                };
+}
+
+public sealed class EventPageTests
+{
+    [Fact]
+    public async Task The_page_of_events_says_what_the_rules_say()
+    {
+        var path = Helpers.Repository.PathOf("docs/events.md");
+        var page = await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken);
+        var wanted = EventPage.With(page);
+        if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
+            await File.WriteAllTextAsync(path, page = wanted, TestContext.Current.CancellationToken);
+        Assert.True(
+            page == wanted,
+            $"docs/events.md lags behind; PIPELINE_WRITE_PAGES=1 ./dev test Contracts writes it. It lacks:\n{string.Join('\n', wanted.Split('\n').Except(page.Split('\n')))}"
+        );
+    }
+
+    [Fact]
+    public void Every_example_of_the_page_is_a_valid_event_in_the_strict_form()
+    {
+        foreach (var type in Enum.GetValues<EventType>().Where(t => t != EventType.None))
+            Assert.Null(EventText.Valid(EventSchema.Example(type).ToJsonString().Bytes()).Notes);
+    }
+
+    [Fact]
+    public void The_schema_names_what_is_required_and_what_is_not()
+    {
+        var schema = EventSchema.Document();
+        Assert.Equal(
+            ["event_type", "timestamp", "user_id", "project_id", "data"],
+            schema["required"]!.AsArray().Select(r => r!.GetValue<string>())
+        );
+        Assert.Equal("""["string","null"]""", schema["properties"]!["task_id"]!["type"]!.ToJsonString());
+        var annotation = schema["oneOf"]![0]!["properties"]!["data"]!;
+        Assert.Equal(
+            ["type", "annotationType", "duration", "success"],
+            annotation["required"]!.AsArray().Select(r => r!.GetValue<string>())
+        );
+        Assert.Equal(
+            EventWords.Annotation.Names,
+            annotation["properties"]!["type"]!["enum"]!.AsArray().Select(w => w!.GetValue<string>())
+        );
+        Assert.Equal(0, annotation["properties"]!["duration"]!["minimum"]!.GetValue<int>());
+    }
+}

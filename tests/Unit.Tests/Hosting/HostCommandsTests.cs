@@ -1,0 +1,33 @@
+using Pipeline.Hosting;
+
+namespace Pipeline.Unit.Tests.Hosting;
+
+public sealed class HostCommandsTests
+{
+    static readonly HostCommands Commands = new("host", [new("--accept", "WHAT", "accepts it")]);
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("--validate")]
+    [InlineData("--urls=http://127.0.0.1:0 --validate")]
+    [InlineData("--urls http://127.0.0.1:0")]
+    [InlineData("/urls http://127.0.0.1:0")]
+    [InlineData("urls=http://127.0.0.1:0 Logging:LogLevel:Default=Debug")]
+    [InlineData("--accept anything at all --whatever")]
+    public void Commands_and_settings_are_taken(string line) => Assert.Null(Commands.Unknown(Words(line)));
+
+    [Theory]
+    [InlineData("start", "start")]
+    [InlineData("--urls=x start", "start")]
+    [InlineData("--urls x start", "start")]
+    [InlineData("--verbose", "--verbose")]
+    [InlineData("--validate --verbose", "--verbose")]
+    [InlineData("--verbose --validate", "--verbose")]
+    [InlineData("-v", "-v")]
+    [InlineData("-v=1", "-v=1")]
+    [InlineData("--urls=x --accept", "--accept")]
+    public void What_the_platform_would_pass_over_is_named(string line, string unknown) =>
+        Assert.Equal(unknown, Commands.Unknown(Words(line)));
+
+    static string[] Words(string line) => line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+}

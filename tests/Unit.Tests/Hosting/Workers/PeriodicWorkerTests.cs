@@ -1,0 +1,81 @@
+using Microsoft.Extensions.Logging;
+using Pipeline.Hosting.Workers;
+
+namespace Pipeline.Unit.Tests.Hosting.Workers;
+
+public sealed class PeriodicWorkerTests
+{
+    /// <summary>Each run takes the next step of the script: null succeeds, and a text is the error it fails with.</summary>
+    sealed class Scripted(ILogger log, params string?[] script) : PeriodicWorker(TimeProvider.System, log)
+    {
+        readonly Queue<string?> _script = new(script);
+
+        public TaskCompletionSource Prepared { get; } = new();
+
+        public TaskCompletionSource ScriptEnded { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public List<int> Failures { get; } = [];
+
+        public int Finished { get; private set; }
+
+        protected override TimeSpan Interval => TimeSpan.FromMilliseconds(1);
+
+        protected override string FailureMessage => "The work failed.";
+
+        protected override Task PrepareAsync(CancellationToken cancellationToken) =>
+            Prepared.Task.WaitAsync(cancellationToken);
+
+        protected override async Task RunOnceAsync(CancellationToken cancellationToken)
+        {
+            if (_script.TryDequeue(out var error))
+            {
+                if (error is not null)
+                    throw new TimeoutException(error);
+                return;
+            }
+            ScriptEnded.SetResult();
+            await Task.Delay(Timeout.Infinite, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw new IOException("The connection was closed.");
+        }
+
+        protected override TimeSpan NextDelay(TimeSpan elapsed, int failures)
+        {
+            Failures.Add(failures);
+            return base.NextDelay(elapsed, failures);
+        }
+
+        protected override Task FinishAsync()
+        {
+            Finished++;
+            return Task.CompletedTask;
+        }
+    }
+
+    [Fact]
+    public async Task A_worker_survives_failures_and_logs_each_error_once_per_outage()
+    {
+        var log = new CollectingLog<Scripted>();
+        using var worker = new Scripted(log, "down", "down", "denied", null, "denied");
+        await worker.StartAsync(default);
+        worker.Prepared.SetResult();
+        await worker.ScriptEnded.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await worker.StopAsync(default);
+
+        Assert.Equal([1, 2, 3, 0, 1], worker.Failures);
+        Assert.Equal(["down", "denied", "denied"], log.Lines.Select(line => line.Split(' ')[^1]));
+        Assert.True(worker.ExecuteTask!.IsCompletedSuccessfully);
+        Assert.Equal(1, worker.Finished);
+    }
+
+    [Fact]
+    public async Task A_failed_preparation_faults_the_worker_before_its_first_run()
+    {
+        using var worker = new Scripted(new CollectingLog<Scripted>(), [null]);
+        await worker.StartAsync(default);
+        worker.Prepared.SetException(new InvalidDataException());
+
+        await Assert.ThrowsAsync<InvalidDataException>(() => worker.ExecuteTask!);
+        Assert.Empty(worker.Failures);
+    }
+}
