@@ -8,6 +8,7 @@ namespace Pipeline.Analysis.Tests;
 /// docs/algorithms.md says of the algorithms what they say of themselves, and what was measured of them.
 /// </summary>
 [Collection(PythonFolder.Collection)]
+[Lint]
 public sealed class AlgorithmDocsTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Console.Tests;
 
+[Lint]
 public sealed class SourceTests
 {
     [Fact]

@@ -30,22 +30,15 @@ public sealed class SecondLaneTests(Lane lane) : FaultTests(lane), IClassFixture
 
 public abstract class FaultTests(Lane lane)
 {
-    /// <summary>
-    /// Where one fault is asked for by name, the other lane has none; a theory without a case would be an error.
-    /// </summary>
-    const string Idle = "(this lane has no fault)";
-
+    /// <summary>A theory needs a row, so a lane without faults gets an explicit one, which doesn't run.</summary>
     protected static IEnumerable<TheoryDataRow<string, int>> CasesOf(int lane) =>
         Selection
             .Of(lane)
-            .Select(c => (c.Fault.Name, c.Seed))
-            .DefaultIfEmpty((Idle, 0))
-            .Select(c => new TheoryDataRow<string, int>(c.Item1, c.Item2));
+            .Select(c => new TheoryDataRow<string, int>(c.Fault.Name, c.Seed))
+            .DefaultIfEmpty(new("(this lane has no fault)", 0) { Explicit = true });
 
     protected async Task HoldsAsync(string name, int seed)
     {
-        if (name == Idle)
-            return;
         var fault = Catalogue.Faults.Named(name);
         SkipIfMissing(fault.Needs);
         Seeds.Say($"seed {seed} (PIPELINE_FAULTS='{name}' PIPELINE_TEST_SEED={seed} repeats it)");

@@ -17,6 +17,18 @@ public sealed class LintTests
         Pass(await RunAsync("dotnet", "csharpier", "check", "src", "tests", "bench", "tools", "examples"));
     }
 
+    /// <summary><c>EnforceCodeStyleInBuild</c> would run every style analyzer in every build.</summary>
+    [Fact]
+    public async Task The_style_rules_of_editorconfig_are_met() =>
+        Pass(
+            await RunAsync(
+                "dotnet",
+                "format style Pipeline.sln --no-restore --verify-no-changes --diagnostics IDE0040 IDE0065 IDE0161".Split(
+                    ' '
+                )
+            )
+        );
+
     [Fact]
     public async Task Black_has_nothing_to_change() =>
         Pass(await PythonAsync("black", "--check", "--quiet", "--diff", "--config", "python/pyproject.toml"));
@@ -66,7 +78,7 @@ public sealed class LintTests
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(5));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(15));
         try
         {
             using var process = TestCosts.StartProcess(start);

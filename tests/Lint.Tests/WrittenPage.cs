@@ -9,7 +9,7 @@ static class WrittenPage
             File.WriteAllText(Repository.PathOf(path), text);
         Assert.True(
             File.Exists(Repository.PathOf(path)) && File.ReadAllText(Repository.PathOf(path)) == text,
-            $"{path} is not what the code says: PIPELINE_WRITE_PAGES=1 ./dev test Contracts writes it."
+            $"{path} is out of date. Run PIPELINE_WRITE_PAGES=1 ./dev test Lint."
         );
     }
 }

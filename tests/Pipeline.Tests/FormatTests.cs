@@ -25,6 +25,7 @@ public sealed class FormatTests
     };
 
     [Fact]
+    [Smoke]
     public async Task A_database_of_format_1_gives_the_answers_that_its_release_gave()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
@@ -64,6 +65,7 @@ public sealed class FormatTests
     [InlineData("format-2")]
     [InlineData("format-3")]
     [InlineData("format-4")]
+    [Smoke]
     public async Task A_database_gives_the_answers_that_its_release_gave(string format)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);

@@ -89,7 +89,7 @@ public sealed class SimulateTests : IDisposable
         var (_, figures) = await Bash.RunAsync(example, TimeSpan.FromSeconds(30));
         Assert.Contains("\"known\":true", figures, StringComparison.Ordinal);
 
-        const string tool = "dotnet tools/DevTool/bin/Release/net10.0/Pipeline.DevTool.dll";
+        var tool = $"dotnet '{HostBuild.Program("DevTool")}'";
         var (exitCode, week) = await Bash.RunAsync($"{tool} week --url {ingest.Url} {books}", TimeSpan.FromSeconds(30));
         Seeds.Say(week);
         Assert.Equal(0, exitCode);

@@ -8,6 +8,15 @@ build_product() {
 
 build_solution() { build "everything, including tests and benchmarks (about two minutes the first time)" Pipeline.sln; }
 
+# build_tests PROJECT…: builds these test projects, what they reference, and DevTool.
+build_tests() {
+  local name list='"tools/DevTool/DevTool.csproj"' filter=$STATE/run/tests.slnf
+  for name in "$@"; do list+=", \"tests/$name/$name.csproj\""; done
+  echo "{ \"solution\": { \"path\": \"../../../Pipeline.sln\", \"projects\": [$list] } }" >"$filter"
+  # Without this property, MSBuild builds the referenced projects that the filter doesn't list in Debug.
+  build "$(join ', ' "$@")" "$filter" -p:ShouldUnsetParentConfigurationAndPlatform=false
+}
+
 build() { # DESCRIPTION SOLUTION [OPTION…]
   local log=$STATE/log/build.log started=$SECONDS
   need_dotnet

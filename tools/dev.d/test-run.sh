@@ -35,9 +35,9 @@ test_side_by_side() (
 test_rank() {
   case $1 in
     Pipeline.Tests) echo 1 ;;
-    Analysis.Tests | Ingest.Tests | Processors.Tests) echo 2 ;;
-    Console.Tests | Deploy.Tests | Importers.Tests | Operations.Tests) echo 3 ;;
-    Reporting.Tests | Sinks.Tests | Tracker.Tests) echo 4 ;;
+    Analysis.Tests | Ingest.Tests | Processors.Tests | Unit.Tests) echo 2 ;;
+    Console.Tests | Deploy.Tests | Features.Tests | Operations.Tests) echo 3 ;;
+    Lint.Tests | Sinks.Tests | Tracker.Tests) echo 4 ;;
     Faults) echo 6 ;;
     *) echo 5 ;;
   esac
@@ -46,7 +46,12 @@ test_rank() {
 # Prints one line, and the runner's output only after a failure. PIPELINE_DEV_PART marks the processes that a test leaves
 # behind. The output goes to a file, because such a process would hold a pipe open.
 test_project() {
-  local log=$STATE/log/$1.log report=$STATE/results/$1/report.xml started=$SECONDS runner
+  local log=$STATE/log/$1.log report=$STATE/results/$1/report.xml started=$SECONDS runner condition
+  condition=$(test_tier_filter "$1")
+  case $condition in
+    *!=*) options+=(-trait- "${condition/!/}") ;;
+    *=*) options+=(-trait "$condition") ;;
+  esac
   [ -z "$costs" ] || export PIPELINE_TEST_COSTS=$STATE/results/$1/costs.txt
   : >"$log"
   (cd "$(built "tests/$1")" && PIPELINE_DEV_PART="$STATE#tests" exec dotnet "Pipeline.$1.dll" -noLogo -noColor -reporter verbose \
@@ -68,10 +73,8 @@ test_covered() {
   local collector filter=()
   collector=$(printf '%s\n' "${NUGET_PACKAGES:-$HOME/.nuget/packages}"/microsoft.codecoverage/*/build/netstandard2.0 | sort -V | tail -n 1)
   [ ${#words[@]} -eq 0 ] || filter+=("($(join '|' "${words[@]/#/FullyQualifiedName~}"))")
-  case $tier in
-    fast) filter+=('Tier!=Slow') ;;
-    slow) filter+=('Tier=Slow') ;;
-  esac
+  [ ${#folders[@]} -eq 0 ] || filter+=("(FullyQualifiedName~.$(join '.|FullyQualifiedName~.' "${folders[@]}").)")
+  [ -z "$(test_tier_filter "$1")" ] || filter+=("$(test_tier_filter "$1")")
   [ ${#filter[@]} -eq 0 ] || filter=(--filter "$(join '&' "${filter[@]}")")
   PIPELINE_DEV_PART="$STATE#tests" tidy_dotnet test "$(built "tests/$1")/Pipeline.$1.dll" --test-adapter-path "$collector" "${filter[@]}" \
     --collect 'Code Coverage;Format=cobertura' --results-directory "$STATE/results/$1" --logger 'trx;LogFileName=report.trx' </dev/null 9>&-

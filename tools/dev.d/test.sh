@@ -5,7 +5,7 @@ TEST_SERVERS=(postgres rabbitmq kafka influx)
 
 # shellcheck disable=SC2034 # test-run.sh reads the variables
 test_command() {
-  local tier='' coverage='' costs='' verbose='' faults='' compose='' deploy='' filters=() options=() projects=() words=()
+  local tier=${preset_tier:-} coverage='' costs='' verbose='' faults='' compose='' deploy='' filters=() options=() projects=() words=() folders=()
   while [ $# -gt 0 ]; do
     case $1 in
       --slow) tier=slow ;;
@@ -27,9 +27,14 @@ test_command() {
   [ -z "$faults$compose$deploy${filters[*]}${options[*]}" ] || tier=${tier:-all}
   tier=${tier:-fast}
   case ${CI:-} in true | 1) export PIPELINE_NO_SKIPS=${PIPELINE_NO_SKIPS:-1} ;; esac
-  test_environment test
   test_selection "${filters[@]}"
+  test_environment test
   test_run
+}
+
+lint_command() {
+  local preset_tier=lint
+  test_command "$@"
 }
 
 # test_environment NAME: packages, build, servers, and what the tests are told about them.
@@ -45,16 +50,16 @@ test_environment() {
   [ -e /usr/share/zoneinfo/Asia/Kathmandu ] || ! is_root || need_package tzdata -- "time zones are missing (statistics by time zone)"
   python_ensure
   command -v shellcheck >/dev/null || ! is_root || need_package shellcheck -- "shellcheck is missing (a test lints the scripts)"
-  [ "$1" != test ] || node_ensure
+  [ "$1" != test ] || [ "$tier" = fast ] || ! test_selects Console Deploy Pipeline Tracker || node_ensure
   servers_find "${TEST_SERVERS[@]}"
-  if [ "$1" = test ]; then
+  if [ "$1" = test ] && [ -n "$faults$compose${TEST_SERVERS[*]}" ]; then
     own_servers_find
-    if [ "$tier" != fast ]; then
-      [ -n "$faults$compose$deploy" ] || browser_ensure
-      [ -n "$faults$compose$deploy" ] || newest_postgres_find
-      [ -n "$compose$deploy" ] || faults_find
-      [ -n "$faults" ] || deploy_tools_ensure
+    if [[ $tier == @(slow|all) && -z $compose$deploy ]]; then
+      ! test_selects Console Deploy Pipeline Tracker || browser_ensure
+      ! test_selects Pipeline || newest_postgres_find
+      faults_find
     fi
+    [ "$tier" = fast ] || ! test_selects Deploy Pipeline || deploy_tools_ensure
   fi
   [ -z "${deploy:-}${compose:-}" ] || deploy_test_engine
   # shellcheck disable=SC2034 # read by test-run.sh
@@ -65,8 +70,12 @@ test_environment() {
 }
 
 test_build() {
-  build_solution
-  [ "$tier" = fast ] || [ ${#filters[@]} -gt 0 ] || [ -n "$faults$compose$deploy" ] || precompile_hosts
+  if [ "$tier" = fast ] || [ ${#filters[@]} -gt 0 ]; then
+    build_tests "${projects[@]}"
+  else
+    build_solution
+    [ "$tier" = lint ] || [ -n "$faults$compose$deploy" ] || precompile_hosts
+  fi
   [ -z "$deploy" ] || deploy_test_builds
 }
 
@@ -74,7 +83,7 @@ bench_build() { build_solution; }
 
 test_addresses() {
   load_addresses "${TEST_SERVERS[@]}"
-  export PIPELINE_TEST_KAFKA=$KAFKA PIPELINE_TEST_KAFKA_KIND=$KAFKA_KIND PIPELINE_TEST_POSTGRES=$POSTGRES
+  export PIPELINE_TEST_KAFKA=${KAFKA:-} PIPELINE_TEST_KAFKA_KIND=${KAFKA_KIND:-} PIPELINE_TEST_POSTGRES=$POSTGRES
   export PIPELINE_TEST_RABBITMQ=${RABBITMQ:-}
   export PIPELINE_TEST_INFLUX_URL=${INFLUX_URL:-} PIPELINE_TEST_INFLUX_TOKEN=${INFLUX_TOKEN:-}
   export PIPELINE_TEST_INFLUX_ORG=${INFLUX_ORG:-} PIPELINE_TEST_INFLUX_API=${INFLUX_API:-}
@@ -125,43 +134,6 @@ server_words() {
     none) echo "no $("${1}_name")" ;;
     *) "${1}_title" ;;
   esac
-}
-
-# test_selection FILTER…: a filter that is part of a project's name selects the project, any other the tests whose full
-# name contains it. Sets projects, words and options.
-test_selection() {
-  local filter name hit matched=()
-  case $tier in
-    fast) options+=(-trait- Tier=Slow) ;;
-    slow) options+=(-trait Tier=Slow) ;;
-  esac
-  if [ -n "$faults" ]; then
-    # Every fault, or those whose name contains a filter.
-    projects=(Faults)
-    PIPELINE_FAULTS=$(IFS=, && echo "${*:-all}") && export PIPELINE_FAULTS
-    return
-  fi
-  if [ -n "$compose" ]; then
-    # What a run has only where it is asked for.
-    projects=(Pipeline.Tests) options+=(-class '*.ComposeRunTests' -explicit only)
-    return
-  fi
-  if [ -n "$deploy" ]; then
-    projects=(Deploy.Tests) options+=(-explicit only)
-    for filter in "$@"; do options+=(-method "*$filter*"); done
-    return
-  fi
-  for name in "$REPO"/tests/*.Tests; do projects+=("$(basename "$name")"); done
-  [ "$tier" = fast ] || projects+=(Faults)
-  for filter in "$@"; do
-    hit=
-    for name in "${projects[@]}"; do
-      if grep -qiF -- "$filter" <<<"$name"; then matched+=("$name") && hit=yes; fi
-    done
-    [ -n "$hit" ] || words+=("$filter")
-  done
-  for filter in "${words[@]}"; do options+=(-method "*$filter*"); done
-  [ ${#matched[@]} -eq 0 ] || mapfile -t projects < <(printf '%s\n' "${matched[@]}" | sort -u)
 }
 
 bench_command() {

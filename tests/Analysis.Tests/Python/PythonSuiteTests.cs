@@ -19,6 +19,7 @@ public sealed class PythonSuiteTests
     }
 
     [Fact]
+    [Lint]
     public async Task Mypy_finds_nothing_even_when_strict()
     {
         await NeedsAsync("mypy", "numpy", "pytest");

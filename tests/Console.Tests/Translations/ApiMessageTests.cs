@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 
 namespace Pipeline.Console.Tests.Translations;
 
+[Lint]
 public sealed class ApiMessageTests
 {
     static readonly JsonSerializerOptions Readable = new()

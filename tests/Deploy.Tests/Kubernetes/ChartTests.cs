@@ -250,6 +250,7 @@ public sealed class ChartTests
     }
 
     [Fact]
+    [Lint]
     public async Task The_plain_manifests_are_the_rendered_chart()
     {
         // The same run may not have written a new version to Chart.yaml yet.

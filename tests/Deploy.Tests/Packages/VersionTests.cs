@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Pipeline.Deploy.Tests.Packages;
 
 /// <summary>Helm, npm and pip can install from a checkout, so their files get a copy of the version.</summary>
+[Lint]
 public sealed class VersionTests
 {
     internal static string Version =>

@@ -35,6 +35,7 @@ public sealed class ConnectorSyncTests : IAsyncLifetime
     }
 
     [Fact]
+    [Smoke]
     public async Task After_an_undo_the_connector_pulls_what_the_tool_still_has()
     {
         var folder = Directory

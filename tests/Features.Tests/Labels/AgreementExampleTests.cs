@@ -53,6 +53,7 @@ public class AgreementExampleTests
     }
 
     [Fact]
+    [Smoke]
     public async Task A_number_equals_its_text_and_choices_form_a_set()
     {
         var number = JsonNode.Parse("""{"taskId": 1, "answers": [{"question": "q", "choices": [1, 1.0]}]}""")!;

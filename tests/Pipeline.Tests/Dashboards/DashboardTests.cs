@@ -21,6 +21,7 @@ public sealed partial class DashboardTests
     ];
 
     [Fact]
+    [Lint]
     public async Task The_JSON_is_what_the_sources_make()
     {
         await NodeJs.RequirePackagesAsync("ops/grafana");
@@ -39,6 +40,7 @@ public sealed partial class DashboardTests
     }
 
     [Fact]
+    [Lint]
     public async Task The_sources_pass_the_linter_and_the_type_checker()
     {
         await NodeJs.RequirePackagesAsync("ops/grafana");

@@ -12,6 +12,7 @@ public sealed class ExitCodeTests
     [InlineData("help", 0)]
     [InlineData("no-such-command", 1)]
     [InlineData("test --no-such-option", 1)]
+    [Smoke]
     public async Task Dev_keeps_its_exit_codes(string arguments, int expected)
     {
         var (exitCode, output) = await Bash.RunAsync($"./dev {arguments}", TimeSpan.FromSeconds(60));

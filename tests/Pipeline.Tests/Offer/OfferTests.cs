@@ -41,9 +41,11 @@ public sealed class OfferTests
 
     [Theory]
     [MemberData(nameof(KindNames))]
+    [Smoke]
     public void Names_match_the_record(string kind) => AssertRecorded((kind, Kinds[kind]()));
 
     [Fact]
+    [Smoke]
     public async Task Http_routes_match_the_record()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
@@ -52,6 +54,7 @@ public sealed class OfferTests
     }
 
     [Fact]
+    [Smoke]
     public async Task Sql_views_and_functions_match_the_record()
     {
         await using var database = await TestDatabase.CreateAsync(
@@ -77,6 +80,7 @@ public sealed class OfferTests
     [Theory]
     [InlineData("Ingest")]
     [InlineData("Processors")]
+    [Smoke]
     public async Task Every_setting_is_taken(string host)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);

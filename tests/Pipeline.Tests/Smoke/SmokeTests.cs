@@ -8,6 +8,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Smoke;
 
 /// <summary>The smoke tests on every server that the test run has.</summary>
+[Smoke]
 public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pipeline, bare: false)
 {
     [Fact]
@@ -253,6 +254,7 @@ public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pi
 }
 
 /// <summary>The smoke tests on what a machine without servers gets: the embedded broker and PostgreSQL.</summary>
+[Smoke]
 public sealed class EmbeddedBrokerSmokeTests(SmokePipeline pipeline) : SmokeTests(pipeline, bare: true);
 
 /// <summary>The smoke tests on a database and topics that have many unusual settings at once.</summary>

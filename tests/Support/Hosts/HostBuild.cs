@@ -1,3 +1,5 @@
+using System.Reflection;
+
 namespace Pipeline.Support;
 
 /// <summary>
@@ -5,6 +7,11 @@ namespace Pipeline.Support;
 /// </summary>
 public sealed class HostBuild : IDisposable
 {
+    /// <summary>Debug or Release. Support.csproj builds the hosts in the configuration of the tests.</summary>
+    static readonly string Configuration = typeof(HostBuild)
+        .Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!
+        .Configuration;
+
     static readonly Lazy<string> Copy = new(() => Directory.CreateTempSubdirectory("pipeline-tests-").FullName);
 
     static readonly Dictionary<string, Lazy<string>> Folders = (
@@ -24,7 +31,7 @@ public sealed class HostBuild : IDisposable
     static string CopyBuild(string project)
     {
         var copy = Path.Combine(Copy.Value, Path.GetFileName(project));
-        CopyFolder(Path.Combine(Repository.Root, project, "bin", "Release", "net10.0"), copy);
+        CopyFolder(Path.Combine(Repository.Root, project, "bin", Configuration, "net10.0"), copy);
         return copy;
     }
 

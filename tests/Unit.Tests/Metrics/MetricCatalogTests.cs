@@ -32,6 +32,7 @@ public sealed partial class MetricCatalogTests
         Assert.Equal(meant, MetricCatalog.Nearest(written).First());
 
     [Fact]
+    [Lint]
     public void The_reference_page_lists_the_declared_metrics()
     {
         var path = Path.Combine(Repository.Root, "docs", "metrics.md");

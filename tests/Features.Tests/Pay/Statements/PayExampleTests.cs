@@ -9,6 +9,7 @@ namespace Pipeline.Features.Tests.Pay.Statements;
 public sealed class PayExampleTests
 {
     [Fact]
+    [Smoke]
     public async Task Each_line_is_rounded_once()
     {
         var team = await CreateTeamAsync();

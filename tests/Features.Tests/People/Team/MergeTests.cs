@@ -10,6 +10,7 @@ namespace Pipeline.Features.Tests.People.Team;
 public sealed class MergeTests(TeamHost host)
 {
     [Fact]
+    [Smoke]
     public async Task Undoing_a_merge_restores_the_name_the_team_and_the_merged_ids()
     {
         var team = await host.AddPeopleAsync("a", "b/1", "c");

@@ -15,6 +15,7 @@ public sealed class PlanTests
     }
 
     [Fact]
+    [Smoke]
     public async Task A_plan_is_set_replaced_and_removed_without_keys_and_each_change_is_audited()
     {
         const string plan =

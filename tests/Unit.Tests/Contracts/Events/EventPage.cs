@@ -84,6 +84,7 @@ static class EventPage
                 };
 }
 
+[Lint]
 public sealed class EventPageTests
 {
     [Fact]

@@ -72,11 +72,12 @@ public sealed class EventRulesTests
             );
     }
 
-    [Theory, MemberData(nameof(Rows))]
+    public static IEnumerable<TheoryDataRow<string, string, bool, string>> RowsWithWords =>
+        ((IEnumerable<TheoryDataRow<string, string, bool, string>>)Rows).Where(row => row.Data.Item4.Contains(' '));
+
+    [Theory, MemberData(nameof(RowsWithWords))]
     public void Knows_exactly_the_words_of_its_list(string type, string field, bool required, string kind)
     {
-        if (!kind.Contains(' ', StringComparison.Ordinal))
-            return;
         Assert.Equal(required, kind.Contains("start", StringComparison.Ordinal));
         foreach (var value in kind.Split(' '))
         {

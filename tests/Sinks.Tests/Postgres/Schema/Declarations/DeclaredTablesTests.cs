@@ -137,10 +137,12 @@ public sealed partial class DeclaredTablesTests
     }
 
     [Fact]
+    [Lint]
     public void The_table_index_is_up_to_date() =>
         AssertGenerated("docs/tables.md", TableIndex.Write(DeclaringFiles()));
 
     [Fact]
+    [Lint]
     public async Task The_schema_script_is_up_to_date_and_creates_the_same_schema()
     {
         await using var store = await Store.MigratedAsync();
