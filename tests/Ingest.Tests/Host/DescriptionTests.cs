@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Pipeline.Support;
 using Pipeline.Support.Http;
 
 namespace Pipeline.Ingest.Tests.Host;
@@ -6,123 +7,14 @@ namespace Pipeline.Ingest.Tests.Host;
 /// <summary>What the description of the API holds.</summary>
 public sealed class DescriptionTests
 {
-    static readonly string[] Paths =
-    [
-        "/api/v1/algorithms",
-        "/api/v1/analyze",
-        "/api/v1/analyze/batch",
-        "/api/v1/compute",
-        "/api/v1/connectors",
-        "/api/v1/connectors/{name}",
-        "/api/v1/connectors/{name}/sync",
-        "/api/v1/erasures/preview/{user_id}",
-        "/api/v1/erasures/{id}",
-        "/api/v1/events/analysis/comparison/{user_id}",
-        "/api/v1/events/analysis/efficiency-trends/{user_id}",
-        "/api/v1/events/analysis/operation-patterns/{user_id}",
-        "/api/v1/events/analysis/recommendations/{user_id}",
-        "/api/v1/events/analysis/user-behavior/{user_id}",
-        "/api/v1/events/batch",
-        "/api/v1/events/events/{user_id}",
-        "/api/v1/events/performance/{project_id}",
-        "/api/v1/events/raw-stats/{user_id}",
-        "/api/v1/events/stats/{user_id}",
-        "/api/v1/imports",
-        "/api/v1/imports/earlier",
-        "/api/v1/imports/earlier/undo",
-        "/api/v1/imports/entries",
-        "/api/v1/imports/uncounted",
-        "/api/v1/imports/uncounted/{id}",
-        "/api/v1/imports/{id}",
-        "/api/v1/imports/{id}/uncounted",
-        "/api/v1/label-sources",
-        "/api/v1/label-sources/{source}",
-        "/api/v1/me",
-        "/api/v1/metrics/definitions",
-        "/api/v1/names",
-        "/api/v1/ops/advice",
-        "/api/v1/ops/advice/baseline",
-        "/api/v1/ops/analysis/cache",
-        "/api/v1/ops/audit",
-        "/api/v1/ops/dead-letters",
-        "/api/v1/ops/dead-letters/discard",
-        "/api/v1/ops/dead-letters/groups",
-        "/api/v1/ops/dead-letters/redrive",
-        "/api/v1/ops/dead-letters/{consumer}/{topic_id}/{partition}/{offset}",
-        "/api/v1/ops/findings",
-        "/api/v1/ops/incidents",
-        "/api/v1/ops/incidents/{id}/acknowledge",
-        "/api/v1/ops/instances",
-        "/api/v1/ops/logs",
-        "/api/v1/ops/queues",
-        "/api/v1/ops/replays",
-        "/api/v1/ops/replays/{name}",
-        "/api/v1/ops/replays/{name}/diff",
-        "/api/v1/ops/replays/{name}/promotion",
-        "/api/v1/ops/request-replays",
-        "/api/v1/ops/request-replays/{name}",
-        "/api/v1/ops/request-replays/{name}/diff",
-        "/api/v1/ops/status",
-        "/api/v1/ops/switches",
-        "/api/v1/ops/switches/{id}",
-        "/api/v1/ops/tasks",
-        "/api/v1/ops/tasks/algorithms",
-        "/api/v1/ops/topics",
-        "/api/v1/ops/trail",
-        "/api/v1/ops/trail/{event_id}",
-        "/api/v1/ops/trail/{topic}/{partition}/{offset}",
-        "/api/v1/ops/workers",
-        "/api/v1/pay/currency",
-        "/api/v1/pay/me/{month}",
-        "/api/v1/pay/merge-effect",
-        "/api/v1/pay/months",
-        "/api/v1/pay/months/{month}",
-        "/api/v1/pay/months/{month}/close",
-        "/api/v1/pay/months/{month}/reopen",
-        "/api/v1/pay/rates",
-        "/api/v1/projects",
-        "/api/v1/projects/{project_id}/forecast",
-        "/api/v1/projects/{project_id}/label-settings",
-        "/api/v1/projects/{project_id}/plan",
-        "/api/v1/projects/{project_id}/tasks",
-        "/api/v1/projects/{project_id}/tasks/{task_id}",
-        "/api/v1/sources",
-        "/api/v1/sources/cvat",
-        "/api/v1/sources/label-studio",
-        "/api/v1/sources/table",
-        "/api/v1/stats/agreement",
-        "/api/v1/stats/attention",
-        "/api/v1/stats/efficiency",
-        "/api/v1/stats/export",
-        "/api/v1/stats/people",
-        "/api/v1/stats/people/summary",
-        "/api/v1/stats/projects",
-        "/api/v1/stats/projects/{project_id}",
-        "/api/v1/stats/projects/{project_id}/agreement",
-        "/api/v1/stats/projects/{project_id}/consensus",
-        "/api/v1/stats/projects/{project_id}/leaderboard",
-        "/api/v1/stats/projects/{project_id}/throughput",
-        "/api/v1/stats/projects/{project_id}/users",
-        "/api/v1/stats/projects/{project_id}/users/{user_id}/tasks",
-        "/api/v1/stats/quality",
-        "/api/v1/stats/timesheet",
-        "/api/v1/stats/timesheet/summary",
-        "/api/v1/stats/users/{user_id}/summary",
-        "/api/v1/stats/users/{user_id}/timeline",
-        "/api/v1/task/{id}",
-        "/api/v1/task/{id}/request",
-        "/api/v1/task/{id}/resubmit",
-        "/api/v1/team/archived-projects",
-        "/api/v1/team/archived-projects/{project_id}",
-        "/api/v1/team/calendar",
-        "/api/v1/team/merges/{user_id}",
-        "/api/v1/team/people",
-        "/api/v1/team/people/{user_id}",
-        "/api/v1/team/suggestions",
-        "/api/v1/team/teams",
-        "/api/v1/users",
-        "/api/v1/users/{user_id}/open-tasks",
-    ];
+    /// <summary>These routes exist only if API keys are enabled, and the shared host runs without keys.</summary>
+    static readonly string[] KeyRoutes = ["/api/v1/access/", "/api/v1/ops/keys/"];
+
+    static IEnumerable<string> RecordedPaths =>
+        File.ReadLines(TestServers.Fixture("offer/http-openapi.txt"))
+            .Select(line => line.Split(' ')[1])
+            .Distinct()
+            .Where(path => !KeyRoutes.Any(route => $"{path}/".StartsWith(route, StringComparison.Ordinal)));
 
     static readonly string[] ListParameters =
     [
@@ -153,7 +45,7 @@ public sealed class DescriptionTests
     {
         var api = await DescriptionAsync();
         Assert.StartsWith("3.", api.GetProperty("openapi").GetString(), StringComparison.Ordinal);
-        Assert.Equal(Paths, api.GetProperty("paths").EnumerateObject().Select(p => p.Name).Order());
+        Assert.Equal(RecordedPaths.Order(), api.GetProperty("paths").EnumerateObject().Select(p => p.Name).Order());
         AssertSending(api);
         AssertPerformance(api);
         AssertDeadLetters(api);
