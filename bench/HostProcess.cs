@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Pipeline.Support;
 
 namespace Pipeline.Benchmarks;
 
@@ -12,19 +13,8 @@ sealed partial class HostProcess : IAsyncDisposable
     readonly Queue<string> _lastLines = new();
     bool _disposed;
 
-    public HostProcess(string file, IEnumerable<string> arguments, IReadOnlyDictionary<string, string> environment)
-    {
-        var start = new ProcessStartInfo(file) { RedirectStandardOutput = true, RedirectStandardError = true };
-        foreach (var argument in arguments)
-            start.ArgumentList.Add(argument);
-        foreach (var (key, value) in environment)
-            start.Environment[key] = value;
-        _process = Process.Start(start)!;
-        _process.OutputDataReceived += (_, line) => OnLine(line.Data);
-        _process.ErrorDataReceived += (_, line) => OnLine(line.Data);
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
-    }
+    public HostProcess(string file, IEnumerable<string> arguments, IReadOnlyDictionary<string, string> environment) =>
+        _process = RedirectedProcess.Start(new(file, arguments), environment, OnLine, Process.Start);
 
     public static HostProcess Ours(Servers servers, string host, Dictionary<string, string> settings)
     {

@@ -22,19 +22,11 @@ sealed class ChildProcessRun : IProgramRun
         )
         {
             WorkingDirectory = HostBuild.Folder(program),
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
         };
         // Most hosts live for seconds, and tiered recompilation would take a third of their CPU time. This delays it by
         // ten seconds (hexadecimal).
         start.Environment.TryAdd("DOTNET_TC_CallCountingDelayMs", "2710");
-        foreach (var (name, value) in variables)
-            start.Environment[name] = value;
-        _process = TestCosts.StartProcess(start);
-        _process.OutputDataReceived += (_, e) => onLine(e.Data);
-        _process.ErrorDataReceived += (_, e) => onLine(e.Data);
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        _process = RedirectedProcess.Start(start, variables, onLine, TestCosts.StartProcess);
         Id = _process.Id;
         Exited = WaitAsync();
     }
