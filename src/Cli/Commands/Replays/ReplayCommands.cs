@@ -7,14 +7,29 @@ namespace Pipeline.Cli.Commands.Replays;
 /// <summary><c>pipeline replay</c>: reprocesses events into a revision that can be compared and promoted.</summary>
 static class ReplayCommands
 {
-    public const string Path = "api/v1/ops/replays";
+    const string Path = "api/v1/ops/replays";
+
+    public static readonly ReplayResource Resource = new(
+        Path,
+        ("name", "name"),
+        ("revision", "revision"),
+        ("state", "state"),
+        ("stored", "passed"),
+        ("left", "left"),
+        ("seconds left", "left_s"),
+        ("replaced", "replaced_at"),
+        ("points", "points"),
+        ("points from", "points_from"),
+        ("restated from", "restated_from"),
+        ("error", "error"),
+        ("per second", "per_s")
+    );
 
     /// <summary>A replay counts as caught up after this many consecutive polls that estimate 0 seconds left.</summary>
     const int CaughtUpPolls = 5;
 
     /// <summary>How long <c>replay start</c> waits for a processor to accept or reject the replay.</summary>
     static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10),
-        PollInterval = TimeSpan.FromSeconds(1),
         StallWarningAfter = TimeSpan.FromMinutes(1);
 
     public static readonly Argument<string> Name = new("NAME")
@@ -69,7 +84,7 @@ static class ReplayCommands
             Subcommands =
             {
                 CreateStart(),
-                CreateList(),
+                Resource.CreateList("Lists replays and replaced revisions with their progress"),
                 CreateDiff(),
                 ReplayLifecycleCommands.CreatePromote(),
                 ReplayLifecycleCommands.CreateRollback(),
@@ -89,27 +104,13 @@ static class ReplayCommands
         };
         start.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
-                    var replay = await api.PostAsync(
-                        Path,
-                        ((Option<string>[])[NameOption, From, To, Rate, LongestDuration])
-                            .Select(o => new KeyValuePair<string, string?>(
-                                o.Name.TrimStart('-').Replace('-', '_'),
-                                parsed.GetValue(o)
-                            ))
-                            .Append(
-                                new("topic", parsed.GetValue(Topic) is { Length: > 0 } t ? string.Join(',', t) : null)
-                            )
-                            .Where(p => p.Value is not null),
-                        new ByteArrayContent([]),
-                        cancellationToken
-                    );
-                    if (parsed.GetValue(Topic) is { Length: > 0 } && replay["topics"] is null)
+                    var topics = parsed.GetValue(Topic) is { Length: > 0 } t ? string.Join(',', t) : null;
+                    var query = ReplayResource.ToQuery(parsed, NameOption, From, To, Rate, LongestDuration);
+                    var replay = await Resource.StartAsync(api, query.Append(new("topic", topics)), cancellationToken);
+                    if (topics is not null && replay["topics"] is null)
                     {
                         // An older Ingest ignores the unknown parameter and has started to replay all topics.
-                        await api.DeleteAsync(
-                            $"{Path}/{Uri.EscapeDataString((string)replay["name"]!)}",
-                            cancellationToken
-                        );
+                        await api.DeleteAsync(Resource.GetPath((string)replay["name"]!), cancellationToken);
                         throw new CommandFailedException("this Ingest is too old to support --topic. Upgrade it first");
                     }
                     replay = await WaitAsync(api, (string)replay["name"]!, parsed.GetValue(Wait), cancellationToken);
@@ -117,7 +118,7 @@ static class ReplayCommands
                         Console.Error.WriteLine(
                             "pipeline: this replay is partial, so it can be compared but not promoted"
                         );
-                    return Show(parsed, replay);
+                    return Resource.Show(parsed, replay);
                 }));
         return start;
     }
@@ -138,12 +139,9 @@ static class ReplayCommands
         while (true)
         {
             var replay = await api.GetWithRetryAsync($"{Path}/{name}", cancellationToken);
-            if (!Console.IsErrorRedirected)
-                Console.Error.Write(
-                    TerminalText.Escape(
-                        $"{Listing.Text(replay, "state")}: {Listing.Text(replay, "passed")} stored, {Listing.Text(replay, "left")} left, {Listing.Text(replay, "per_s")}/s, about {Listing.Text(replay, "left_s")} s"
-                    ) + "   \r"
-                );
+            ReplayResource.ShowProgress(
+                $"{Listing.Text(replay, "state")}: {Listing.Text(replay, "passed")} stored, {Listing.Text(replay, "left")} left, {Listing.Text(replay, "per_s")}/s, about {Listing.Text(replay, "left_s")} s"
+            );
             if ((string?)replay["state"] is "refused" or "discarding")
                 throw new CommandFailedException(
                     $"replay {name} could not be started: {Listing.Text(replay, "error")}"
@@ -173,44 +171,8 @@ static class ReplayCommands
                 );
                 lastProgressAt = TimeProvider.System.GetTimestamp();
             }
-            await Task.Delay(PollInterval, cancellationToken);
+            await Task.Delay(ReplayResource.PollInterval, cancellationToken);
         }
-    }
-
-    static Command CreateList()
-    {
-        var list = new Command("list", "Lists replays and replaced revisions with their progress")
-        {
-            Options = { IngestApi.Url, Listing.Json },
-        };
-        list.SetAction(
-            (parsed, cancellationToken) =>
-                IngestApi.RunAsync(parsed, async api =>
-                    Show(parsed, [.. (await api.GetAsync(Path, [], cancellationToken))["replays"]!.AsArray()])
-                )
-        );
-        return list;
-    }
-
-    public static int Show(ParseResult parsed, params JsonNode?[] replays)
-    {
-        Listing.Write(
-            parsed,
-            replays,
-            ("name", "name"),
-            ("revision", "revision"),
-            ("state", "state"),
-            ("stored", "passed"),
-            ("left", "left"),
-            ("seconds left", "left_s"),
-            ("replaced", "replaced_at"),
-            ("points", "points"),
-            ("points from", "points_from"),
-            ("restated from", "restated_from"),
-            ("error", "error"),
-            ("per second", "per_s")
-        );
-        return CommandLine.Success;
     }
 
     static Command CreateDiff()
@@ -226,7 +188,7 @@ static class ReplayCommands
         diff.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
                     var response = await api.GetAsync(
-                        $"{GetPath(parsed)}/diff",
+                        $"{Resource.GetPath(parsed.GetValue(Name)!)}/diff",
                         [new("tolerance", parsed.GetValue(Tolerance))],
                         cancellationToken
                     );
@@ -250,6 +212,4 @@ static class ReplayCommands
             Listing.Write(parsed, rows, [.. fields.Select(field => (DiffPage.Heading(field), field))]);
         }
     }
-
-    public static string GetPath(ParseResult parsed) => $"{Path}/{Uri.EscapeDataString(parsed.GetValue(Name)!)}";
 }

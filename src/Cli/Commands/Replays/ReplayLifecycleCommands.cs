@@ -9,9 +9,7 @@ namespace Pipeline.Cli.Commands.Replays;
 /// </summary>
 static class ReplayLifecycleCommands
 {
-    const string Path = ReplayCommands.Path;
-
-    static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+    static readonly ReplayResource Resource = ReplayCommands.Resource;
 
     static readonly Option<bool> Force =
             new("--force") { Description = "Proceed no matter how much the replay differs from the live data" },
@@ -63,8 +61,7 @@ static class ReplayLifecycleCommands
         };
         rollback.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
-                    var replaced = (await api.GetAsync(Path, [], cancellationToken))["replays"]!
-                        .AsArray()
+                    var replaced = (await Resource.ListAsync(api, cancellationToken))
                         .Where(r =>
                             (string?)r!["state"] == "running"
                             && (string?)r["replaced_at"] is not null
@@ -93,12 +90,12 @@ static class ReplayLifecycleCommands
             try
             {
                 var live = await api.PostAsync(
-                    $"{Path}/{Uri.EscapeDataString(name)}/promotion",
+                    $"{Resource.GetPath(name)}/promotion",
                     isForced ? [new("force", "true")] : [],
                     new ByteArrayContent([]),
                     cancellationToken
                 );
-                return ReplayCommands.Show(
+                return Resource.Show(
                     parsed,
                     shouldWait ? await WaitForPointsAsync(api, live, cancellationToken) : live
                 );
@@ -128,8 +125,8 @@ static class ReplayLifecycleCommands
                 Console.Error.WriteLine(
                     $"pipeline: the revision is live, but its InfluxDB points are not rewritten yet: {TerminalText.Escape(reportedError = error)}"
                 );
-            await Task.Delay(PollInterval, cancellationToken);
-            live = await api.GetAsync($"{Path}/{Uri.EscapeDataString((string)live["name"]!)}", [], cancellationToken);
+            await Task.Delay(ReplayResource.PollInterval, cancellationToken);
+            live = await api.GetAsync(Resource.GetPath((string)live["name"]!), [], cancellationToken);
         }
         return (string?)live["state"] == "live"
             ? live
@@ -150,9 +147,9 @@ static class ReplayLifecycleCommands
                     var name = parsed.GetValue(ReplayCommands.Name)!;
                     if (!Confirm(parsed, $"The data of replay {name} will be deleted."))
                         return CommandLine.Failure;
-                    var exitCode = ReplayCommands.Show(
+                    var exitCode = Resource.Show(
                         parsed,
-                        await api.DeleteAsync(ReplayCommands.GetPath(parsed), cancellationToken)
+                        await api.DeleteAsync(Resource.GetPath(name), cancellationToken)
                     );
                     while (
                         parsed.GetValue(WaitForRemoval) && await FindAsync(api, name, cancellationToken) is { } replay
@@ -160,16 +157,14 @@ static class ReplayLifecycleCommands
                         if ((string?)replay["error"] is { } error)
                             throw new CommandFailedException($"replay {name} is not deleted yet: {error}");
                         else
-                            await Task.Delay(PollInterval, cancellationToken);
+                            await Task.Delay(ReplayResource.PollInterval, cancellationToken);
                     return exitCode;
                 }));
         return discard;
     }
 
     static async Task<JsonNode?> FindAsync(IngestApi api, string name, CancellationToken cancellationToken) =>
-        (await api.GetAsync(Path, [], cancellationToken))["replays"]!
-            .AsArray()
-            .FirstOrDefault(r => (string?)r!["name"] == name);
+        (await Resource.ListAsync(api, cancellationToken)).FirstOrDefault(r => (string?)r!["name"] == name);
 
     /// <summary>Asks for confirmation on a terminal. Scripts with redirected input proceed without a prompt.</summary>
     static bool Confirm(ParseResult parsed, string warning)

@@ -10,7 +10,18 @@ static class RequestReplayCommands
 {
     const string Path = "api/v1/ops/request-replays";
 
-    static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+    static readonly ReplayResource Resource = new(
+        Path,
+        ("name", "name"),
+        ("state", "state"),
+        ("algorithm", "algorithm"),
+        ("as", "as"),
+        ("executed", "executed"),
+        ("left", "left"),
+        ("per second", "per_s"),
+        ("seconds left", "left_s"),
+        ("note", "note")
+    );
 
     /// <summary>How long to wait for a processor to accept or reject the replay. That usually takes seconds.</summary>
     static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(15);
@@ -44,7 +55,13 @@ static class RequestReplayCommands
     public static Command Create() =>
         new("requests", "Runs past analysis jobs again and compares the results")
         {
-            Subcommands = { CreateStart(), CreateList(), CreateDiff(), CreateDiscard() },
+            Subcommands =
+            {
+                CreateStart(),
+                Resource.CreateList("Lists replays of analysis jobs with their progress"),
+                CreateDiff(),
+                CreateDiscard(),
+            },
         };
 
     static Command CreateStart()
@@ -58,13 +75,9 @@ static class RequestReplayCommands
         };
         start.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
-                    var replay = await api.PostAsync(
-                        Path,
-                        ToQuery(parsed, Algorithm, As, From, To, Tenant, Max, Rate, NameOption),
-                        new ByteArrayContent([]),
-                        cancellationToken
-                    );
-                    return Show(
+                    var query = ReplayResource.ToQuery(parsed, Algorithm, As, From, To, Tenant, Max, Rate, NameOption);
+                    var replay = await Resource.StartAsync(api, query, cancellationToken);
+                    return Resource.Show(
                         parsed,
                         await WaitAsync(api, (string)replay["name"]!, parsed.GetValue(Wait), cancellationToken)
                     );
@@ -94,12 +107,9 @@ static class RequestReplayCommands
                 || !untilDone && (state == "running" || TimeProvider.System.GetElapsedTime(startedAt) > StartTimeout)
             )
                 return replay;
-            if (!Console.IsErrorRedirected)
-                Console.Error.Write(
-                    TerminalText.Escape(
-                        $"{state}: {Listing.Text(replay, "executed")} executed, {Listing.Text(replay, "left")} records left, about {Listing.Text(replay, "left_s")} s"
-                    ) + "   \r"
-                );
+            ReplayResource.ShowProgress(
+                $"{state}: {Listing.Text(replay, "executed")} executed, {Listing.Text(replay, "left")} records left, about {Listing.Text(replay, "left_s")} s"
+            );
             var reason = (string?)replay["note"]
                 ?? (
                     state == "requested" && TimeProvider.System.GetElapsedTime(startedAt) > StartTimeout
@@ -109,41 +119,8 @@ static class RequestReplayCommands
             if (reason.Length > 0 && reason != lastReason)
                 Console.Error.WriteLine($"pipeline: replay {name} is waiting: {TerminalText.Escape(reason)}");
             lastReason = reason;
-            await Task.Delay(PollInterval, cancellationToken);
+            await Task.Delay(ReplayResource.PollInterval, cancellationToken);
         }
-    }
-
-    static Command CreateList()
-    {
-        var list = new Command("list", "Lists replays of analysis jobs with their progress")
-        {
-            Options = { IngestApi.Url, Listing.Json },
-        };
-        list.SetAction(
-            (parsed, cancellationToken) =>
-                IngestApi.RunAsync(parsed, async api =>
-                    Show(parsed, [.. (await api.GetAsync(Path, [], cancellationToken))["replays"]!.AsArray()])
-                )
-        );
-        return list;
-    }
-
-    static int Show(ParseResult parsed, params JsonNode?[] replays)
-    {
-        Listing.Write(
-            parsed,
-            replays,
-            ("name", "name"),
-            ("state", "state"),
-            ("algorithm", "algorithm"),
-            ("as", "as"),
-            ("executed", "executed"),
-            ("left", "left"),
-            ("per second", "per_s"),
-            ("seconds left", "left_s"),
-            ("note", "note")
-        );
-        return CommandLine.Success;
     }
 
     static Command CreateDiff()
@@ -159,8 +136,10 @@ static class RequestReplayCommands
         diff.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
                     var response = await api.GetAsync(
-                        $"{GetPath(parsed)}/diff",
-                        ToQuery(parsed, Tolerance, Limit, Cursor).Append(new("request_id", parsed.GetValue(Request))),
+                        $"{Resource.GetPath(parsed.GetValue(Name)!)}/diff",
+                        ReplayResource
+                            .ToQuery(parsed, Tolerance, Limit, Cursor)
+                            .Append(new("request_id", parsed.GetValue(Request))),
                         cancellationToken
                     );
                     if (parsed.GetValue(Listing.Json))
@@ -224,16 +203,12 @@ static class RequestReplayCommands
         discard.SetAction(
             (parsed, cancellationToken) =>
                 IngestApi.RunAsync(parsed, async api =>
-                    Show(parsed, await api.DeleteAsync(GetPath(parsed), cancellationToken))
+                    Resource.Show(
+                        parsed,
+                        await api.DeleteAsync(Resource.GetPath(parsed.GetValue(Name)!), cancellationToken)
+                    )
                 )
         );
         return discard;
     }
-
-    static IEnumerable<KeyValuePair<string, string?>> ToQuery(ParseResult parsed, params Option<string>[] options) =>
-        options
-            .Select(o => new KeyValuePair<string, string?>(o.Name.TrimStart('-'), parsed.GetValue(o)))
-            .Where(p => p.Value is not null);
-
-    static string GetPath(ParseResult parsed) => $"{Path}/{Uri.EscapeDataString(parsed.GetValue(Name)!)}";
 }
