@@ -76,27 +76,26 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
 
     static readonly string AdmitSql = $"""
         WITH given AS (
-            SELECT * FROM unnest($1, $2, $3, $4, $5, $6, $9::timestamptz[], $10, $12, $13, $14) WITH ORDINALITY
+            SELECT * FROM unnest(@tenants, @requestIds, @digests, @algorithms, @priorities, @runs,
+                @loggedAt::timestamptz[], @hasResult, @topics, @partitions, @offsets) WITH ORDINALITY
                 AS g(tenant, request_id, digest, algorithm, priority, runs, logged_at, has_result,
                     log_topic, log_partition, log_offset, i)
         ), found AS (
             SELECT g.i, g.runs, t.tenant, t.request_id, t.state, t.digest = g.digest AS same,
                 g.log_topic, g.log_partition, g.log_offset,
-                t.state = 4 AND t.owner IS DISTINCT FROM $7 AS interrupted,
-                t.state = 4 AND t.owner = $7 AND g.has_result AS has_result,
+                t.state = 4 AND t.owner IS DISTINCT FROM @owner AS interrupted,
+                t.state = 4 AND t.owner = @owner AND g.has_result AS has_result,
                 coalesce(t.error_code = '{JobResultStore.NotReadCode}', false) AS unread,
-                coalesce(t.tried_alone_at > clock_timestamp() - $11, false) AS isolated, {HasFailed} AS failed
+                coalesce(t.tried_alone_at > clock_timestamp() - @isolationWindow, false) AS isolated,
+                    {HasFailed} AS failed
             FROM given g JOIN control.tasks t USING (tenant, request_id)
             ORDER BY t.tenant, t.request_id FOR NO KEY UPDATE OF t
         ), queued AS (
             UPDATE control.tasks t SET {JobColumns.TransitionTo(2)}, {Lease.Release}, {SetPosition}
             FROM found f WHERE NOT f.runs AND {IsAdmitted} AND (t.state <> 4 OR {Lease.IsExpired})
         ), running AS (
-            UPDATE control.tasks t SET {JobColumns.TransitionTo(2, 4)}, attempts = t.attempts + 1, {Lease.Acquire(
-            "$7",
-            "$8"
-        )},
-                {SetPosition}
+            UPDATE control.tasks t SET {JobColumns.TransitionTo(2, 4)}, attempts = t.attempts + 1,
+                {Lease.Acquire("@owner", "@leaseDuration")}, {SetPosition}
             FROM found f WHERE f.runs AND {IsAdmitted}
         ), inserted AS (
             INSERT INTO control.tasks (tenant, request_id, digest, algorithm, priority, state, states, entered,
@@ -104,8 +103,8 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
             SELECT tenant, request_id, digest, algorithm, priority, CASE WHEN runs THEN 4 ELSE 2 END,
                 CASE WHEN runs THEN ARRAY[1, 2, 4]::smallint[] ELSE ARRAY[1, 2]::smallint[] END,
                 array_fill(clock_timestamp(), ARRAY[CASE WHEN runs THEN 3 ELSE 2 END]), runs::int,
-                least(clock_timestamp(), logged_at), CASE WHEN runs THEN $7 END,
-                CASE WHEN runs THEN {Lease.ExpiresAt("$8")} END, log_topic, log_partition, log_offset
+                least(clock_timestamp(), logged_at), CASE WHEN runs THEN @owner END,
+                CASE WHEN runs THEN {Lease.ExpiresAt("@leaseDuration")} END, log_topic, log_partition, log_offset
             FROM given g WHERE NOT EXISTS (SELECT FROM found f WHERE f.i = g.i)
             ORDER BY tenant, request_id ON CONFLICT DO NOTHING RETURNING tenant, request_id
         )
@@ -176,22 +175,25 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
             var batch = pending.Column(i => jobs[i]);
             await using var session = await database.OpenConnectionAsync(cancellationToken);
             var rows = await session
-                .Command(
+                .NamedCommand(
                     AdmitSql,
-                    batch.Column(j => j.Job.Key.Tenant),
-                    batch.Column(j => j.Job.Key.RequestId),
-                    batch.Column(j => j.Job.Digest),
-                    batch.Column(j => j.Job.Algorithm),
-                    batch.Column(j => (short)j.Job.Priority),
-                    batch.Column(j => j.Runs),
-                    owner,
-                    leaseDuration,
-                    batch.Column(j => j.Job.LoggedAt?.ToUniversalTime()),
-                    batch.Column(j => j.Job.HasResult),
-                    IsolationWindow,
-                    batch.Column(j => j.Job.Position?.Topic),
-                    batch.Column(j => j.Job.Position?.Partition),
-                    batch.Column(j => j.Job.Position?.Offset)
+                    new
+                    {
+                        tenants = batch.Column(j => j.Job.Key.Tenant),
+                        requestIds = batch.Column(j => j.Job.Key.RequestId),
+                        digests = batch.Column(j => j.Job.Digest),
+                        algorithms = batch.Column(j => j.Job.Algorithm),
+                        priorities = batch.Column(j => (short)j.Job.Priority),
+                        runs = batch.Column(j => j.Runs),
+                        owner,
+                        leaseDuration,
+                        loggedAt = batch.Column(j => j.Job.LoggedAt?.ToUniversalTime()),
+                        hasResult = batch.Column(j => j.Job.HasResult),
+                        IsolationWindow,
+                        topics = batch.Column(j => j.Job.Position?.Topic),
+                        partitions = batch.Column(j => j.Job.Position?.Partition),
+                        offsets = batch.Column(j => j.Job.Position?.Offset),
+                    }
                 )
                 .PrepareAndListAsync<(long Ordinal, int Admission)>(cancellationToken);
             foreach (var (ordinal, admission) in rows)

@@ -22,7 +22,7 @@ sealed class JobResultStore(NpgsqlDataSource database)
     static readonly string WriteSql = $"""
         UPDATE control.tasks t SET {JobColumns.Finish("g.state")}, lease_until = NULL, result = g.result,
             error_code = g.code, error_message = g.message, error_path = g.path, metadata = g.metadata
-        FROM unnest($1, $2, $3, $4::json[], $5, $6, $7, $8::json[])
+        FROM unnest(@tenants, @requestIds, @states, @results::json[], @codes, @messages, @paths, @metadata::json[])
             AS g(tenant, request_id, state, result, code, message, path, metadata)
         WHERE t.tenant = g.tenant AND t.request_id = g.request_id AND t.state < 7
         """;
@@ -111,16 +111,19 @@ sealed class JobResultStore(NpgsqlDataSource database)
         CancellationToken cancellationToken
     ) =>
         session
-            .Command(
+            .NamedCommand(
                 WriteSql,
-                results.Column(r => r.Key.Tenant),
-                results.Column(r => r.Key.RequestId),
-                results.Column(r => (short)r.State),
-                results.Column(r => r.Result),
-                results.Column(r => r.Error?.Code),
-                results.Column(r => r.Error?.Message),
-                results.Column(r => r.Error?.Path),
-                results.Column(r => r.Metadata)
+                new
+                {
+                    tenants = results.Column(r => r.Key.Tenant),
+                    requestIds = results.Column(r => r.Key.RequestId),
+                    states = results.Column(r => (short)r.State),
+                    results = results.Column(r => r.Result),
+                    codes = results.Column(r => r.Error?.Code),
+                    messages = results.Column(r => r.Error?.Message),
+                    paths = results.Column(r => r.Error?.Path),
+                    metadata = results.Column(r => r.Metadata),
+                }
             )
             .RunAsync(cancellationToken);
 }

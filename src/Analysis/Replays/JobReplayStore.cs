@@ -18,8 +18,8 @@ sealed class JobReplayStore(NpgsqlDataSource database)
     const string CreateSql = $"""
         INSERT INTO control.request_replays
             (name, state, algorithm, as_algorithm, tenant, logged_from, logged_to, requests_max, rate_max)
-        VALUES (coalesce($1, 'requests-' || nextval('control.request_replay_numbers')), 'requested',
-            $2, $3, $4, $5, $6, $7, $8)
+        VALUES (coalesce(@name, 'requests-' || nextval('control.request_replay_numbers')), 'requested',
+            @algorithm, @asAlgorithm, @tenant, @from, @to, @maxJobs, @maxRate)
         ON CONFLICT DO NOTHING RETURNING {Columns}
         """;
 
@@ -48,16 +48,19 @@ sealed class JobReplayStore(NpgsqlDataSource database)
         while (true)
         {
             var replay = await database
-                .Command(
+                .NamedCommand(
                     CreateSql,
-                    name,
-                    scope.Algorithm,
-                    scope.AsAlgorithm,
-                    scope.Tenant,
-                    scope.From,
-                    scope.To,
-                    maxJobs,
-                    maxRate
+                    new
+                    {
+                        name,
+                        scope.Algorithm,
+                        scope.AsAlgorithm,
+                        scope.Tenant,
+                        scope.From,
+                        scope.To,
+                        maxJobs,
+                        maxRate,
+                    }
                 )
                 .FirstOrDefaultAsync<JobReplay>(cancellationToken);
             // A user may have chosen the next generated name. The next attempt gets another number.

@@ -29,7 +29,8 @@ sealed class ReplayedJobStore(NpgsqlDataSource database)
         INSERT INTO control.replayed_requests (replay, tenant, request_id, algorithm, outcome, difference,
             difference_at, value_before, value_now, version_before, version_now, ms_before, ms_now,
             result_before, result_now, users)
-        VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14::json, $15::json, $16)
+        VALUES (@replay, @tenant, @requestId, @algorithm, @outcome, @difference, @differenceAt, @valueBefore, @valueNow,
+            @versionBefore, @versionNow, @msBefore, @msNow, @resultBefore::json, @resultNow::json, @users)
         """;
 
     const string AdvanceSql = """
@@ -114,26 +115,26 @@ sealed class ReplayedJobStore(NpgsqlDataSource database)
 
     static NpgsqlCommand Insert(NpgsqlConnection session, string replay, ReplayedJob job, string[] users)
     {
-        object?[] values =
-        [
+        var values = new
+        {
             replay,
             job.Key.Tenant,
             job.Key.RequestId,
             job.Algorithm,
-            FormatOutcome(job.Outcome),
-            job.Difference?.Size,
-            job.Difference?.Path,
-            job.Difference?.Original,
-            job.Difference?.Replayed,
-            job.Original?.Version,
-            job.Replayed.Version,
-            job.Original?.DurationMs,
-            job.Replayed.DurationMs,
-            job.StoresResults ? job.Original?.Result : null,
-            job.StoresResults ? job.Replayed.Result : null,
+            outcome = FormatOutcome(job.Outcome),
+            difference = job.Difference?.Size,
+            differenceAt = job.Difference?.Path,
+            valueBefore = job.Difference?.Original,
+            valueNow = job.Difference?.Replayed,
+            versionBefore = job.Original?.Version,
+            versionNow = job.Replayed.Version,
+            msBefore = job.Original?.DurationMs,
+            msNow = job.Replayed.DurationMs,
+            resultBefore = job.StoresResults ? job.Original?.Result : null,
+            resultNow = job.StoresResults ? job.Replayed.Result : null,
             users,
-        ];
-        return session.Command(InsertSql, values.Column(v => v ?? DBNull.Value));
+        };
+        return session.NamedCommand(InsertSql, values);
     }
 
     static string FormatOutcome(JobReplayOutcome outcome) =>

@@ -27,7 +27,8 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
     /// </summary>
     const string SubmitSql = """
         WITH given AS (
-            SELECT * FROM unnest($1, $2, $3, $4, $5, $6, $7, $8, $9)
+            SELECT * FROM unnest(@tenants, @requestIds, @digests, @algorithms, @priorities, @schedules, @dueAt,
+                @projectIds, @userIds)
                 AS g(tenant, request_id, digest, algorithm, priority, schedule, due_at, project_id, user_id)
         ), member AS (
             SELECT m.tenant, m.project_id, m.user_id FROM given g
@@ -143,17 +144,20 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         CancellationToken cancellationToken
     )
     {
-        var command = database.Command(
+        var command = database.NamedCommand(
             SubmitSql,
-            runs.Column(r => r.Job.Key.Tenant),
-            runs.Column(r => r.Job.Key.RequestId),
-            runs.Column(r => r.Job.Digest),
-            runs.Column(r => r.Job.Algorithm),
-            runs.Column(r => (short)r.Job.Priority),
-            runs.Column(r => r.Run.Schedule),
-            runs.Column(r => r.Run.DueAt),
-            runs.Column(r => r.Run.ProjectId),
-            runs.Column(r => r.Run.UserId)
+            new
+            {
+                tenants = runs.Column(r => r.Job.Key.Tenant),
+                requestIds = runs.Column(r => r.Job.Key.RequestId),
+                digests = runs.Column(r => r.Job.Digest),
+                algorithms = runs.Column(r => r.Job.Algorithm),
+                priorities = runs.Column(r => (short)r.Job.Priority),
+                schedules = runs.Column(r => r.Run.Schedule),
+                dueAt = runs.Column(r => r.Run.DueAt),
+                projectIds = runs.Column(r => r.Run.ProjectId),
+                userIds = runs.Column(r => r.Run.UserId),
+            }
         );
         return (await command.ToListAsync<JobKey>(cancellationToken)).ToHashSet();
     }

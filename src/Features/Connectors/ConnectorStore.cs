@@ -27,9 +27,10 @@ sealed class ConnectorStore(NpgsqlDataSource database)
     const string Save = $"""
         INSERT INTO control.connectors AS c
             (tenant, name, kind, url, projects, organization, poll_interval, key_id, token)
-        VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
+        VALUES (@tenant, @name, @kind, @url, @projects, @organization, @pollInterval, @keyId, @token)
         ON CONFLICT (tenant, name) DO UPDATE SET
-            (kind, url, projects, organization, poll_interval, key_id, token) = ($3, $4, $5, $6, $7, $8, $9),
+            (kind, url, projects, organization, poll_interval, key_id, token)
+                = (@kind, @url, @projects, @organization, @pollInterval, @keyId, @token),
             cursor = CASE WHEN {IsSameScope} THEN c.cursor END, state = CASE WHEN {IsSameScope} THEN c.state END,
             last_sync_at = CASE WHEN {IsSameScope} THEN c.last_sync_at END, progressed_at = clock_timestamp(),
             failures = 0, error_code = NULL, error_detail = NULL, {RequestSync}, {Interrupt}
@@ -62,17 +63,20 @@ sealed class ConnectorStore(NpgsqlDataSource database)
         CancellationToken cancellationToken
     ) =>
         database
-            .Command(
+            .NamedCommand(
                 Save,
-                d.Tenant,
-                d.Name,
-                d.Kind,
-                d.Url,
-                d.Projects,
-                d.Organization,
-                d.PollInterval,
-                token.KeyId,
-                token.Bytes
+                new
+                {
+                    d.Tenant,
+                    d.Name,
+                    d.Kind,
+                    d.Url,
+                    d.Projects,
+                    d.Organization,
+                    d.PollInterval,
+                    token.KeyId,
+                    token = token.Bytes,
+                }
             )
             .FirstOrDefaultAsync<ConnectorRow>(cancellationToken);
 

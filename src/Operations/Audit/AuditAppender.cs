@@ -15,7 +15,8 @@ sealed class AuditAppender(NpgsqlConnection session, AuditKeys keys, byte[]? pre
     const string Insert = """
         INSERT INTO control.audit
             (id, at, kind, made_by, method, path, query, body, status, about, user_hash, key, chain)
-        OVERRIDING SYSTEM VALUE VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)
+        OVERRIDING SYSTEM VALUE VALUES (@id, @at, @kind, @madeBy, @method, @path, @query, @body, @status, @about,
+            @userHash, @key, @chain)
         """;
 
     /// <summary>
@@ -57,8 +58,8 @@ sealed class AuditAppender(NpgsqlConnection session, AuditKeys keys, byte[]? pre
         row = row with { Id = id, At = at, Key = keys.SigningKeyId };
         if (row.Key is not null)
             row = row with { Chain = previousChain = keys.Chain(previousChain ?? ChainValidator.Seed, row) };
-        object?[] values =
-        [
+        var values = new
+        {
             id,
             at,
             row.Kind,
@@ -72,8 +73,8 @@ sealed class AuditAppender(NpgsqlConnection session, AuditKeys keys, byte[]? pre
             row.UserHash,
             row.Key,
             row.Chain,
-        ];
-        await session.Command(Insert, Array.ConvertAll(values, v => v ?? DBNull.Value)).RunAsync(cancellationToken);
+        };
+        await session.NamedCommand(Insert, values).RunAsync(cancellationToken);
         return id;
     }
 

@@ -13,7 +13,7 @@ static class NewErasure
 
     const string InsertErasure = """
         INSERT INTO control.erasures (erasure_id, tenant, user_id, user_hash, occurred_from, occurred_to, requested_at,
-            also) VALUES ($1, $2, $3, $4, $5, $6, $7, $8)
+            also) VALUES (@id, @tenant, @userId, @hash, @from, @to, @now, @otherSpellings)
         """;
 
     const string InsertTombstone = """
@@ -47,16 +47,19 @@ static class NewErasure
         {
             BatchCommands =
             {
-                SqlCommands.BatchCommand(
+                NamedSqlCommands.BatchCommand(
                     InsertErasure,
-                    id,
-                    tenant,
-                    userId,
-                    hash,
-                    from,
-                    to,
-                    now,
-                    request.OtherSpellings
+                    new
+                    {
+                        id,
+                        tenant,
+                        userId,
+                        hash,
+                        from,
+                        to,
+                        now,
+                        request.OtherSpellings,
+                    }
                 ),
                 SqlCommands.BatchCommand(InsertTombstone, version, tenant, hash, now, from, to, id),
                 SqlCommands.BatchCommand(InsertSteps, id),

@@ -59,7 +59,8 @@ sealed class KeyStore(NpgsqlDataSource database)
     const string Insert = $"""
         INSERT INTO control.keys (id, hash, name, role, tenant, user_id, project_id, expires_at, made_by, lasts,
             hides_pay)
-        VALUES ($1, $2, $3, $4, $5, $6, $7, $8::timestamptz, $9, $8::timestamptz - clock_timestamp(), $10)
+        VALUES (@id, @hash, @name, @role, @tenant, @userId, @projectId, @expiresAt::timestamptz, @madeBy,
+            @expiresAt::timestamptz - clock_timestamp(), @hidesPay)
         RETURNING {Columns}
         """;
 
@@ -99,18 +100,21 @@ sealed class KeyStore(NpgsqlDataSource database)
 
     public Task<StoredKey> AddAsync(StoredKey key, CancellationToken cancellationToken) =>
         database
-            .Command(
+            .NamedCommand(
                 Insert,
-                key.Id,
-                key.Hash,
-                key.Name,
-                key.Role,
-                key.Tenant,
-                key.UserId,
-                key.ProjectId,
-                key.ExpiresAt,
-                key.MadeBy,
-                key.HidesPay
+                new
+                {
+                    key.Id,
+                    key.Hash,
+                    key.Name,
+                    key.Role,
+                    key.Tenant,
+                    key.UserId,
+                    key.ProjectId,
+                    key.ExpiresAt,
+                    key.MadeBy,
+                    key.HidesPay,
+                }
             )
             .SingleAsync<StoredKey>(cancellationToken);
 

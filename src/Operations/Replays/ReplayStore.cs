@@ -41,22 +41,32 @@ sealed class ReplayStore(NpgsqlDataSource database)
     /// <returns>Null if the name is taken.</returns>
     public async Task<Replay?> RequestAsync(ReplayRequest request, CancellationToken cancellationToken)
     {
-        var insert = database.Command(
+        var insert = database.NamedCommand(
             $"""
             INSERT INTO control.replays (name, revision, state, logged_from, logged_to, rate_max, duration_max_ms,
                 places_from, places_to, topics)
-            SELECT coalesce($1, revision), revision, 'requested', $2, $3, $4, $5, $6, $7, $8
+            SELECT coalesce(@name, revision), revision, 'requested', @from, @to, @rateMax, @durationMaxMs, @fromOffsets,
+                @toOffsets, @topics
             FROM (SELECT 'rev_' || nextval('control.revision_numbers') AS revision) AS next
             ON CONFLICT DO NOTHING RETURNING {Columns}
             """,
-            (request.Name, NpgsqlDbType.Text),
-            (request.From, NpgsqlDbType.TimestampTz),
-            (request.To, NpgsqlDbType.TimestampTz),
-            (request.RateMax, NpgsqlDbType.Integer),
-            ((int?)request.LongestDuration?.TotalMilliseconds, NpgsqlDbType.Integer),
-            (request.FromOffsets?.Select(o => o.ToString()).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Text),
-            (request.ToOffsets?.Select(o => o.ToString()).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Text),
-            (request.Topics?.ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Text)
+            new
+            {
+                name = (request.Name, NpgsqlDbType.Text),
+                from = (request.From, NpgsqlDbType.TimestampTz),
+                to = (request.To, NpgsqlDbType.TimestampTz),
+                rateMax = (request.RateMax, NpgsqlDbType.Integer),
+                durationMaxMs = ((int?)request.LongestDuration?.TotalMilliseconds, NpgsqlDbType.Integer),
+                fromOffsets = (
+                    request.FromOffsets?.Select(o => o.ToString()).ToArray(),
+                    NpgsqlDbType.Array | NpgsqlDbType.Text
+                ),
+                toOffsets = (
+                    request.ToOffsets?.Select(o => o.ToString()).ToArray(),
+                    NpgsqlDbType.Array | NpgsqlDbType.Text
+                ),
+                topics = (request.Topics?.ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Text),
+            }
         );
         return (await ReadAsync(insert, cancellationToken)).SingleOrDefault();
     }

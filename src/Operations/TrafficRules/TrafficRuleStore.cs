@@ -72,27 +72,31 @@ sealed class TrafficRuleStore(NpgsqlDataSource database)
     /// <returns>Null if <see cref="ActiveMax"/> rules are already active.</returns>
     public Task<StoredTrafficRule?> AddAsync(NewTrafficRule rule, CancellationToken cancellationToken) =>
         database
-            .Command(
+            .NamedCommand(
                 $"""
                 INSERT INTO control.switches AS s (kind, consumer, topic, partition, tenant, user_id, project_id,
                     event_type, tool, keep, reason, made_by, expires_at)
-                SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, clock_timestamp() + $13
+                SELECT @kind, @consumer, @topic, @partition, @tenant, @userId, @projectId, @eventType, @tool, @keep,
+                    @reason, @madeBy, clock_timestamp() + @duration
                 WHERE (SELECT count(*) FROM control.switches WHERE {IsActive}) < {ActiveMax}
                 RETURNING {Columns}
                 """,
-                rule.Kind.ToString().ToLowerInvariant(),
-                rule.Consumer,
-                rule.Topic,
-                rule.Partition,
-                rule.Filter.Tenant,
-                rule.Filter.UserId,
-                rule.Filter.ProjectId,
-                (short?)rule.Filter.Type,
-                rule.Filter.Tool,
-                rule.Keep,
-                rule.Reason,
-                rule.MadeBy,
-                rule.Duration
+                new
+                {
+                    kind = rule.Kind.ToString().ToLowerInvariant(),
+                    rule.Consumer,
+                    rule.Topic,
+                    rule.Partition,
+                    rule.Filter.Tenant,
+                    rule.Filter.UserId,
+                    rule.Filter.ProjectId,
+                    eventType = (short?)rule.Filter.Type,
+                    rule.Filter.Tool,
+                    rule.Keep,
+                    rule.Reason,
+                    rule.MadeBy,
+                    rule.Duration,
+                }
             )
             .FirstOrDefaultAsync<StoredTrafficRule>(cancellationToken);
 

@@ -139,19 +139,21 @@ sealed class PostgresHistoryStore(
         const string Lock = $"""
             SELECT next_offset FROM control.partition_heads WHERE {PartitionFilter} AND generation = $3 FOR UPDATE
             """;
+        const string IsPartition = "topic_id = @topicId AND partition = @partition";
         const string Record = $"""
             WITH head AS (
-                UPDATE control.partition_heads SET generation = generation + 1, next_offset = least(next_offset, $3)
-                WHERE {PartitionFilter} RETURNING generation),
-            removed AS (DELETE FROM control.record_checksums WHERE {PartitionFilter} AND first_offset >= $3),
+                UPDATE control.partition_heads SET generation = generation + 1, next_offset = least(next_offset, @from)
+                WHERE {IsPartition} RETURNING generation),
+            removed AS (DELETE FROM control.record_checksums WHERE {IsPartition} AND first_offset >= @from),
             shortened AS (
-                UPDATE control.record_checksums SET next_offset = $3
-                WHERE {PartitionFilter} AND first_offset < $3 AND next_offset > $3)
+                UPDATE control.record_checksums SET next_offset = @from
+                WHERE {IsPartition} AND first_offset < @from AND next_offset > @from)
             INSERT INTO control.incidents (topic_id, partition, from_offset, to_offset, topic, is_event_topic,
                 lost_after, generation, stops_partition)
-            SELECT $1, $2, $3, $4, $5, $6, CASE WHEN $7::timestamptz < now() THEN $7 END, generation, $6 AND EXISTS (
+            SELECT @topicId, @partition, @from, @to, @topic, @isEventTopic,
+                CASE WHEN @lostAfter::timestamptz < now() THEN @lostAfter END, generation, @isEventTopic AND EXISTS (
                 SELECT FROM control.retention JOIN control.live USING (revision)
-                WHERE $8::timestamptz < greatest(ledger_from, ledger_until, rows_from))
+                WHERE @rereadFrom::timestamptz < greatest(ledger_from, ledger_until, rows_from))
             FROM head
             """;
         await using var session = await database.OpenConnectionAsync(cancellationToken);
@@ -162,16 +164,19 @@ sealed class PostgresHistoryStore(
         if (head is null)
             return false;
         await session
-            .Command(
+            .NamedCommand(
                 Record,
-                history.TopicId,
-                history.Partition,
-                divergence.Offset,
-                Math.Max(head.Value, history.ReadTo),
-                history.Topic,
-                isEventTopic,
-                (object?)divergence.LostAfter ?? DBNull.Value,
-                (object?)divergence.RereadFrom ?? DBNull.Value
+                new
+                {
+                    history.TopicId,
+                    history.Partition,
+                    from = divergence.Offset,
+                    to = Math.Max(head.Value, history.ReadTo),
+                    history.Topic,
+                    isEventTopic,
+                    divergence.LostAfter,
+                    divergence.RereadFrom,
+                }
             )
             .RunAsync(cancellationToken);
         await transaction.CommitAsync(cancellationToken);

@@ -14,10 +14,11 @@ sealed record ImportNoteStore(NpgsqlDataSource Database, Pseudonyms Pseudonyms, 
     /// <summary>The ledger has an empty digest for an erased event. The order avoids deadlocks.</summary>
     const string Insert = """
         INSERT INTO control.import_notes (tenant, source, received_at, subject, occurred_at, kind, project_id, user_id)
-        SELECT $1, $2, $3, subject, occurred_at, kind, project_id, CASE WHEN NOT EXISTS (
-            SELECT FROM pipeline.event_ledger l WHERE l.event_id = n.event_id AND l.tenant = $1 AND l.digest = ''
+        SELECT @tenant, @source, @receivedAt, subject, occurred_at, kind, project_id, CASE WHEN NOT EXISTS (
+            SELECT FROM pipeline.event_ledger l WHERE l.event_id = n.event_id AND l.tenant = @tenant AND l.digest = ''
             OFFSET 0) THEN user_id END
-        FROM unnest($4::text[], $5::timestamptz[], $6::text[], $7::text[], $8::text[], $9::uuid[])
+        FROM unnest(@subjects::text[], @occurredAt::timestamptz[], @kinds::text[], @projectIds::text[],
+            @userIds::text[], @eventIds::uuid[])
             AS n (subject, occurred_at, kind, project_id, user_id, event_id)
         ORDER BY subject, occurred_at, kind ON CONFLICT DO NOTHING
         """;
@@ -73,19 +74,22 @@ sealed record ImportNoteStore(NpgsqlDataSource Database, Pseudonyms Pseudonyms, 
 
     Task<int> AddAsync(ImportSession session, IReadOnlyList<ImportNote> notes, CancellationToken cancellationToken) =>
         Database
-            .Command(
+            .NamedCommand(
                 Insert,
-                session.Tenant,
-                session.Source,
-                session.ReceivedAt.UtcDateTime,
-                notes.Select(n => n.Subject).ToArray(),
-                notes.Select(n => n.At.UtcDateTime).ToArray(),
-                notes.Select(n => n.Kind).ToArray(),
-                notes.Select(n => n.ProjectId).ToArray(),
-                notes
-                    .Select(n => n.UserId is null ? null : Pseudonyms.Pseudonymize(session.Tenant, n.UserId))
-                    .ToArray(),
-                notes.Select(n => EventIdentity.OfSource(session.Source, n.SourceKey ?? "")).ToArray()
+                new
+                {
+                    session.Tenant,
+                    session.Source,
+                    receivedAt = session.ReceivedAt.UtcDateTime,
+                    subjects = notes.Select(n => n.Subject).ToArray(),
+                    occurredAt = notes.Select(n => n.At.UtcDateTime).ToArray(),
+                    kinds = notes.Select(n => n.Kind).ToArray(),
+                    projectIds = notes.Select(n => n.ProjectId).ToArray(),
+                    userIds = notes
+                        .Select(n => n.UserId is null ? null : Pseudonyms.Pseudonymize(session.Tenant, n.UserId))
+                        .ToArray(),
+                    eventIds = notes.Select(n => EventIdentity.OfSource(session.Source, n.SourceKey ?? "")).ToArray(),
+                }
             )
             .RunAsync(cancellationToken);
 

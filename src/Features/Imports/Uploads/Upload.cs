@@ -21,7 +21,8 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
     const string Insert = """
         INSERT INTO control.imports
             (import_id, received_at, tenant, source, file, sender, reason, corrects, original, active_at)
-        VALUES ($1, $2, $3, $4, $5, nullif($6, ''), $7, $8, $9, clock_timestamp()) ON CONFLICT DO NOTHING
+        VALUES (@id, @receivedAt, @tenant, @source, @file, nullif(@sender, ''), @reason, @corrects, @original,
+            clock_timestamp()) ON CONFLICT DO NOTHING
         """;
 
     const string Progress = """
@@ -90,17 +91,20 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
         var at = await UndoneEvents.NextReceivedAtAsync(database, now, cancellationToken);
         while (
             await database
-                .Command(
+                .NamedCommand(
                     Insert,
-                    id,
-                    at.UtcDateTime,
-                    request.Tenant,
-                    request.Source,
-                    file,
-                    request.Sender,
-                    request.Reason,
-                    request.Corrects,
-                    request.Original
+                    new
+                    {
+                        id,
+                        receivedAt = at.UtcDateTime,
+                        request.Tenant,
+                        request.Source,
+                        file,
+                        request.Sender,
+                        request.Reason,
+                        request.Corrects,
+                        request.Original,
+                    }
                 )
                 .RunAsync(cancellationToken) == 0
         )

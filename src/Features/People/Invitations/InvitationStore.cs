@@ -27,7 +27,8 @@ sealed class InvitationStore(NpgsqlDataSource database, AuditLog audit)
     const string Insert = $"""
         INSERT INTO control.keys (id, name, role, tenant, user_id, project_ids, made_by, invitation_hash,
             invited_until, hash, expires_at)
-        VALUES ($1, $2, $3, $4, $5, $6, $7, $8, now() + $9, '', now() - interval '1 day')
+        VALUES (@id, @name, @role, @tenant, @userId, @projectIds, @madeBy, @invitationHash, now() + @lifetime, '',
+            now() - interval '1 day')
         RETURNING {KeyStore.Columns}
         """;
 
@@ -55,17 +56,20 @@ sealed class InvitationStore(NpgsqlDataSource database, AuditLog audit)
         // Mail programs may leave a final hyphen out of a link, so the secret isn't base64.
         var secret = $"pli_{RandomNumberGenerator.GetHexString(48, lowercase: true)}";
         var key = await database
-            .Command(
+            .NamedCommand(
                 Insert,
-                NewKeyText.NewId(),
-                invitation.Name,
-                invitation.Role,
-                caller.ActsFor,
-                invitation.UserId,
-                invitation.ProjectIds,
-                caller.Name,
-                NewKeyText.HashOf(secret),
-                TimeSpan.FromDays(days)
+                new
+                {
+                    id = NewKeyText.NewId(),
+                    invitation.Name,
+                    invitation.Role,
+                    tenant = caller.ActsFor,
+                    invitation.UserId,
+                    invitation.ProjectIds,
+                    madeBy = caller.Name,
+                    invitationHash = NewKeyText.HashOf(secret),
+                    lifetime = TimeSpan.FromDays(days),
+                }
             )
             .SingleAsync<StoredKey>(cancellationToken);
         return (key, secret);

@@ -15,7 +15,9 @@ static class TaskStateRows
     const string UpsertStatesSql = """
         INSERT INTO task_states (tenant, project_id, task_id, generation, state, since, user_id, assignee, submitted_at, submitted_by, submitted_tool, annotated_s, reviewed_s)
         SELECT k.*, coalesce(t.annotated_s, 0), coalesce(t.reviewed_s, 0)
-        FROM unnest($1::text[], $2::text[], $3::text[], $4::int[], $5::smallint[], $6::timestamptz[], $7::text[], $8::text[], $9::timestamptz[], $10::text[], $11::text[]) AS k (tenant, project_id, task_id, generation)
+        FROM unnest(@tenants::text[], @projectIds::text[], @taskIds::text[], @generations::int[], @states::smallint[],
+            @since::timestamptz[], @userIds::text[], @assignees::text[], @submittedAt::timestamptz[],
+            @submittedBy::text[], @submittedTools::text[]) AS k (tenant, project_id, task_id, generation)
         CROSS JOIN LATERAL (SELECT sum(annotated_s)::int AS annotated_s, sum(reviewed_s)::int AS reviewed_s FROM task_times t
             WHERE t.tenant = k.tenant AND t.project_id = k.project_id AND t.task_id = k.task_id AND t.generation = k.generation) AS t
         ON CONFLICT (tenant, project_id, task_id, generation) DO UPDATE SET (state, since, user_id, assignee, submitted_at, submitted_by, submitted_tool, annotated_s, reviewed_s)
@@ -25,7 +27,9 @@ static class TaskStateRows
 
     const string UpsertTransitionsSql = """
         INSERT INTO task_moves (tenant, project_id, task_id, n, at, before, state, user_id, generation, accepted_again)
-        SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::int[], $5::timestamptz[], $6::smallint[], $7::smallint[], $8::text[], $9::int[], $10::boolean[])
+        SELECT * FROM unnest(@tenants::text[], @projectIds::text[], @taskIds::text[], @indexes::int[],
+            @at::timestamptz[], @before::smallint[], @states::smallint[], @userIds::text[], @generations::int[],
+            @acceptedAgain::boolean[])
         ON CONFLICT (tenant, project_id, task_id, n) DO UPDATE SET (at, before, state, user_id, generation, accepted_again)
             = (excluded.at, excluded.before, excluded.state, excluded.user_id, excluded.generation, excluded.accepted_again)
             WHERE task_moves.* IS DISTINCT FROM excluded.*
@@ -33,7 +37,9 @@ static class TaskStateRows
 
     const string UpsertOutcomesSql = """
         INSERT INTO task_outcomes (tenant, project_id, task_id, n, at, user_id, tool, outcome, judged_at, judged_by, judged_tool, submission_id, generation)
-        SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::int[], $5::timestamptz[], $6::text[], $7::text[], $8::smallint[], $9::timestamptz[], $10::text[], $11::text[], $12::text[], $13::int[])
+        SELECT * FROM unnest(@tenants::text[], @projectIds::text[], @taskIds::text[], @indexes::int[],
+            @at::timestamptz[], @userIds::text[], @tools::text[], @outcomes::smallint[], @judgedAt::timestamptz[],
+            @judgedBy::text[], @judgedTools::text[], @submissionIds::text[], @generations::int[])
         ON CONFLICT (tenant, project_id, task_id, n) DO UPDATE SET (at, user_id, tool, outcome, judged_at, judged_by, judged_tool, submission_id, generation)
             = (excluded.at, excluded.user_id, excluded.tool, excluded.outcome, excluded.judged_at, excluded.judged_by, excluded.judged_tool, excluded.submission_id, excluded.generation)
             WHERE task_outcomes.* IS DISTINCT FROM excluded.*
@@ -106,19 +112,22 @@ static class TaskStateRows
         CancellationToken cancellationToken
     )
     {
-        await using var command = session.Command(
+        await using var command = session.NamedCommand(
             UpsertStatesSql,
-            [
-                .. TaskStepRows.KeyArrays(histories.Select(h => h.Key)),
-                TaskStepRows.IntArray(histories.Select(h => h.Generation)),
-                SmallIntArray(histories.Select(h => (short?)h.Value.Transitions[^1].State)),
-                TaskStepRows.TimestampArray(histories.Select(h => h.Value.Transitions[^1].AtUs)),
-                TaskStepRows.TextArray(histories.Select(h => h.Value.Transitions[^1].UserId)),
-                TaskStepRows.TextArray(histories.Select(h => h.Value.Assignee)),
-                TaskStepRows.TimestampArray(histories.Select(h => h.Value.FirstSubmission?.AtUs)),
-                TaskStepRows.TextArray(histories.Select(h => h.Value.FirstSubmission?.Person.UserId)),
-                TaskStepRows.TextArray(histories.Select(h => h.Value.FirstSubmission?.Tool)),
-            ]
+            new
+            {
+                tenants = TaskStepRows.TextArray(histories.Select(h => h.Key.Tenant)),
+                projectIds = TaskStepRows.TextArray(histories.Select(h => h.Key.ProjectId)),
+                taskIds = TaskStepRows.TextArray(histories.Select(h => h.Key.TaskId)),
+                generations = TaskStepRows.IntArray(histories.Select(h => h.Generation)),
+                states = SmallIntArray(histories.Select(h => (short?)h.Value.Transitions[^1].State)),
+                since = TaskStepRows.TimestampArray(histories.Select(h => h.Value.Transitions[^1].AtUs)),
+                userIds = TaskStepRows.TextArray(histories.Select(h => h.Value.Transitions[^1].UserId)),
+                assignees = TaskStepRows.TextArray(histories.Select(h => h.Value.Assignee)),
+                submittedAt = TaskStepRows.TimestampArray(histories.Select(h => h.Value.FirstSubmission?.AtUs)),
+                submittedBy = TaskStepRows.TextArray(histories.Select(h => h.Value.FirstSubmission?.Person.UserId)),
+                submittedTools = TaskStepRows.TextArray(histories.Select(h => h.Value.FirstSubmission?.Tool)),
+            }
         );
         await command.ExecuteNonQueryAsync(cancellationToken);
     }
@@ -129,18 +138,24 @@ static class TaskStateRows
         CancellationToken cancellationToken
     )
     {
-        await using var command = session.Command(
+        await using var command = session.NamedCommand(
             UpsertTransitionsSql,
-            [
-                .. TaskStepRows.KeyArrays(transitions.Select(t => t.Key)),
-                TaskStepRows.IntArray(transitions.Select(t => t.Index)),
-                TaskStepRows.TimestampArray(transitions.Select(t => t.Value.AtUs)),
-                SmallIntArray(transitions.Select(t => (short?)t.Value.Before)),
-                SmallIntArray(transitions.Select(t => (short?)t.Value.State)),
-                TaskStepRows.TextArray(transitions.Select(t => t.Value.UserId)),
-                TaskStepRows.IntArray(transitions.Select(t => t.Generation)),
-                (transitions.Select(t => t.Value.IsAcceptedAgain).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Boolean),
-            ]
+            new
+            {
+                tenants = TaskStepRows.TextArray(transitions.Select(t => t.Key.Tenant)),
+                projectIds = TaskStepRows.TextArray(transitions.Select(t => t.Key.ProjectId)),
+                taskIds = TaskStepRows.TextArray(transitions.Select(t => t.Key.TaskId)),
+                indexes = TaskStepRows.IntArray(transitions.Select(t => t.Index)),
+                at = TaskStepRows.TimestampArray(transitions.Select(t => t.Value.AtUs)),
+                before = SmallIntArray(transitions.Select(t => (short?)t.Value.Before)),
+                states = SmallIntArray(transitions.Select(t => (short?)t.Value.State)),
+                userIds = TaskStepRows.TextArray(transitions.Select(t => t.Value.UserId)),
+                generations = TaskStepRows.IntArray(transitions.Select(t => t.Generation)),
+                acceptedAgain = (
+                    transitions.Select(t => t.Value.IsAcceptedAgain).ToArray(),
+                    NpgsqlDbType.Array | NpgsqlDbType.Boolean
+                ),
+            }
         );
         await command.ExecuteNonQueryAsync(cancellationToken);
     }
@@ -151,21 +166,24 @@ static class TaskStateRows
         CancellationToken cancellationToken
     )
     {
-        await using var command = session.Command(
+        await using var command = session.NamedCommand(
             UpsertOutcomesSql,
-            [
-                .. TaskStepRows.KeyArrays(attempts.Select(a => a.Key)),
-                TaskStepRows.IntArray(attempts.Select(a => a.Index)),
-                TaskStepRows.TimestampArray(attempts.Select(a => a.Value.Step.AtUs)),
-                TaskStepRows.TextArray(attempts.Select(a => a.Value.Step.Person.UserId)),
-                TaskStepRows.TextArray(attempts.Select(a => a.Value.Step.Tool)),
-                SmallIntArray(attempts.Select(a => (short?)a.Value.Outcome)),
-                TaskStepRows.TimestampArray(attempts.Select(a => a.Value.Verdict?.AtUs)),
-                TaskStepRows.TextArray(attempts.Select(a => a.Value.Verdict?.Person.UserId)),
-                TaskStepRows.TextArray(attempts.Select(a => a.Value.Verdict?.Tool)),
-                TaskStepRows.TextArray(attempts.Select(a => a.Value.Step.SubmissionId)),
-                TaskStepRows.IntArray(attempts.Select(a => a.Generation)),
-            ]
+            new
+            {
+                tenants = TaskStepRows.TextArray(attempts.Select(a => a.Key.Tenant)),
+                projectIds = TaskStepRows.TextArray(attempts.Select(a => a.Key.ProjectId)),
+                taskIds = TaskStepRows.TextArray(attempts.Select(a => a.Key.TaskId)),
+                indexes = TaskStepRows.IntArray(attempts.Select(a => a.Index)),
+                at = TaskStepRows.TimestampArray(attempts.Select(a => a.Value.Step.AtUs)),
+                userIds = TaskStepRows.TextArray(attempts.Select(a => a.Value.Step.Person.UserId)),
+                tools = TaskStepRows.TextArray(attempts.Select(a => a.Value.Step.Tool)),
+                outcomes = SmallIntArray(attempts.Select(a => (short?)a.Value.Outcome)),
+                judgedAt = TaskStepRows.TimestampArray(attempts.Select(a => a.Value.Verdict?.AtUs)),
+                judgedBy = TaskStepRows.TextArray(attempts.Select(a => a.Value.Verdict?.Person.UserId)),
+                judgedTools = TaskStepRows.TextArray(attempts.Select(a => a.Value.Verdict?.Tool)),
+                submissionIds = TaskStepRows.TextArray(attempts.Select(a => a.Value.Step.SubmissionId)),
+                generations = TaskStepRows.IntArray(attempts.Select(a => a.Generation)),
+            }
         );
         await command.ExecuteNonQueryAsync(cancellationToken);
     }

@@ -14,7 +14,9 @@ static class TaskStepRows
 {
     const string InsertStepsSql = """
         INSERT INTO task_steps (tenant, project_id, task_id, user_id, tool, event_id, occurred_at, action, assignee, submission_id, resets, received_at)
-        SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::text[], $6::uuid[], $7::timestamptz[], $8::smallint[], $9::text[], $10::text[], $11::boolean[], $12::timestamptz[]) ON CONFLICT DO NOTHING
+        SELECT * FROM unnest(@tenants::text[], @projectIds::text[], @taskIds::text[], @userIds::text[], @tools::text[],
+            @eventIds::uuid[], @occurredAt::timestamptz[], @actions::smallint[], @assignees::text[],
+            @submissionIds::text[], @resets::boolean[], @receivedAt::timestamptz[]) ON CONFLICT DO NOTHING
         """;
 
     /// <summary>
@@ -47,20 +49,23 @@ static class TaskStepRows
         var steps = events.Where(e => e.Action != TaskAction.None).ToList();
         if (steps.Count == 0)
             return;
-        await using var command = session.Command(
+        await using var command = session.NamedCommand(
             InsertStepsSql,
-            [
-                .. KeyArrays(steps.Select(s => s.Task)),
-                TextArray(steps.Select(s => s.UserId)),
-                TextArray(steps.Select(s => s.Tool)),
-                (steps.Select(s => s.EventId).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Uuid),
-                TimestampArray(steps.Select(s => s.OccurredAtUs)),
-                (steps.Select(s => (short)s.Action).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Smallint),
-                TextArray(steps.Select(s => s.Assignee)),
-                TextArray(steps.Select(s => s.SubmissionId)),
-                (steps.Select(s => s.Resets).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Boolean),
-                TimestampArray(steps.Select(s => s.ReceivedAtUs)),
-            ]
+            new
+            {
+                tenants = TextArray(steps.Select(s => s.Task.Tenant)),
+                projectIds = TextArray(steps.Select(s => s.Task.ProjectId)),
+                taskIds = TextArray(steps.Select(s => s.Task.TaskId)),
+                userIds = TextArray(steps.Select(s => s.UserId)),
+                tools = TextArray(steps.Select(s => s.Tool)),
+                eventIds = (steps.Select(s => s.EventId).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Uuid),
+                occurredAt = TimestampArray(steps.Select(s => s.OccurredAtUs)),
+                actions = (steps.Select(s => (short)s.Action).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Smallint),
+                assignees = TextArray(steps.Select(s => s.Assignee)),
+                submissionIds = TextArray(steps.Select(s => s.SubmissionId)),
+                resets = (steps.Select(s => s.Resets).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Boolean),
+                receivedAt = TimestampArray(steps.Select(s => s.ReceivedAtUs)),
+            }
         );
         await command.ExecuteNonQueryAsync(cancellationToken);
     }

@@ -28,25 +28,27 @@ sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudony
     const string Insert = """
         INSERT INTO control.imported_rows
             (tenant, received_at, row_id, user_id, day, begins_at, ends_at, is_reservation, pauses)
-        SELECT $1, $2, row_id, user_id, day, begins_at, ends_at, is_reservation, string_to_array(pauses, ',')::timestamptz[]
-        FROM unnest($3::uuid[], $4::text[], $5::date[], $6::timestamptz[], $7::timestamptz[], $8::bool[], $9::text[])
+        SELECT @tenant, @receivedAt, row_id, user_id, day, begins_at, ends_at, is_reservation,
+            string_to_array(pauses, ',')::timestamptz[]
+        FROM unnest(@rowIds::uuid[], @userIds::text[], @days::date[], @beginsAt::timestamptz[], @endsAt::timestamptz[],
+            @isReservation::bool[], @pauses::text[])
             AS r (row_id, user_id, day, begins_at, ends_at, is_reservation, pauses)
         ON CONFLICT DO NOTHING
         """;
 
     const string SelectSums = """
         WITH people AS MATERIALIZED (
-            SELECT p.name, m.user_id, m.project_id FROM unnest($3::text[], $4::text[]) AS p (name, user_id)
-            JOIN pipeline.members m ON m.tenant = $1 AND m.user_id = p.user_id
+            SELECT p.name, m.user_id, m.project_id FROM unnest(@names::text[], @userIds::text[]) AS p (name, user_id)
+            JOIN pipeline.members m ON m.tenant = @tenant AND m.user_id = p.user_id
         )
         SELECT r.number::int - 1, sum(a.events)::bigint, coalesce(sum(a.duration_us), 0)::float8 / 1000, min(a.first_at)
-        FROM unnest($5::text[], $6::text[], $7::timestamptz[], $8::timestamptz[])
+        FROM unnest(@rangeNames::text[], @projectIds::text[], @since::timestamptz[], @until::timestamptz[])
             WITH ORDINALITY AS r (name, project_id, since, until, number)
         JOIN people p ON p.name = r.name AND ltrim(p.project_id, '0') = ltrim(r.project_id, '0')
         CROSS JOIN LATERAL (
             SELECT events, duration_us, first_at FROM pipeline.activity
-            WHERE tenant = $1 AND user_id = p.user_id AND project_id = p.project_id AND bucket >= r.since
-                AND bucket < r.until AND tool = ANY ($2) AND events > 0
+            WHERE tenant = @tenant AND user_id = p.user_id AND project_id = p.project_id AND bucket >= r.since
+                AND bucket < r.until AND tool = ANY (@tools) AND events > 0
             OFFSET 0
         ) a
         GROUP BY 1
@@ -92,16 +94,19 @@ sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudony
                 select (Name: name, Id: id)
             ).ToList();
             var sums = await database
-                .Command(
+                .NamedCommand(
                     SelectSums,
-                    session.Tenant,
-                    ToolsOf(session),
-                    people.Select(p => p.Name).ToArray(),
-                    people.Select(p => p.Id).ToArray(),
-                    ranges.Select(r => r.UserId).ToArray(),
-                    ranges.Select(r => r.ProjectId).ToArray(),
-                    ranges.Select(r => r.From.UtcDateTime).ToArray(),
-                    ranges.Select(r => r.To.UtcDateTime).ToArray()
+                    new
+                    {
+                        session.Tenant,
+                        tools = ToolsOf(session),
+                        names = people.Select(p => p.Name).ToArray(),
+                        userIds = people.Select(p => p.Id).ToArray(),
+                        rangeNames = ranges.Select(r => r.UserId).ToArray(),
+                        projectIds = ranges.Select(r => r.ProjectId).ToArray(),
+                        since = ranges.Select(r => r.From.UtcDateTime).ToArray(),
+                        until = ranges.Select(r => r.To.UtcDateTime).ToArray(),
+                    }
                 )
                 .ToListAsync<(int Index, long Events, double Milliseconds, DateTime First)>(cancellationToken);
             return sums.ToDictionary(s => ranges[s.Index], s => new StoredWork(s.Events, s.Milliseconds, s.First));
@@ -186,17 +191,20 @@ sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudony
                 .Where(r => !_tombstones.Covers(session.Tenant, r.UserId, Us(session.ReceivedAt), Us(r.Place.End))),
         ];
         await connection
-            .Command(
+            .NamedCommand(
                 Insert,
-                session.Tenant,
-                session.ReceivedAt.UtcDateTime,
-                rows.Select(r => r.Id).ToArray(),
-                rows.Select(r => r.UserId).ToArray(),
-                rows.Select(r => r.Date).ToArray(),
-                rows.Select(r => r.Place.Begin.UtcDateTime).ToArray(),
-                rows.Select(r => r.Place.End.UtcDateTime).ToArray(),
-                rows.Select(r => r.IsReservation).ToArray(),
-                rows.Select(r => string.Join(',', r.Place.Pauses.Select(time => $"{time:o}"))).ToArray()
+                new
+                {
+                    session.Tenant,
+                    receivedAt = session.ReceivedAt.UtcDateTime,
+                    rowIds = rows.Select(r => r.Id).ToArray(),
+                    userIds = rows.Select(r => r.UserId).ToArray(),
+                    days = rows.Select(r => r.Date).ToArray(),
+                    beginsAt = rows.Select(r => r.Place.Begin.UtcDateTime).ToArray(),
+                    endsAt = rows.Select(r => r.Place.End.UtcDateTime).ToArray(),
+                    isReservation = rows.Select(r => r.IsReservation).ToArray(),
+                    pauses = rows.Select(r => string.Join(',', r.Place.Pauses.Select(time => $"{time:o}"))).ToArray(),
+                }
             )
             .RunAsync(cancellationToken);
     }

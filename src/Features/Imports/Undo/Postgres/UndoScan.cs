@@ -36,11 +36,12 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
 
     /// <summary>Rows of table activity are per tool, and marks per task.</summary>
     const string SelectNearby = $"""
-        {Select} unpacked_events e WHERE e.logged_at >= $8 - {EventSql.MaxSkew}
-            AND (coalesce(e.tool, '') = ANY ($3) OR e.task_id = ANY ($4) OR NOT e.is_packed AND cardinality($4) > 0)
-            AND e.tenant = $1 AND e.event_id <> ALL ($2) AND {EventSql.IsNotLabel}
+        {Select} unpacked_events e WHERE e.logged_at >= @firstDay - {EventSql.MaxSkew}
+            AND (coalesce(e.tool, '') = ANY (@tools) OR e.task_id = ANY (@taskIds)
+                OR NOT e.is_packed AND cardinality(@taskIds) > 0)
+            AND e.tenant = @tenant AND e.event_id <> ALL (@ids) AND {EventSql.IsNotLabel}
             AND ((e.user_id, e.project_id, date_bin('1 day', e.occurred_at, 'epoch'))
-                IN (SELECT * FROM unnest($5::text[], $6::text[], $7::timestamptz[]))) IS TRUE
+                IN (SELECT * FROM unnest(@userIds::text[], @projectIds::text[], @days::timestamptz[]))) IS TRUE
         """;
 
     const string SelectSince = $"""
@@ -103,17 +104,18 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
         // The duration of a remaining event changes if its running total now grows from a lower one.
         List<StoredEvent> changed = [.. Removed, .. Kept.Where(e => e.Row.TotalUs is not null)];
         Days = [.. changed.SelectMany(e => DaysAround(e.Row)).Distinct()];
-        object[] nearby =
-        [
+        var nearby = new
+        {
+            slice.Tenant,
             ids,
-            changed.Select(e => e.Row.Tool ?? "").Distinct().ToArray(),
-            TasksOf(changed),
-            Days.Select(d => d.UserId).ToArray(),
-            Days.Select(d => d.ProjectId).ToArray(),
-            Days.Select(d => d.Day).ToArray(),
-            Days.Min(d => d.Day),
-        ];
-        await KeepAsync(Query(SelectNearby, nearby, cancellationToken));
+            tools = changed.Select(e => e.Row.Tool ?? "").Distinct().ToArray(),
+            taskIds = TasksOf(changed),
+            userIds = Days.Select(d => d.UserId).ToArray(),
+            projectIds = Days.Select(d => d.ProjectId).ToArray(),
+            days = Days.Select(d => d.Day).ToArray(),
+            firstDay = Days.Min(d => d.Day),
+        };
+        await KeepAsync(StoredEvents.ReadAsync(session.NamedCommand(SelectNearby, nearby), cancellationToken));
     }
 
     /// <summary>Reads what the partitions stored since the snapshot or the previous call.</summary>

@@ -16,15 +16,18 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
 
     /// <summary>Uploads with the same time or totals, and entries for rows that the file no longer has.</summary>
     static readonly string SelectNeighbors = $"""
-        SELECT import_id, coalesce(file = $6 AND first_at <= $4 AND last_at >= $3, false) AS has_same_name, r.*,
+        SELECT import_id,
+            coalesce(file = @file AND first_at <= @last AND last_at >= @first, false) AS has_same_name, r.*,
             (SELECT o.row_id FROM control.uncounted_work w JOIN control.upload_rows o ON {MissingTimeSql.IsRowOfItem}
                 WHERE w.uncounted_id = i.original LIMIT 1) AS supplied_row
         FROM control.imports i CROSS JOIN LATERAL (
             SELECT count(*)::int AS rows, max(day) AS last_day FROM control.upload_rows WHERE import_id = i.import_id) r
-        WHERE tenant = $1 AND (source = $2 OR original IS NOT NULL AND original <> ALL ($7))
-            AND (first_at <= $4 + interval '1 day' AND last_at >= $3 - interval '1 day' OR import_id = ANY ($8)
-                OR $9 AND abs((totals->>'hours')::float8 - $10) < 0.001 AND (totals->>'objects')::bigint = $11)
-            AND import_id IS DISTINCT FROM $5 AND {UploadSql.Remains("i.import_id")}
+        WHERE tenant = @tenant AND (source = @source OR original IS NOT NULL AND original <> ALL (@rowIds))
+            AND (first_at <= @last + interval '1 day' AND last_at >= @first - interval '1 day'
+                OR import_id = ANY (@matched)
+                OR @areDistinctive AND abs((totals->>'hours')::float8 - @hours) < 0.001
+                    AND (totals->>'objects')::bigint = @objects)
+            AND import_id IS DISTINCT FROM @importId AND {UploadSql.Remains("i.import_id")}
         """;
 
     /// <summary>The rows of some uploads that the file lacks, each with all uploads that have it.</summary>
@@ -203,19 +206,22 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         if ((_people.Count > 0 ? _span : upload.Span) is not var (first, last))
             return [];
         var request = upload.Request;
-        var select = database.Command(
+        var select = database.NamedCommand(
             SelectNeighbors,
-            request.Tenant,
-            request.Source,
-            first,
-            last,
-            upload.Id,
-            request.File,
-            _rowIds.ToArray(),
-            _matched.Keys.ToArray(),
-            UploadRow.AreDistinctive(_added.Values.SelectMany(rows => rows)),
-            counted.Hours,
-            counted.Objects
+            new
+            {
+                request.Tenant,
+                request.Source,
+                first,
+                last,
+                importId = upload.Id,
+                request.File,
+                rowIds = _rowIds.ToArray(),
+                matched = _matched.Keys.ToArray(),
+                areDistinctive = UploadRow.AreDistinctive(_added.Values.SelectMany(rows => rows)),
+                counted.Hours,
+                counted.Objects,
+            }
         );
         return (await select.ToListAsync<NeighborUpload>(cancellationToken)).ToDictionary(n => n.ImportId);
     }

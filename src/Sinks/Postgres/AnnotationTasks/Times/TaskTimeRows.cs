@@ -16,7 +16,8 @@ static class TaskTimeRows
 
     const string Insert = $"""
         INSERT INTO task_times ({Columns}) SELECT * FROM unnest(
-            $1::text[], $2::text[], $3::text[], $4::timestamptz[], $5::text[], $6::int[], $7::int[], $8::int[], $9::bytea[])
+            @tenants::text[], @userIds::text[], @projectIds::text[], @days::timestamptz[], @taskIds::text[],
+            @generations::int[], @annotatedSeconds::int[], @reviewedSeconds::int[], @reviewedBuckets::bytea[])
         """;
 
     /// <summary>
@@ -67,16 +68,20 @@ static class TaskTimeRows
 
     static Task<int> InsertAsync(NpgsqlConnection session, List<TaskTime> times, CancellationToken cancellationToken) =>
         session
-            .Command(
+            .NamedCommand(
                 Insert,
-                [
-                    .. PersonDay.ToArrays(times.ConvertAll(t => t.Day)),
-                    times.Select(t => t.TaskId).ToArray(),
-                    times.Select(t => t.Generation).ToArray(),
-                    times.Select(t => t.AnnotatedSeconds).ToArray(),
-                    times.Select(t => t.ReviewedSeconds).ToArray(),
-                    times.Select(t => t.ReviewedBuckets).ToArray(),
-                ]
+                new
+                {
+                    tenants = times.Select(t => t.Day.Person.Tenant).ToArray(),
+                    userIds = times.Select(t => t.Day.Person.UserId).ToArray(),
+                    projectIds = times.Select(t => t.Day.Person.ProjectId).ToArray(),
+                    days = times.Select(t => t.Day.Day).ToArray(),
+                    taskIds = times.Select(t => t.TaskId).ToArray(),
+                    generations = times.Select(t => t.Generation).ToArray(),
+                    annotatedSeconds = times.Select(t => t.AnnotatedSeconds).ToArray(),
+                    reviewedSeconds = times.Select(t => t.ReviewedSeconds).ToArray(),
+                    reviewedBuckets = times.Select(t => t.ReviewedBuckets).ToArray(),
+                }
             )
             .RunAsync(cancellationToken);
 }

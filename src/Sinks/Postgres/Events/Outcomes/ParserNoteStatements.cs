@@ -27,10 +27,13 @@ static class ParserNoteStatements
 
     const string UpsertWordsSql = $"""
         INSERT INTO unknown_words (log_id, day, tenant, project_id, field, word, events)
-        SELECT $1, w.day, w.tenant, w.project_id, w.field, w.word, w.events
-        FROM unnest($2::timestamptz[], $3::text[], $4::text[], $5::text[], $6::text[], $7::bigint[], $8::int[]) AS w (day, tenant, project_id, field, word, events, place)
-        WHERE EXISTS (SELECT FROM unknown_words u WHERE (u.tenant, u.project_id, u.day, u.log_id, u.field, u.word) = (w.tenant, w.project_id, w.day, $1, w.field, w.word))
-            OR w.place + (SELECT count(*) FROM unknown_words u WHERE (u.tenant, u.project_id, u.day, u.log_id) = (w.tenant, w.project_id, w.day, $1)) < {MaxWordsSql}
+        SELECT @logId, w.day, w.tenant, w.project_id, w.field, w.word, w.events
+        FROM unnest(@days::timestamptz[], @tenants::text[], @projectIds::text[], @fields::text[], @words::text[],
+            @events::bigint[], @indexes::int[]) AS w (day, tenant, project_id, field, word, events, place)
+        WHERE EXISTS (SELECT FROM unknown_words u WHERE (u.tenant, u.project_id, u.day, u.log_id, u.field, u.word)
+            = (w.tenant, w.project_id, w.day, @logId, w.field, w.word))
+            OR w.place + (SELECT count(*) FROM unknown_words u WHERE (u.tenant, u.project_id, u.day, u.log_id)
+                = (w.tenant, w.project_id, w.day, @logId)) < {MaxWordsSql}
         ON CONFLICT (tenant, project_id, day, log_id, field, word) DO UPDATE SET events = unknown_words.events + excluded.events
         """;
 
@@ -77,16 +80,19 @@ static class ParserNoteStatements
                 noteCounts.Values.ToArray()
             );
         if (words is not null)
-            yield return SqlCommands.BatchCommand(
+            yield return NamedSqlCommands.BatchCommand(
                 UpsertWordsSql,
-                fence.LogId,
-                SelectTimes(words),
-                SelectStrings(words, k => k.Tenant),
-                SelectStrings(words, k => k.ProjectId),
-                SelectStrings(words, k => k.Field),
-                SelectStrings(words, k => k.CodeOrWord),
-                words.Values.ToArray(),
-                GetIndexesWithinDay(words.Keys)
+                new
+                {
+                    fence.LogId,
+                    days = SelectTimes(words),
+                    tenants = SelectStrings(words, k => k.Tenant),
+                    projectIds = SelectStrings(words, k => k.ProjectId),
+                    fields = SelectStrings(words, k => k.Field),
+                    words = SelectStrings(words, k => k.CodeOrWord),
+                    events = words.Values.ToArray(),
+                    indexes = GetIndexesWithinDay(words.Keys),
+                }
             );
     }
 
