@@ -16,9 +16,11 @@ sealed record SeenSpan(string Name, string Way, string Id, IReadOnlyDictionary<s
 /// <summary>A real Jaeger of one test class, which keeps what it gets in memory.</summary>
 sealed class JaegerServer : IAsyncDisposable
 {
+    const string Program = "jaeger-all-in-one";
     readonly string _script,
         _folder = Directory.CreateTempSubdirectory("pipeline-jaeger-").FullName;
     readonly int _port = Ports.Free(inARow: 7);
+    OwnProcess? _fromPath;
 
     JaegerServer(string script) => _script = script;
 
@@ -27,10 +29,13 @@ sealed class JaegerServer : IAsyncDisposable
     public static async Task<JaegerServer> StartAsync()
     {
         var script = Repository.Toolbox is { } toolbox ? Path.Combine(toolbox, "jaeger", "jaeger") : "";
-        if (!File.Exists(script))
-            Assert.Skip("PIPELINE_TOOLBOX holds no Jaeger that this test could start for itself.");
+        Assert.SkipUnless(
+            File.Exists(script)
+                || (await Bash.RunAsync($"command -v {Program}", TimeSpan.FromMinutes(1))).ExitCode == 0,
+            $"These tests need Jaeger 1.65. Put {Program} on PATH, or set PIPELINE_TOOLBOX."
+        );
         var jaeger = new JaegerServer(script);
-        await jaeger.RunAsync("start");
+        await (File.Exists(script) ? jaeger.RunAsync("start") : jaeger.StartFromPathAsync());
         return jaeger;
     }
 
@@ -91,6 +96,26 @@ sealed class JaegerServer : IAsyncDisposable
             + $": {span.GetProperty("operationName").GetString()}";
     }
 
+    Task StartFromPathAsync()
+    {
+        _fromPath = OwnProcess.AsCurrentUser();
+        string[] command =
+        [
+            Program,
+            $"--query.http-server.host-port=127.0.0.1:{_port}",
+            $"--query.grpc-server.host-port=127.0.0.1:{_port + 1}",
+            $"--collector.otlp.http.host-port=127.0.0.1:{_port + 2}",
+            $"--collector.otlp.grpc.host-port=127.0.0.1:{_port + 3}",
+            $"--admin.http.host-port={_fromPath.Address}",
+            $"--collector.http-server.host-port=127.0.0.1:{_port + 5}",
+            $"--collector.grpc-server.host-port=127.0.0.1:{_port + 6}",
+        ];
+        var probe = $"curl -sf http://127.0.0.1:{_port}/api/services";
+        return _fromPath.EnsureRunningAsync("Jaeger", command, async () =>
+            (await Bash.RunAsync(probe, TimeSpan.FromMinutes(1))).ExitCode == 0
+        );
+    }
+
     /// <summary>Without pipes, which the server would inherit and hold.</summary>
     async Task RunAsync(string command)
     {
@@ -106,7 +131,10 @@ sealed class JaegerServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await RunAsync("stop");
+        if (_fromPath is null)
+            await RunAsync("stop");
+        else
+            await _fromPath.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
     }
 }

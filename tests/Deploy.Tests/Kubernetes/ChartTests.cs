@@ -20,10 +20,11 @@ public sealed class ChartTests
     public Task The_objects_match_the_schemas_of_Kubernetes(string file)
     {
         var check = $"{Repository.Toolbox}/deploy/deploy-check";
-        Assert.SkipUnless(File.Exists(check), "The Kubernetes schemas are in the toolbox. Set PIPELINE_TOOLBOX.");
-        return PassAsync(
-            $"set -o pipefail; {Chart.Template(file)} | '{check}' k8s -skip ServiceMonitor,PrometheusRule -"
-        );
+        // Without the toolbox, kubeconform downloads the schemas.
+        var validate = File.Exists(check)
+            ? $"'{check}' k8s"
+            : "kubeconform -strict -summary -kubernetes-version 1.34.0";
+        return PassAsync($"set -o pipefail; {Chart.Template(file)} | {validate} -skip ServiceMonitor,PrometheusRule -");
     }
 
     [Fact]
@@ -279,7 +280,7 @@ public sealed class ChartTests
         var (exitCode, output) = await Bash.RunAsync($"({command})", Chart.Deadline);
         Assert.SkipWhen(
             exitCode == 127,
-            $"A program is missing. For promtool, run apt-get install prometheus. {output}"
+            $"A program is missing. Put kubeconform on PATH, or for promtool, run apt-get install prometheus. {output}"
         );
         Assert.True(exitCode == 0, output);
     }

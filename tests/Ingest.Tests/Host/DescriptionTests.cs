@@ -11,7 +11,7 @@ public sealed class DescriptionTests
     static readonly string[] KeyRoutes = ["/api/v1/access/", "/api/v1/ops/keys/"];
 
     static IEnumerable<string> RecordedPaths =>
-        File.ReadLines(TestServers.Fixture("offer/http-openapi.txt"))
+        File.ReadLines(Repository.Fixture("offer/http-openapi.txt"))
             .Select(line => line.Split(' ')[1])
             .Distinct()
             .Where(path => !KeyRoutes.Any(route => $"{path}/".StartsWith(route, StringComparison.Ordinal)));
