@@ -1,15 +1,19 @@
 using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
+using Pipeline.Features.Statistics.PayableHours;
 
 namespace Pipeline.Features.Imports.Accounting;
 
-/// <summary>Unites the time of one file's events as the timesheet does, as if no others were stored.</summary>
+/// <summary>
+/// Collects the periods of one file's events for <see cref="PersonTime"/>, as if no others were stored, and finds the
+/// rows that overlap.
+/// </summary>
 sealed class PayableTimeEstimate
 {
-    const long SlotTicks = 10 * TimeSpan.TicksPerSecond;
+    const long SlotTicks = ActiveTime.SlotSeconds * TimeSpan.TicksPerSecond;
 
-    /// <summary>The limit applies to the starts of two slots, so the pause between them is one slot shorter.</summary>
-    static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(TimeLimits.GapSecondsDefault) - new TimeSpan(SlotTicks);
+    /// <summary>Pauses are bridged as the events arrive, so that a run of any length takes one entry.</summary>
+    static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(PersonTime.PauseMsMax);
 
     PersonPeriods _slots = new(PauseMax),
         _durations = new(),
@@ -21,8 +25,7 @@ sealed class PayableTimeEstimate
     public bool IsSplit { get; private set; }
 
     /// <summary>The active time outside the rows that state their time.</summary>
-    public double ActiveMs =>
-        _earlierMs + _slots.All.Sum(p => ToMs(p.End - p.Begin - _stated.TicksWithin(p.UserId, p.Begin, p.End)));
+    public double ActiveMs => _earlierMs + _slots.UserIds.Sum(ActiveMsOf);
 
     /// <param name="ms">The event's duration, or 0 for an outlier.</param>
     /// <returns>How much of the duration overlaps earlier events of the same person.</returns>
@@ -49,6 +52,15 @@ sealed class PayableTimeEstimate
         periods.Add(e.UserId, begin, end);
         // An event that was moved before midnight loses no pay.
         return overlap < 2 * DayEnd.Margin.Ticks ? 0 : ToMs(overlap);
+    }
+
+    double ActiveMsOf(string userId)
+    {
+        var time = new PersonTime();
+        foreach (var (begin, end) in _slots.Of(userId).Concat(_stated.Of(userId)))
+            time.AddPeriod(PersonTime.UnixMs(begin), PersonTime.UnixMs(end));
+        var payableMs = time.Seconds([DateTime.MinValue, DateTime.MaxValue])[0] * 1000;
+        return (double)payableMs - ToMs(_stated.Of(userId).Sum(p => p.End - p.Begin));
     }
 
     static bool TakesTime(ImportedEvent e) =>

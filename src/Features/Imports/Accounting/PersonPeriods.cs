@@ -13,8 +13,9 @@ sealed class PersonPeriods(TimeSpan gap = default)
     /// <summary>If so, the owner must start over with an empty instance.</summary>
     public bool IsFull => _count >= PeriodsMax;
 
-    public IEnumerable<(string UserId, long Begin, long End)> All =>
-        _people.SelectMany(p => p.Value.Ranges, (p, range) => (p.Key, range.Begin, range.End));
+    public IEnumerable<string> UserIds => _people.Keys;
+
+    public IEnumerable<(long Begin, long End)> Of(string userId) => _people.GetValueOrDefault(userId)?.Ranges ?? [];
 
     public void Add(string userId, long begin, long end)
     {
@@ -27,10 +28,6 @@ sealed class PersonPeriods(TimeSpan gap = default)
         _count += periods.Ranges.Count;
     }
 
-    /// <inheritdoc cref="RangeSet.Within"/>
-    public List<(long Begin, long End)> Within(string userId, long begin, long end) =>
-        _people.GetValueOrDefault(userId)?.Within(begin, end) ?? [];
-
     public long TicksWithin(string userId, long begin, long end) =>
-        Within(userId, begin, end).Sum(p => p.End - p.Begin);
+        _people.GetValueOrDefault(userId)?.Within(begin, end).Sum(p => p.End - p.Begin) ?? 0;
 }

@@ -78,7 +78,6 @@ sealed class PayCalculator(PayTransaction pay, string[]? userIds)
     async Task<List<PayLine>> ReadWorkAsync(PayMonth month, PayTerms terms, CancellationToken cancellationToken)
     {
         var (edges, days) = month.SplitAt(terms.Rates);
-        var edgesMs = Array.ConvertAll(edges, edge => (edge - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMillisecond);
         var reader = new WorkReader(
             pay.Session,
             new MetricsQuery(pay.Tenant, null, null) { Edges = edges, Users = userIds }
@@ -88,7 +87,7 @@ sealed class PayCalculator(PayTransaction pay, string[]? userIds)
 
         foreach (var (person, time) in await reader.ReadTimeAsync(terms.People, cancellationToken))
         {
-            var shares = time.Share(edgesMs, (project, period) =>
+            var shares = time.Share(edges, (project, period) =>
                 Priority(terms.Rates.Find(person, project, days[period]))
             );
             foreach (var ((project, period), ms) in shares)

@@ -22,7 +22,7 @@ sealed class WorkReader(NpgsqlConnection session, MetricsQuery query)
         var stated = Command(Stated).StreamAsync<(string, string, bool, byte[])>(cancellationToken);
         await foreach (var (user, project, isDateOnly, statedTimes) in stated)
         {
-            TimeOf(user).AddStated(user, project, isDateOnly, statedTimes);
+            TimeOf(user).AddStated(user, isDateOnly, statedTimes, project);
             withStatedRows.Add($"{user}\n{project}");
         }
         // Daily rollups are much faster to read, but they don't tell measured slots from stated ones.

@@ -15,26 +15,20 @@ sealed record PayableTime(IReadOnlyDictionary<string, decimal[]> Seconds, long S
     public static double Hours(decimal seconds) => (long)(seconds * 1_000_000) / (double)TimeSpan.MicrosecondsPerHour;
 }
 
-/// <summary>
-/// Reads payable time: the union of stated clock times and the active time of all other events, plus the time of rows
-/// that have only a date. It takes at most two statements for any number of people.
-/// </summary>
+/// <summary>Reads the <see cref="PersonTime"/> of any number of people with at most two SQL statements.</summary>
 sealed class PayableTimeReader(NpgsqlDataSource database)
 {
     public async Task<PayableTime> ReadAsync(MetricsQuery query, CancellationToken cancellationToken)
     {
         var sql = new QuerySql(query);
         var stated = sql.Command(database, StatedTimeSql.Stated(sql)).StreamAsync<StatedRows>(cancellationToken);
-        var (people, outliers) = (new Dictionary<string, Person>(), 0L);
+        var (people, outliers) = (new Dictionary<string, PersonTime>(), 0L);
         await foreach (var rows in stated)
         {
             // One user's rows can be stored under several ids.
             var user = query.PersonOf(rows.UserId);
-            people.TryAdd(user, new Person(new(), new(query)));
-            if (rows.IsDateOnly)
-                people[user].DateOnly.Add(rows);
-            else
-                people[user].Clocked.AddStated(rows.Times);
+            people.TryAdd(user, new());
+            people[user].AddStated(rows.UserId, rows.IsDateOnly, rows.Times);
             outliers += rows.Outliers;
         }
         if (people.Count > 0)
@@ -45,7 +39,7 @@ sealed class PayableTimeReader(NpgsqlDataSource database)
     /// <summary>Holds the slots of one person at a time.</summary>
     async Task AddMeasuredAsync(
         MetricsQuery query,
-        Dictionary<string, Person> people,
+        Dictionary<string, PersonTime> people,
         CancellationToken cancellationToken
     )
     {
@@ -66,15 +60,8 @@ sealed class PayableTimeReader(NpgsqlDataSource database)
         void EndUser()
         {
             if (user is not null)
-                people[user].Clocked.AddActive(slots.GetRuns(query.GapSeconds));
+                people[user].AddBridged(slots.GetRuns(query.GapSeconds));
             slots.Clear();
         }
-    }
-
-    /// <summary>Invented clock times are kept apart, because their overlap with real ones means nothing.</summary>
-    sealed record Person(PaidIntervals Clocked, DateOnlyTime DateOnly)
-    {
-        public decimal[] Seconds(IReadOnlyList<DateTime> edges) =>
-            [.. Clocked.Seconds(edges).Zip(DateOnly.Seconds(), decimal.Add)];
     }
 }

@@ -38,16 +38,16 @@ sealed class TimelineReader(NpgsqlDataSource database)
         var stated = await sql.Command(database, StatedTimeSql.Stated(sql)).ToListAsync<StatedRows>(cancellationToken);
         if (!stated.Exists(s => s.IsDateOnly))
             return null;
-        var unknown = new DateOnlyTime(query);
+        var unknown = new PersonTime();
         foreach (var dateOnly in stated.Where(s => s.IsDateOnly))
-            unknown.Add(dateOnly);
+            unknown.AddStated(dateOnly.UserId, isDateOnly: true, dateOnly.Times);
         sql = new QuerySql(query);
         var rows = sql.Command(database, StatedTimeSql.Slots(sql, TimeKind.Measured, TimeKind.Stated))
             .StreamAsync<(string, DateTime, byte[])>(cancellationToken);
         var slots = new SlotUnion();
         await foreach (var (_, bucket, bits) in rows)
             slots.Add(bucket, bits);
-        return (Ranges(slots, query), (double)unknown.Seconds().Sum());
+        return (Ranges(slots, query), (double)unknown.Seconds(query.Edges).Sum());
     }
 
     static List<(DateTime Start, DateTime End)> Ranges(SlotUnion slots, MetricsQuery query)
