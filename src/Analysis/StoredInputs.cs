@@ -64,7 +64,7 @@ sealed class StoredInputs(
         "active_time_s",
     ];
 
-    readonly Turns _readLimiter = new(MaxConcurrentReads);
+    readonly ConcurrencyLimiter _readLimiter = new(MaxConcurrentReads);
 
     /// <summary>Estimates the number of values without querying the database.</summary>
     public static long EstimateValueCount(EventsInput input) =>
@@ -140,7 +140,7 @@ sealed class StoredInputs(
     /// </summary>
     async Task<T> QueryAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellationToken)
     {
-        using var permit = await _readLimiter.TakeAsync(alone: false, cancellationToken);
+        using var permit = await _readLimiter.AcquireAsync(exclusive: false, cancellationToken);
         try
         {
             return await postgres.RunAsync(read, cancellationToken);

@@ -1,104 +1,18 @@
 namespace Pipeline.Hosting;
 
-/// <summary>
-/// A concurrency limiter that grants permits in FIFO order. An exclusive permit is granted only when no other permit is
-/// held, and blocks all others until it is released.
-/// </summary>
-public sealed class Turns
+/// <summary>A public wrapper of <see cref="ConcurrencyLimiter"/>, kept for API compatibility.</summary>
+public sealed class Turns(int max)
 {
-    readonly Func<int> _getLimit;
-    readonly Lock _sync = new();
-    readonly LinkedList<(bool IsExclusive, TaskCompletionSource Entered)> _waiters = [];
-    int _heldPermits;
-    bool _isExclusive;
+    readonly ConcurrencyLimiter _limiter = new(max);
 
-    public Turns(int max)
-        : this(() => max) { }
-
-    /// <param name="getLimit">Returns the current limit. An increase takes effect when the next permit is released.</param>
-    internal Turns(Func<int> getLimit) => _getLimit = getLimit;
-
-    /// <summary>Waits for a permit. Dispose the result to release it.</summary>
-    /// <param name="alone">Whether the permit is exclusive.</param>
     public async Task<Turn> TakeAsync(bool alone, CancellationToken stop)
     {
-        LinkedListNode<(bool, TaskCompletionSource Entered)> node;
-        lock (_sync)
-        {
-            if (_waiters.Count == 0 && TryAcquire(alone))
-                return new Turn(this);
-            node = _waiters.AddLast(
-                (alone, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))
-            );
-        }
-        try
-        {
-            // Task.WaitAsync would go through the thread pool, whose scheduling the simulator can't control.
-            using (
-                stop.UnsafeRegister(
-                    static (entered, token) => ((TaskCompletionSource)entered!).TrySetCanceled(token),
-                    node.Value.Entered
-                )
-            )
-                await node.Value.Entered.Task;
-        }
-        catch (OperationCanceledException)
-        {
-            CancelWait(node!);
-            throw;
-        }
+        await _limiter.AcquireAsync(exclusive: alone, stop);
         return new Turn(this);
     }
 
-    /// <summary>A permit, which must be disposed exactly once.</summary>
     public readonly struct Turn(Turns turns) : IDisposable
     {
-        public void Dispose() => turns.Release();
-    }
-
-    bool TryAcquire(bool exclusive)
-    {
-        if (_isExclusive || _heldPermits >= (exclusive ? 1 : _getLimit()))
-            return false;
-        _heldPermits++;
-        _isExclusive = exclusive;
-        return true;
-    }
-
-    void Release()
-    {
-        lock (_sync)
-        {
-            _heldPermits--;
-            _isExclusive = false;
-            AdmitWaiters();
-        }
-    }
-
-    void CancelWait(LinkedListNode<(bool, TaskCompletionSource Entered)> node)
-    {
-        lock (_sync)
-        {
-            if (node.List is null)
-            {
-                // The permit was granted just as the wait was canceled, so release it.
-                _heldPermits--;
-                _isExclusive = false;
-            }
-            else
-            {
-                _waiters.Remove(node);
-            }
-            AdmitWaiters();
-        }
-    }
-
-    void AdmitWaiters()
-    {
-        while (_waiters.First is { } next && TryAcquire(next.Value.IsExclusive))
-        {
-            _waiters.RemoveFirst();
-            next.Value.Entered.TrySetResult();
-        }
+        public void Dispose() => new ConcurrencyLimiter.Permit(turns._limiter).Dispose();
     }
 }

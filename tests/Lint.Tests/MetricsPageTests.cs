@@ -38,7 +38,7 @@ public sealed class MetricsPageTests
         {
             "CreateCounter" or "CreateObservableCounter" => "counter",
             "CreateGauge" or "CreateObservableGauge" => "gauge",
-            "CreateHistogram" or "Seconds" => "histogram",
+            "CreateHistogram" or "CreateSecondsHistogram" => "histogram",
             _ => null,
         };
     }

@@ -50,7 +50,7 @@ test_environment() {
   [ -e /usr/share/zoneinfo/Asia/Kathmandu ] || ! is_root || need_package tzdata -- "time zones are missing (statistics by time zone)"
   python_ensure
   command -v shellcheck >/dev/null || ! is_root || need_package shellcheck -- "shellcheck is missing (a test lints the scripts)"
-  [ "$1" != test ] || [ "$tier" = fast ] || ! test_selects Console Deploy Pipeline Tracker || node_ensure
+  [ "$1" != test ] || [ "$tier" = fast ] || ! test_selects Analysis Console Deploy Pipeline Tracker || node_ensure
   servers_find "${TEST_SERVERS[@]}"
   if [ "$1" = test ] && [ -n "$faults$compose${TEST_SERVERS[*]}" ]; then
     own_servers_find

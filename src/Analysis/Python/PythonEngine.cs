@@ -12,7 +12,7 @@ enum PythonStatus
     Ready,
 
     /// <summary>Python exited or failed to start, and is being restarted.</summary>
-    RecordRestart,
+    Restarting,
 
     /// <summary>No usable interpreter was found.</summary>
     Unavailable,
@@ -69,7 +69,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         _state.Status == PythonStatus.Ready && _pool.StartError is { } reason
             ? _state with
             {
-                Status = PythonStatus.RecordRestart,
+                Status = PythonStatus.Restarting,
                 Reason = reason,
             }
             : _state;
@@ -341,7 +341,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         log.PythonExited(restartDelay.TotalSeconds, reason);
         _state = _state with
         {
-            Status = PythonStatus.RecordRestart,
+            Status = PythonStatus.Restarting,
             Reason = reason,
             Process = null,
             Restarts = _restarts,

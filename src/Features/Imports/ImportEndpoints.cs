@@ -7,7 +7,6 @@ namespace Pipeline.Features.Imports;
 /// <summary><c>POST /api/v1/sources/…</c>: webhooks and exports of annotation tools, and spreadsheets.</summary>
 static class ImportEndpoints
 {
-    /// <summary>The host must also register an <see cref="IImportPublisher"/>.</summary>
     /// <param name="audit">Records a request in the audit log. Other imports must work without PostgreSQL, so it runs
     /// only for replacements.</param>
     public static void MapImporters(this IEndpointRouteBuilder events, IEndpointFilter audit)

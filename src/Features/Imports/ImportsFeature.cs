@@ -18,6 +18,7 @@ namespace Pipeline.Features.Imports;
 /// <summary>Files, webhooks, corrections and undo. See docs/guides/importing.md.</summary>
 static class ImportsFeature
 {
+    /// <summary>The host must also register an <see cref="IImportPublisher"/>.</summary>
     public static void AddImports(this IServiceCollection services)
     {
         services

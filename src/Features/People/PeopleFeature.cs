@@ -20,7 +20,8 @@ static class PeopleFeature
         services.AddOnQueryPool<NameStore>().AddSingleton<VisibleNames>();
         services.AddSingleton<TeamZones>();
         services.AddOnQueryPool<InvitationStore>().AddOnQueryPool<Invitees>();
-        services.AddSingleton<IPeopleDirectory>(p => p.GetRequiredService<Invitees>());
+        // This one uses the main pool, so that an erasure doesn't wait behind slow reports.
+        services.AddSingleton<IPeopleDirectory, Invitees>();
     }
 
     public static void MapPeople(this FeatureRoutes routes)

@@ -16,6 +16,7 @@ namespace Pipeline.Features.Statistics;
 /// <summary>Metrics by person, project and tool, timesheets and exports. See docs/metrics.md.</summary>
 static class StatisticsFeature
 {
+    /// <summary>The host must also register an <see cref="IPendingWork"/>.</summary>
     public static void AddStatistics(this IServiceCollection services, IConfiguration configuration)
     {
         services

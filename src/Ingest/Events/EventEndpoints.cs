@@ -37,7 +37,7 @@ static class EventEndpoints
         IngestMetrics metrics,
         KeyRateLimiter rateLimiter,
         EventPrivacy privacy,
-        [FromKeyedServices(ParseLimiterKey)] Turns parseLimiter,
+        [FromKeyedServices(ParseLimiterKey)] ConcurrencyLimiter parseLimiter,
         TimeProvider clock,
         IOptions<IngestOptions> options
     )
@@ -53,7 +53,7 @@ static class EventEndpoints
         // 2. Limit parsing to one batch per core. The limit is here and not in middleware, so that rejections stay fast
         // under overload.
         if (problem is null)
-            using (await parseLimiter.TakeAsync(alone: false, CancellationToken.None))
+            using (await parseLimiter.AcquireAsync(exclusive: false, CancellationToken.None))
             {
                 // 3. Parse and validate each event. An invalid event doesn't affect the others.
                 problem = isNdjson ? NdjsonReader.Read(batch, http.Request.Query) : BatchReader.Read(batch);

@@ -11,7 +11,7 @@ static class EventServices
     public static void AddEvents(this IServiceCollection services)
     {
         services.AddSingleton(p => new InFlightBytes(p.GetRequiredService<IngestOptions>().InFlightBytesMax));
-        services.AddKeyedSingleton(EventEndpoints.ParseLimiterKey, new Turns(Environment.ProcessorCount));
+        services.AddKeyedSingleton(EventEndpoints.ParseLimiterKey, new ConcurrencyLimiter(Environment.ProcessorCount));
         services.AddSingleton(p => p.GetRequiredService<KafkaOptions>().CreateAdminConfig());
         services.AddKafkaWatchdog(p => [p.GetRequiredService<KafkaOptions>().EventsTopic]);
         services.AddSingleton<EventProducer>().AddSingleton<RecordProducer>().AddSingleton<IngestMetrics>();

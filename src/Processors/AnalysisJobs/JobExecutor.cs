@@ -17,7 +17,7 @@ sealed class JobExecutor(
 {
     public static readonly TimeSpan EngineFullDelay = TimeSpan.FromMilliseconds(20);
 
-    readonly Turns _isolation = new(int.MaxValue);
+    readonly ConcurrencyLimiter _isolation = new(int.MaxValue);
 
     /// <summary>
     /// How long a job that was estimated to be short may block its partition. If it takes longer, the estimate was
@@ -44,7 +44,7 @@ sealed class JobExecutor(
     /// Acquires the permit that is held while jobs from the topic run. An exclusive permit blocks all other such jobs
     /// in this process, so that a crash can be attributed to one job.
     /// </summary>
-    public Task<Turns.Turn> AcquireAsync(bool exclusive, CancellationToken cancellationToken) =>
+    public Task<ConcurrencyLimiter.Permit> AcquireAsync(bool exclusive, CancellationToken cancellationToken) =>
         _isolation.TakeAsync(exclusive, cancellationToken);
 
     /// <param name="maxTimeout">Caps the request's own timeout.</param>

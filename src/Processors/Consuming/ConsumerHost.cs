@@ -56,7 +56,7 @@ sealed class ConsumerHost(
         var settings = new WorkerSettings(
             Name,
             options,
-            new Turns(() => MaxConcurrentBatches),
+            new ConcurrencyLimiter(() => MaxConcurrentBatches),
             clock,
             metrics,
             log,

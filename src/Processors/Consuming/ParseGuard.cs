@@ -8,13 +8,13 @@ namespace Pipeline.Processors.Consuming;
 /// Guards the code that parses records, which may throw, hang or crash the process. All consumers share the guard,
 /// because a poison record in one of them crashes them all.
 /// </summary>
-sealed class ParseGuard(Turns limiter, ProcessingDeadline deadline, FailureLimit failures)
+sealed class ParseGuard(ConcurrencyLimiter limiter, ProcessingDeadline deadline, FailureLimit failures)
 {
     readonly ConcurrentDictionary<TopicPartition, bool> _suspected = new();
 
     public static ParseGuard Create(ProcessorsOptions options, TimeProvider clock) =>
         new(
-            new Turns(int.MaxValue),
+            new ConcurrencyLimiter(int.MaxValue),
             new ProcessingDeadline(options.ProcessingDeadline, clock),
             new FailureLimit(options.FaultyRecordsMax, clock)
         );
@@ -40,7 +40,7 @@ sealed class ParseGuard(Turns limiter, ProcessingDeadline deadline, FailureLimit
     /// Acquires a shared or exclusive permit to parse records. An exclusive permit blocks all other partitions, so that
     /// a crash can be attributed to a single record.
     /// </summary>
-    public Task<Turns.Turn> AcquireAsync(bool exclusive, CancellationToken cancellationToken) =>
+    public Task<ConcurrencyLimiter.Permit> AcquireAsync(bool exclusive, CancellationToken cancellationToken) =>
         limiter.TakeAsync(exclusive, cancellationToken);
 
     /// <summary>Runs the parsing code with a shared permit and the deadline.</summary>

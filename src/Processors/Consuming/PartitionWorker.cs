@@ -209,7 +209,7 @@ sealed class PartitionWorker(
             if (offsetLimit <= NextOffset)
                 return false;
             RecordBatch batch;
-            using (await settings.BatchLimiter.TakeAsync(alone: false, _stopping.Token))
+            using (await settings.BatchLimiter.AcquireAsync(exclusive: false, _stopping.Token))
             {
                 batch = Queue.Take(_batchLimit.Apply(options.BatchEventsMax), options.BatchBytesMax, offsetLimit);
                 _batchLimit.OnStarted(batch.Records.Count);

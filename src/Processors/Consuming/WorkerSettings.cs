@@ -10,7 +10,7 @@ namespace Pipeline.Processors.Consuming;
 sealed record WorkerSettings(
     string Consumer,
     ProcessorsOptions Options,
-    Turns BatchLimiter,
+    ConcurrencyLimiter BatchLimiter,
     TimeProvider Clock,
     ProcessorMetrics Metrics,
     ILogger Log,

@@ -27,7 +27,7 @@ sealed class ReplayPartition(
     StoredRecords rows,
     ReplayPositions positions,
     ReplayThrottle throttle,
-    Turns rowBatchLimiter,
+    ConcurrencyLimiter rowBatchLimiter,
     TimeProvider clock,
     PartitionVerifier verifier
 ) : IPartitionProcessor
@@ -228,7 +228,7 @@ sealed class ReplayPartition(
         var (topicPartition, isConfigured) = (new TopicPartition(topic, generation.Partition), topics.Contains(topic));
         while (next < end)
         {
-            using var permit = await rowBatchLimiter.TakeAsync(alone: false, cancellationToken);
+            using var permit = await rowBatchLimiter.AcquireAsync(exclusive: false, cancellationToken);
             var (records, pageEnd) = await ReadPageAsync(generation, next, end, cancellationToken);
             next = await StoreAsync(
                 processor,

@@ -32,7 +32,7 @@ sealed class ReplayProcessor(
 {
     readonly EventsPostgresProcessor _events = live.ForReplay(createStore, liveOutcomes);
     readonly ReplayThrottle _throttle = new(clock, liveWork);
-    readonly Turns _rowBatchLimiter = new(1);
+    readonly ConcurrencyLimiter _rowBatchLimiter = new(1);
 
     public string Name => "replay";
 

@@ -30,7 +30,7 @@ sealed class ReplayThrottle(TimeProvider clock, LiveLoad? live = null)
         PollInterval = TimeSpan.FromMilliseconds(100);
 
     readonly Lock _sync = new();
-    readonly Turns _limiter = new(1);
+    readonly ConcurrencyLimiter _limiter = new(1);
     readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     DateTimeOffset _nextAllowedAt;
 
@@ -57,7 +57,7 @@ sealed class ReplayThrottle(TimeProvider clock, LiveLoad? live = null)
             await store(records);
             return;
         }
-        using var permit = await _limiter.TakeAsync(alone: false, cancellationToken);
+        using var permit = await _limiter.AcquireAsync(exclusive: false, cancellationToken);
         var started = clock.GetTimestamp();
         var liveRate = live!.HasBacklog ? 0 : live.RecordsPerSecond;
         var partSize = Math.Min(records, Math.Max(MinPartRecords, (int)(liveRate * PartWindow.TotalSeconds)));

@@ -120,7 +120,7 @@ public sealed class EmbeddedWorkerTests
             One(o);
             o.PythonInterpreter = fake;
         });
-        Assert.Equal(PythonStatus.RecordRestart, engine.State.Status);
+        Assert.Equal(PythonStatus.Restarting, engine.State.Status);
         Assert.Contains("/nowhere/libpython3.so", engine.State.Reason, StringComparison.Ordinal);
     }
 }

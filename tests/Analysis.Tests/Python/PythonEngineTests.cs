@@ -221,7 +221,7 @@ public sealed class PythonEngineTests
         var engine = await folder.StartAsync(o =>
             (o.PythonFolder, o.PythonInterpreter) = (folder.Folder, "/usr/bin/python3")
         );
-        Assert.Equal(PythonStatus.RecordRestart, engine.State.Status);
+        Assert.Equal(PythonStatus.Restarting, engine.State.Status);
         Assert.Contains("protocol version 9, but this host uses 1", engine.State.Reason, StringComparison.Ordinal);
         Assert.Equal(PythonErrorCode.UnknownAlgorithm, (await CallAsync(engine, "echo", [1])).Error?.Code);
     }

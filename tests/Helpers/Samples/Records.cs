@@ -36,7 +36,7 @@ static class Records
 
     public static ParseGuard Reading(int faultyMax = 100) =>
         new(
-            new Turns(int.MaxValue),
+            new ConcurrencyLimiter(int.MaxValue),
             new ProcessingDeadline(TimeSpan.FromSeconds(30), TimeProvider.System),
             new FailureLimit(faultyMax, TimeProvider.System)
         );

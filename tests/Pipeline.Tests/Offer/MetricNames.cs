@@ -18,7 +18,7 @@ static class MetricNames
                 "CreateCounter" or "CreateObservableCounter" => "counter",
                 "CreateGauge" or "CreateObservableGauge" or "CreateUpDownCounter" or "CreateObservableUpDownCounter" =>
                     "gauge",
-                "CreateHistogram" or "Seconds" => "histogram",
+                "CreateHistogram" or "CreateSecondsHistogram" => "histogram",
                 _ => null,
             };
             if (

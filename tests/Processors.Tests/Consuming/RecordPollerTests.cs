@@ -130,7 +130,7 @@ public sealed class RecordPollerTests
             var settings = new WorkerSettings(
                 consumer.Name,
                 new ProcessorsOptions(),
-                new Turns(1),
+                new ConcurrencyLimiter(1),
                 TimeProvider.System,
                 metrics,
                 Log,

@@ -235,7 +235,7 @@ public sealed class AbandonedTopicTests
             records,
             new ReplayPositions(store.Pool),
             new ReplayThrottle(TimeProvider.System),
-            new Turns(1),
+            new ConcurrencyLimiter(1),
             clock,
             // The topic is empty, so nothing is scanned.
             new PartitionVerifier(

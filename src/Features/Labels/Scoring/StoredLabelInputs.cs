@@ -21,7 +21,7 @@ sealed class StoredLabelInputs(NpgsqlDataSource database) : IStoredLabels
 
     const int QuestionsShownMax = 20;
 
-    readonly Turns _readLimiter = new(MaxConcurrentReads);
+    readonly ConcurrencyLimiter _readLimiter = new(MaxConcurrentReads);
 
     public async Task<StoredInput> ReadAsync(
         string tenant,
@@ -30,7 +30,7 @@ sealed class StoredLabelInputs(NpgsqlDataSource database) : IStoredLabels
         CancellationToken cancellationToken
     )
     {
-        using var permit = await _readLimiter.TakeAsync(alone: false, cancellationToken);
+        using var permit = await _readLimiter.AcquireAsync(exclusive: false, cancellationToken);
         try
         {
             var (project, people, isLinked) = await ReadProjectAsync(tenant, input.ProjectId, cancellationToken);

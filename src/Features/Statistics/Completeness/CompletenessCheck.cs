@@ -71,8 +71,3 @@ sealed class CompletenessCheck(
         return reasons;
     }
 }
-
-static class CompletenessServices
-{
-    /// <summary>The host must also register an <see cref="IPendingWork"/>.</summary>
-}

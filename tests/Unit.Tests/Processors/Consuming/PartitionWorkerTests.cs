@@ -16,7 +16,7 @@ public sealed class PartitionWorkerTests
         new(
             "road",
             new ProcessorsOptions { BatchLinger = TimeSpan.Zero },
-            new Turns(1),
+            new ConcurrencyLimiter(1),
             TimeProvider.System,
             ActivatorUtilities.CreateInstance<ProcessorMetrics>(services, TimeProvider.System),
             NullLogger.Instance,
@@ -125,7 +125,7 @@ public sealed class PartitionWorkerTests
         var settings = new WorkerSettings(
             "quiet",
             options,
-            new Turns(1),
+            new ConcurrencyLimiter(1),
             clock,
             metrics,
             NullLogger.Instance,
@@ -157,7 +157,7 @@ public sealed class PartitionWorkerTests
         var settings = new WorkerSettings(
             "quiet",
             options,
-            new Turns(1),
+            new ConcurrencyLimiter(1),
             clock,
             metrics,
             NullLogger.Instance,

@@ -36,7 +36,7 @@ sealed class SimulatedProcess
         _workers = new WorkerSettings(
             "events-postgres",
             _options,
-            new Turns(_options.ConcurrentBatchesMax),
+            new ConcurrencyLimiter(_options.ConcurrentBatchesMax),
             world.Order.Clock,
             Metrics,
             NullLogger.Instance,
@@ -73,7 +73,7 @@ sealed class SimulatedProcess
     {
         var clock = _world.Order.Clock;
         var reading = new ParseGuard(
-            new Turns(int.MaxValue),
+            new ConcurrencyLimiter(int.MaxValue),
             new ProcessingDeadline(_options.ProcessingDeadline, clock),
             new FailureLimit(_options.FaultyRecordsMax, clock)
         );

@@ -14,8 +14,6 @@ static partial class ChineseText
 
     static readonly Dictionary<char, char> Simplified = Pairs.Chunk(2).ToDictionary(p => p[0], p => p[1]);
 
-    public static bool IsHan(char c) => c is >= '\u4e00' and <= '\u9fff';
-
     public static bool HasHan(string text) => text.AsSpan().ContainsAnyInRange('\u4e00', '\u9fff');
 
     /// <summary>Also converts full-width characters. Use it to compare words, and never for stored names.</summary>

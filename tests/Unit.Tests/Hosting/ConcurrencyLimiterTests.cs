@@ -2,17 +2,17 @@ using Pipeline.Hosting;
 
 namespace Pipeline.Unit.Tests.Hosting;
 
-public sealed class TurnsTests
+public sealed class ConcurrencyLimiterTests
 {
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task No_more_than_the_bound_are_out_and_the_next_comes_when_one_is_given_back()
     {
-        var turns = new Turns(2);
-        var first = await turns.TakeAsync(alone: false, Stop);
-        await turns.TakeAsync(alone: false, Stop);
-        var third = turns.TakeAsync(alone: false, Stop);
+        var turns = new ConcurrencyLimiter(2);
+        var first = await turns.AcquireAsync(exclusive: false, Stop);
+        await turns.AcquireAsync(exclusive: false, Stop);
+        var third = turns.AcquireAsync(exclusive: false, Stop);
         Assert.False(third.IsCompleted);
         first.Dispose();
         await third.WaitAsync(TimeSpan.FromSeconds(10), Stop);
@@ -22,11 +22,14 @@ public sealed class TurnsTests
     public async Task A_changed_limit_applies_when_the_next_permit_is_returned()
     {
         var limit = 2;
-        var turns = new Turns(() => limit);
-        var (first, second) = (await turns.TakeAsync(alone: false, Stop), await turns.TakeAsync(alone: false, Stop));
+        var turns = new ConcurrencyLimiter(() => limit);
+        var (first, second) = (
+            await turns.AcquireAsync(exclusive: false, Stop),
+            await turns.AcquireAsync(exclusive: false, Stop)
+        );
         limit = 1;
         first.Dispose();
-        Task[] waiting = [.. Enumerable.Range(0, 3).Select(_ => turns.TakeAsync(alone: false, Stop))];
+        Task[] waiting = [.. Enumerable.Range(0, 3).Select(_ => turns.AcquireAsync(exclusive: false, Stop))];
         Assert.DoesNotContain(waiting, turn => turn.IsCompleted);
         limit = 3;
         second.Dispose();
@@ -36,11 +39,11 @@ public sealed class TurnsTests
     [Fact]
     public async Task One_that_is_to_be_alone_waits_for_all_others_and_keeps_later_ones_waiting()
     {
-        var turns = new Turns(10);
-        var first = await turns.TakeAsync(alone: false, Stop);
-        var second = await turns.TakeAsync(alone: false, Stop);
-        var alone = turns.TakeAsync(alone: true, Stop);
-        var later = turns.TakeAsync(alone: false, Stop);
+        var turns = new ConcurrencyLimiter(10);
+        var first = await turns.AcquireAsync(exclusive: false, Stop);
+        var second = await turns.AcquireAsync(exclusive: false, Stop);
+        var alone = turns.AcquireAsync(exclusive: true, Stop);
+        var later = turns.AcquireAsync(exclusive: false, Stop);
         first.Dispose();
         Assert.False(alone.IsCompleted);
         second.Dispose();
@@ -53,11 +56,11 @@ public sealed class TurnsTests
     [Fact]
     public async Task Who_gives_up_waiting_holds_up_nobody()
     {
-        var turns = new Turns(1);
-        var first = await turns.TakeAsync(alone: false, Stop);
+        var turns = new ConcurrencyLimiter(1);
+        var first = await turns.AcquireAsync(exclusive: false, Stop);
         using var impatient = new CancellationTokenSource();
-        var alone = turns.TakeAsync(alone: true, impatient.Token);
-        var later = turns.TakeAsync(alone: false, Stop);
+        var alone = turns.AcquireAsync(exclusive: true, impatient.Token);
+        var later = turns.AcquireAsync(exclusive: false, Stop);
         await impatient.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => alone);
         first.Dispose();
@@ -68,7 +71,7 @@ public sealed class TurnsTests
     public async Task Under_load_from_all_sides_the_bound_and_the_solitude_hold()
     {
         const int max = 3;
-        var turns = new Turns(max);
+        var turns = new ConcurrencyLimiter(max);
         int shared = 0,
             alone = 0,
             taken = 0;
@@ -88,7 +91,7 @@ public sealed class TurnsTests
                                     impatient.CancelAfter(TimeSpan.FromMicroseconds(random.Next(200)));
                                 try
                                 {
-                                    using var turn = await turns.TakeAsync(solitary, impatient.Token);
+                                    using var turn = await turns.AcquireAsync(solitary, impatient.Token);
                                     var (others, solitaries) = (
                                         Interlocked.Increment(ref shared),
                                         solitary ? Interlocked.Increment(ref alone) : Volatile.Read(ref alone)
@@ -112,6 +115,19 @@ public sealed class TurnsTests
                 )
         );
         Assert.True(taken > 1000, $"only {taken} turns were taken");
-        using var last = await turns.TakeAsync(alone: true, Stop).WaitAsync(TimeSpan.FromSeconds(10), Stop);
+        using var last = await turns.AcquireAsync(exclusive: true, Stop).WaitAsync(TimeSpan.FromSeconds(10), Stop);
+    }
+
+    [Fact]
+    public async Task The_released_wrapper_waits_for_an_exclusive_permit()
+    {
+        var turns = new Turns(max: 2);
+        var first = await turns.TakeAsync(alone: true, stop: default);
+        var second = turns.TakeAsync(alone: false, stop: default);
+        Assert.False(second.IsCompleted);
+
+        first.Dispose();
+
+        await second.WaitAsync(TimeSpan.FromMinutes(1));
     }
 }
