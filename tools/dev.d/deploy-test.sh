@@ -79,6 +79,8 @@ deploy_test_next() {
 deploy_test_next_files() {
   local work=$out/work
   echo 'CREATE TABLE next_release (id int PRIMARY KEY);' >src/Sinks/Postgres/Schema/Control/9000_next_release.sql
+  echo 'static partial class SinkTables { static TableDeclaration Next => new("control.next_release", TableKind.State, ""); }' \
+    >>src/Sinks/Postgres/Schema/Tables.cs
   release_dotnet build src/Cli -p:VersionPrefix="$NEXT_VERSION"
   mkdir -p "$work/pipeline-$NEXT_VERSION" "$work/image/files"
   cp src/Cli/bin/Release/net10.0/{pipeline,Pipeline.*}.{dll,pdb} "$work/image/files/"

@@ -64,7 +64,11 @@ sealed class Backup(
                     ?? throw new BackupException(
                         "No revision is live, because a restore into this database has not finished."
                     );
-                if (await catalog.CheckDeclaredAsync(connection, cancellationToken) is { } error)
+                // A rollback backs up the tables of a later release. Only that release can restore and check them.
+                if (
+                    await catalog.CheckDeclaredAsync(connection, cancellationToken) is { } error
+                    && !await Migrations.IsDatabaseNewerAsync(connection, cancellationToken)
+                )
                     throw new BackupException(error);
                 // A unique application name identifies the dump's session.
                 var name = $"pipeline-backup-{Guid.NewGuid():N}"[..24];

@@ -339,6 +339,19 @@ public sealed class BackupTests : IDisposable
         Assert.Equal((1, 1), (await other.CountAsync("control.live"), await other.CountAsync("public.sample")));
     }
 
+    [Fact]
+    public async Task The_tables_of_a_later_release_do_not_stop_a_backup()
+    {
+        await using var store = await Store.MigratedAsync();
+        await store.ExecuteAsync(
+            "CREATE TABLE control.later (); INSERT INTO control.migrations VALUES ('control', 9000, 'later', '')"
+        );
+
+        await BackUpAsync(store);
+
+        Assert.True(System.IO.File.Exists(File));
+    }
+
     static DataCatalog WithSample =>
         new([.. AllFeatures.Catalog.Tables, new("control.sample", TableKind.Fact, "")], []);
 

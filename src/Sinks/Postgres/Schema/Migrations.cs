@@ -209,6 +209,15 @@ sealed partial class Migrations(
     [GeneratedRegex(@"^DROP VIEW IF EXISTS pipeline\.[^;]*;", RegexOptions.Multiline)]
     private static partial Regex DropViewStatement();
 
+    /// <summary>Whether a later release has migrated the database.</summary>
+    public static Task<bool> IsDatabaseNewerAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        connection
+            .Command(
+                "SELECT EXISTS (SELECT FROM control.migrations WHERE version > $1)",
+                ReadFiles("Control").Concat(ReadFiles("Revision")).Max(file => file.Version)
+            )
+            .SingleAsync<bool>(cancellationToken);
+
     internal static async Task<Dictionary<int, string>> ReadAppliedAsync(
         NpgsqlConnection connection,
         string schema,
