@@ -11,7 +11,7 @@ static class InstrumentationBenchmark
     /// <summary>As long as the runtime still compiles the hosts' code.</summary>
     const int TurnsBefore = 8;
 
-    const int ConcurrencyLimiter = 12;
+    const int Turns = 12;
 
     /// <summary>A host that is observed in one way.</summary>
     sealed record Kind(string Name, IEnumerable<(string, string)> Settings, bool IsTraced);
@@ -54,7 +54,7 @@ static class InstrumentationBenchmark
             {
                 foreach (var kind in kinds)
                     hosts.Add(await start(kind));
-                for (var turn = -TurnsBefore; turn < ConcurrencyLimiter; turn++)
+                for (var turn = -TurnsBefore; turn < Turns; turn++)
                 {
                     var seconds = await Task.WhenAll(hosts.Select(CpuAsync));
                     if (turn >= 0)

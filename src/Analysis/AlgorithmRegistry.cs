@@ -1,8 +1,5 @@
-using System.Text.Json;
 using Pipeline.Analysis.Native;
 using Pipeline.Analysis.Python;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis;
 

@@ -1,8 +1,6 @@
 using System.Buffers;
-using System.Text.Json;
 using Pipeline.Analysis.Native;
 using Pipeline.Analysis.Python;
-using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis;
 

@@ -1,6 +1,3 @@
-using Pipeline.Contracts.Analysis;
-using Pipeline.Hosting;
-
 namespace Pipeline.Analysis;
 
 /// <summary>Wraps an algorithm's execution in a tracing span that is named after the algorithm.</summary>

@@ -2,7 +2,6 @@ using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Gateway;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Replays;
-using Pipeline.Hosting;
 
 namespace Pipeline.Analysis;
 

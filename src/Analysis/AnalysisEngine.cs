@@ -1,6 +1,4 @@
 using Pipeline.Analysis.Labels;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis;
 

@@ -5,7 +5,6 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Http;
 using Pipeline.Analysis.Python;
-using Pipeline.Hosting;
 using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Analysis;

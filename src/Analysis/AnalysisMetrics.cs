@@ -3,7 +3,6 @@ using System.Diagnostics.Metrics;
 using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Native;
 using Pipeline.Analysis.Python;
-using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis;
 

@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Analysis;
-
 namespace Pipeline.Analysis;
 
 /// <summary>Describes how a result was computed.</summary>

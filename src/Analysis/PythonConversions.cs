@@ -1,7 +1,5 @@
 using System.Buffers;
-using System.Text.Json;
 using Pipeline.Analysis.Python;
-using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis;
 

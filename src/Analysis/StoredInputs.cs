@@ -1,13 +1,5 @@
-using System.Globalization;
-using System.Text.Json;
-using Npgsql;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Analysis;
-using Pipeline.Contracts.Ids;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Metrics;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Analysis;

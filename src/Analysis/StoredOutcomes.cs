@@ -1,6 +1,3 @@
-using System.Text.Json;
-using Pipeline.Contracts.Analysis;
-
 namespace Pipeline.Analysis;
 
 /// <summary>

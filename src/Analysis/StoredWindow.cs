@@ -1,5 +1,3 @@
-using System.Globalization;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Metrics;
 
 namespace Pipeline.Analysis;

@@ -1,6 +1,5 @@
 using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Labels;
-using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis;
 

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Pipeline.Cli.Commands;
 using Pipeline.Cli.Commands.Connectors;
 using Pipeline.Cli.Commands.DeadLetters;

@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Text;
-
 namespace Pipeline.Cli;
 
 /// <summary>Escapes untrusted text, so that it can't inject control sequences into a terminal.</summary>

@@ -1,4 +1,3 @@
-using System.Text;
 using Pipeline.Hosting;
 
 namespace Pipeline.Cli;

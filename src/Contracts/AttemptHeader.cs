@@ -1,7 +1,4 @@
 using System.Buffers.Text;
-using System.Globalization;
-using System.Text;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Contracts;
 

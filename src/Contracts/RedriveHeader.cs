@@ -1,7 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
-using System.Text;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Contracts;
 

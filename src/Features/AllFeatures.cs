@@ -1,5 +1,4 @@
 using Pipeline.Analysis;
-using Pipeline.Features.Common;
 using Pipeline.Features.Connectors;
 using Pipeline.Features.Imports;
 using Pipeline.Features.Imports.Uploads.Api;

@@ -1,5 +1,3 @@
-using Pipeline.Contracts;
-
 namespace Pipeline.Hosting;
 
 /// <summary>A host command, as listed in the help text.</summary>

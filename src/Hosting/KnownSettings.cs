@@ -1,4 +1,3 @@
-using Pipeline.Contracts;
 using Pipeline.Hosting.Settings;
 
 namespace Pipeline.Hosting;

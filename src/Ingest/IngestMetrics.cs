@@ -1,7 +1,5 @@
 using System.Diagnostics.Metrics;
-using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Labels;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Ingest.Events;
 using Pipeline.Ingest.Limits;

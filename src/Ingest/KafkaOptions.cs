@@ -1,6 +1,5 @@
 using System.ComponentModel.DataAnnotations;
 using Confluent.Kafka;
-using Pipeline.Contracts;
 using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Ingest;

@@ -1,6 +1,3 @@
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting.Access;
-
 namespace Pipeline.Ingest;
 
 /// <summary>The root document with its links, and the JSON Schema of an event.</summary>

@@ -1,7 +1,5 @@
 using System.ComponentModel;
 using System.Reflection;
-using System.Text.Json;
-using Pipeline.Contracts;
 
 namespace Pipeline.Metrics;
 

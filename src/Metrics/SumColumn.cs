@@ -1,6 +1,4 @@
 using System.Reflection;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Metrics;
 

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Pipeline.Metrics;
 
 /// <summary>The start time of an event that names an annotation task.</summary>

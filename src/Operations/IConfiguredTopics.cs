@@ -1,4 +1,3 @@
-using System.Globalization;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Operations;

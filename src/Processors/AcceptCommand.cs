@@ -1,8 +1,4 @@
-using Npgsql;
-using Pipeline.Hosting;
 using Pipeline.Processors.Consuming;
-using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors;
 

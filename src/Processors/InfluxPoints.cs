@@ -1,5 +1,3 @@
-using Pipeline.Contracts;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Operations.Replays.Points;
 using Pipeline.Operations.Tenants;

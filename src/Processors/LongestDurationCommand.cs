@@ -1,5 +1,3 @@
-using Npgsql;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Settings;
 using Pipeline.Sinks.Queries;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Confluent.Kafka;
-using Pipeline.Contracts.Events;
 using Pipeline.Hosting.Health;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.DeadLetters;

@@ -1,6 +1,5 @@
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Npgsql;
 using Pipeline.Analysis;
 using Pipeline.Analysis.Grpc;
 using Pipeline.Analysis.Http;
@@ -9,7 +8,6 @@ using Pipeline.Features;
 using Pipeline.Features.Imports;
 using Pipeline.Features.Labels;
 using Pipeline.Features.Progress;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Http;
@@ -29,7 +27,6 @@ using Pipeline.Processors.Retries;
 using Pipeline.Processors.Retries.RabbitMq;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Influx;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Processors;

@@ -1,5 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using Pipeline.Hosting;
 using Pipeline.Operations.Advisor.Tuning;
 
 namespace Pipeline.Processors;

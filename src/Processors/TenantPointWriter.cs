@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Net;
 using Pipeline.Operations.Tenants;
 using Pipeline.Sinks.Influx;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors;
 

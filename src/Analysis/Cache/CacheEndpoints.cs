@@ -1,11 +1,8 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
-using System.Text.Json;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Pipeline.Analysis.Gateway;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Hosting.Http;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Cache;
 

@@ -1,6 +1,3 @@
-using Npgsql;
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Analysis.Cache;
 
 /// <param name="Bytes">The size of the results, plus an estimated overhead for each row.</param>

@@ -1,9 +1,6 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using System.Text;
-using System.Text.Json;
-using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis.Cache;
 

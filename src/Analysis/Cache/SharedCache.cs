@@ -1,8 +1,5 @@
 using System.Runtime.InteropServices;
-using Npgsql;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Cache;
 

@@ -1,5 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using Pipeline.Hosting;
 
 namespace Pipeline.Analysis.Gateway;
 

@@ -1,9 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
-using System.Text.Json;
 using Microsoft.Extensions.Options;
-using Pipeline.Contracts;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Engines;
 
 namespace Pipeline.Analysis.Gateway;

@@ -1,6 +1,3 @@
-using System.Text;
-using System.Text.Json;
-
 namespace Pipeline.Analysis.Gateway;
 
 /// <summary>Hashes the fields that determine a result, so that equal requests reach the same engine's cache.</summary>

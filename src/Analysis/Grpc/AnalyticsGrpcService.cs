@@ -1,9 +1,6 @@
-using System.Globalization;
 using System.Reflection;
-using System.Text;
 using Grpc.Core;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Hosting.Access;
 using Pipeline.Processors.Analysis.Grpc.Messages;
 

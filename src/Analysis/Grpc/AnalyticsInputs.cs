@@ -1,5 +1,3 @@
-using System.Text;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Processors.Analysis.Grpc.Messages;
 
 namespace Pipeline.Analysis.Grpc;

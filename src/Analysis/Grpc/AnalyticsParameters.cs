@@ -1,10 +1,3 @@
-using System.Globalization;
-using System.Text;
-using System.Text.Json;
-using System.Text.Json.Nodes;
-using Pipeline.Contracts.Analysis;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Analysis.Grpc;
 
 /// <summary>

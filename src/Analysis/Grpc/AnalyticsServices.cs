@@ -2,7 +2,6 @@ using Grpc.AspNetCore.HealthChecks;
 using Grpc.AspNetCore.Server;
 using Grpc.Net.Compression;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 
 namespace Pipeline.Analysis.Grpc;

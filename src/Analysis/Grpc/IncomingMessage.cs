@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
-using Pipeline.Hosting;
 
 namespace Pipeline.Analysis.Grpc;
 

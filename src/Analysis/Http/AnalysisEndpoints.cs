@@ -1,6 +1,4 @@
-using System.Text.Json;
 using Pipeline.Analysis.Cache;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Hosting.Access;
 
 namespace Pipeline.Analysis.Http;

@@ -4,8 +4,6 @@ using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
-using Pipeline.Contracts.Analysis;
-using Pipeline.Hosting;
 
 namespace Pipeline.Analysis.Http;
 

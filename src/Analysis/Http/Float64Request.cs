@@ -1,8 +1,4 @@
 using System.Buffers;
-using System.Globalization;
-using System.Text.Json;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis.Http;
 

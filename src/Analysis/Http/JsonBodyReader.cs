@@ -1,7 +1,5 @@
 using System.Buffers;
 using Microsoft.AspNetCore.Http.Features;
-using Pipeline.Contracts.Analysis;
-using Pipeline.Hosting;
 
 namespace Pipeline.Analysis.Http;
 

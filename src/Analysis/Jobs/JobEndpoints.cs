@@ -6,13 +6,10 @@ using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Options;
 using Pipeline.Analysis.Gateway;
 using Pipeline.Analysis.Jobs.Requests;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.AnalysisJobs;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Jobs;
 

@@ -1,8 +1,4 @@
-using System.Text.Json;
-using Npgsql;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Sinks.AnalysisJobs;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Analysis.Jobs;

@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Analysis;
-
 namespace Pipeline.Analysis.Jobs;
 
 /// <summary>A job's request and its result must each fit into a Kafka record, which is 1 MB by default.</summary>

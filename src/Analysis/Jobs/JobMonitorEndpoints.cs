@@ -3,11 +3,9 @@ using System.ComponentModel.DataAnnotations;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using Pipeline.Analysis.Gateway;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Http.Queries;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Jobs;
 

@@ -1,9 +1,5 @@
-using System.Text.Json;
-using Npgsql;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Hosting.Http.Queries;
 using Pipeline.Sinks.AnalysisJobs;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Jobs;
 

@@ -1,6 +1,4 @@
-using Npgsql;
 using Pipeline.Sinks.AnalysisJobs;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Jobs;
 

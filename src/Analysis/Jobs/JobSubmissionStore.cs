@@ -1,7 +1,4 @@
-using Npgsql;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Sinks.AnalysisJobs;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Jobs;
 

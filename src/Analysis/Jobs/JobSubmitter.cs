@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Analysis;
 using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Analysis.Jobs;

@@ -1,7 +1,5 @@
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Sinks.AnalysisJobs;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Jobs;
 

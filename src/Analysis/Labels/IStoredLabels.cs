@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Analysis;
-
 namespace Pipeline.Analysis.Labels;
 
 /// <summary>Provides the input of a request that names a project instead of sending labels.</summary>

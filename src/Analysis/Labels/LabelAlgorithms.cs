@@ -1,6 +1,5 @@
 using Pipeline.Analysis.Labels.Scores;
 using Pipeline.Analysis.Native;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Analysis.Labels;

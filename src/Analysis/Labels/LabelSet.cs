@@ -1,5 +1,4 @@
 using Pipeline.Analysis.Labels.Scores;
-using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis.Labels;
 

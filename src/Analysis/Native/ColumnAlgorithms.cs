@@ -1,5 +1,4 @@
 using System.Numerics.Tensors;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Numerics;
 using static Pipeline.Analysis.Native.NativeParameters;
 

@@ -1,5 +1,3 @@
-using System.Text.Json;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Numerics;
 
 namespace Pipeline.Analysis.Native;

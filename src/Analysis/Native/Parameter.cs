@@ -1,8 +1,3 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Analysis;
-
 namespace Pipeline.Analysis.Native;
 
 enum ParameterType

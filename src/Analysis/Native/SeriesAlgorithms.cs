@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Analysis;
 using Pipeline.Numerics;
 using static Pipeline.Analysis.Native.NativeParameters;
 

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Pipeline.Analysis.Python;
 
 /// <summary>A named series; the name is null for plain values.</summary>

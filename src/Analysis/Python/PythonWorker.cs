@@ -1,7 +1,5 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using System.Text.Json;
-using Pipeline.Hosting;
 
 namespace Pipeline.Analysis.Python;
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
-using Pipeline.Hosting;
 
 namespace Pipeline.Analysis.Python;
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
-using System.Text.Json;
 using Microsoft.Win32.SafeHandles;
 
 namespace Pipeline.Analysis.Python;

@@ -1,8 +1,4 @@
-using System.Globalization;
-using System.Text.Json;
-using Npgsql;
 using Pipeline.Hosting.Http.Queries;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Replays;
 

@@ -2,10 +2,8 @@ using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Http.Queries;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Replays;
 

@@ -2,7 +2,6 @@ using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Labels;
 using Pipeline.Analysis.Python;
-using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Analysis.Replays;
 

@@ -1,8 +1,5 @@
-using System.Text;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Replays;
 

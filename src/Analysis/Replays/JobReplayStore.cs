@@ -1,6 +1,3 @@
-using Npgsql;
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Analysis.Replays;
 
 /// <summary>Creates, reads and discards the rows of <c>control.request_replays</c>.</summary>

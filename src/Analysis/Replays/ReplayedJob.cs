@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Sinks.AnalysisJobs;
 

@@ -1,8 +1,4 @@
-using System.Globalization;
-using Npgsql;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Sinks.AnalysisJobs;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Schedules;
 

@@ -1,11 +1,5 @@
 using System.Buffers;
-using System.Globalization;
 using System.Security.Cryptography;
-using System.Text;
-using System.Text.Json;
-using System.Text.Json.Nodes;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Metrics;
 using Pipeline.Sinks.AnalysisJobs;
 

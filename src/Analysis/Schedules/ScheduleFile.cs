@@ -1,7 +1,3 @@
-using System.Globalization;
-using System.Text.Json.Nodes;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Analysis;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.Options;
 using Pipeline.Analysis.Native;
-using Pipeline.Contracts;
 
 namespace Pipeline.Analysis.Schedules;
 

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Options;
 using Pipeline.Sinks.Influx;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Schedules;
 

@@ -1,4 +1,3 @@
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Sinks.AnalysisJobs;
 

@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Text;
-using System.Text.Json;
 using Pipeline.Sinks.Influx;
 
 namespace Pipeline.Analysis.Schedules;

@@ -1,6 +1,4 @@
-using Npgsql;
 using Pipeline.Sinks.AnalysisJobs;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Analysis.Schedules;

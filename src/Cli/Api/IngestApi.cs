@@ -1,9 +1,5 @@
-using System.CommandLine;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Text.Json;
-using System.Text.Json.Nodes;
-using Pipeline.Contracts;
 using Pipeline.Contracts.Tls;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;

@@ -1,6 +1,3 @@
-using System.CommandLine;
-using System.Text.Json;
-using Pipeline.Cli.Api;
 using Pipeline.Hosting.Http;
 using Pipeline.Operations.Advisor;
 

@@ -1,7 +1,3 @@
-using System.CommandLine;
-using System.Text.Json.Nodes;
-using Pipeline.Cli.Api;
-
 namespace Pipeline.Cli.Commands;
 
 /// <summary><c>pipeline tasks</c> and <c>pipeline workers</c>: list analysis jobs and their workers.</summary>

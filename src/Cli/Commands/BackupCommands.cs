@@ -1,6 +1,3 @@
-using System.CommandLine;
-using System.Globalization;
-using System.Text.Json.Nodes;
 using Npgsql;
 using Pipeline.Cli.Hosts;
 using Pipeline.Features;

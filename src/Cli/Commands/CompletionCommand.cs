@@ -1,5 +1,3 @@
-using System.CommandLine;
-
 namespace Pipeline.Cli.Commands;
 
 /// <summary><c>pipeline completion</c>: prints a tab completion script for bash or zsh.</summary>

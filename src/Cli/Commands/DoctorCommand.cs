@@ -1,9 +1,4 @@
-using System.CommandLine;
-using System.Text.Json;
-using System.Text.Json.Nodes;
-using Pipeline.Cli.Api;
 using Pipeline.Cli.Hosts;
-using Pipeline.Contracts;
 using Pipeline.Features.Connectors;
 using Pipeline.Hosting;
 using Pipeline.Operations.Doctor;

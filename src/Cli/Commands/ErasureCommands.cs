@@ -1,7 +1,3 @@
-using System.CommandLine;
-using System.Text.Json.Nodes;
-using Pipeline.Cli.Api;
-
 namespace Pipeline.Cli.Commands;
 
 /// <summary><c>pipeline erasure</c>: erases a user and shows the receipt.</summary>

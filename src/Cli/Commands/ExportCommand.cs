@@ -1,5 +1,3 @@
-using System.CommandLine;
-using Pipeline.Cli.Api;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Hosting;
 

@@ -1,5 +1,4 @@
 using System.Text.Encodings.Web;
-using System.Text.Json;
 using Pipeline.Sinks.Influx;
 
 namespace Pipeline.Cli.Commands;

@@ -1,6 +1,3 @@
-using System.CommandLine;
-using System.Text.Json.Nodes;
-using Pipeline.Cli.Api;
 using Pipeline.Cli.Hosts;
 using Pipeline.Hosting.Access;
 using Pipeline.Operations.Keys;

@@ -1,6 +1,3 @@
-using System.CommandLine;
-using Pipeline.Cli.Api;
-
 namespace Pipeline.Cli.Commands;
 
 /// <summary><c>pipeline lag</c>: shows the consumer lag of each partition of the events topic.</summary>

@@ -1,6 +1,4 @@
-using System.CommandLine;
 using System.Net.Http.Json;
-using Pipeline.Cli.Api;
 
 namespace Pipeline.Cli.Commands;
 

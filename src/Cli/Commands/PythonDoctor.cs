@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Pipeline.Cli.Hosts;
 
 namespace Pipeline.Cli.Commands;

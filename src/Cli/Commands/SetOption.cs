@@ -1,5 +1,3 @@
-using System.CommandLine;
-
 namespace Pipeline.Cli.Commands;
 
 /// <summary>The <c>--set</c> option, which passes query parameters to the API unchanged.</summary>

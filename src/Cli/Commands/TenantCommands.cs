@@ -1,9 +1,5 @@
-using System.CommandLine;
-using System.Text.Json.Nodes;
 using Npgsql;
 using Pipeline.Cli.Hosts;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
 using Pipeline.Operations.Replays.Points;
 using Pipeline.Operations.Tenants;
 using Pipeline.Sinks.Influx;

@@ -1,6 +1,3 @@
-using System.CommandLine;
-using Pipeline.Cli.Api;
-
 namespace Pipeline.Cli.Commands;
 
 /// <summary><c>pipeline topics</c>: lists Pipeline's Kafka topics with their replication and retention.</summary>

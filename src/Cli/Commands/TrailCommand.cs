@@ -1,6 +1,3 @@
-using System.CommandLine;
-using Pipeline.Cli.Api;
-
 namespace Pipeline.Cli.Commands;
 
 /// <summary><c>pipeline trail</c>: shows what happened to one event or to a user's events.</summary>

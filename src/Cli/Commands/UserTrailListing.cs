@@ -1,6 +1,3 @@
-using System.CommandLine;
-using System.Text.Json.Nodes;
-
 namespace Pipeline.Cli.Commands;
 
 /// <summary>Prints the result of <c>pipeline trail --user</c>.</summary>

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Runtime.InteropServices;
 using Pipeline.Cli.Demo.Shared;
 using Pipeline.Cli.Hosts;

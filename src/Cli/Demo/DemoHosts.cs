@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Npgsql;
 using OpenTelemetry.Metrics;
 using Pipeline.Cli.Demo.Shared;
-using Pipeline.Contracts;
 using Pipeline.Hosting;
 using Pipeline.Ingest;
 using Pipeline.Processors;

@@ -1,5 +1,3 @@
-using System.CommandLine;
-using System.Text.Json.Nodes;
 using Pipeline.Cli.Deploy.Checks;
 using Pipeline.Cli.Deploy.Reading;
 using Pipeline.Cli.Deploy.Targets;

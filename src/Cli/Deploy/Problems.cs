@@ -1,5 +1,3 @@
-using Pipeline.Contracts;
-
 namespace Pipeline.Cli.Deploy;
 
 /// <param name="Code">The kind of problem, for scripts.</param>

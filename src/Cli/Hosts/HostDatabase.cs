@@ -1,5 +1,4 @@
 using Npgsql;
-using Pipeline.Cli.Api;
 using Pipeline.Operations.Audit;
 using Pipeline.Sinks.DeadLetters;
 

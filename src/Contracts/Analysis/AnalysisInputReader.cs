@@ -1,7 +1,5 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Contracts.Analysis;
 

@@ -1,6 +1,3 @@
-using System.Text.Json;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Contracts.Analysis;
 
 /// <summary>A record in the <c>analysis.results</c> topic.</summary>

@@ -1,7 +1,3 @@
-using System.Globalization;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Contracts.Analysis;
 
 /// <summary>

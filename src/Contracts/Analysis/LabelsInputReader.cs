@@ -1,9 +1,5 @@
 using System.Buffers;
 using System.Security.Cryptography;
-using System.Text;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
-using Pipeline.Contracts.Ids;
 using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Contracts.Analysis;

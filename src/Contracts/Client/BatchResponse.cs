@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Pipeline.Contracts.Client;
 
 /// <summary>The outcome of one request.</summary>

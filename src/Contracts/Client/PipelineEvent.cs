@@ -1,8 +1,5 @@
 using System.Buffers;
 using System.Text.Encodings.Web;
-using System.Text.Json;
-using System.Text.Json.Nodes;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Contracts.Client;
 

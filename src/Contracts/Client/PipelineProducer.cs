@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Events;
 using PendingEvent = (Pipeline.Contracts.Client.PipelineEvent Event, byte[] Line);
 
 namespace Pipeline.Contracts.Client;

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Contracts.Events;

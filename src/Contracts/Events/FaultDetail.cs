@@ -1,5 +1,3 @@
-using System.Text;
-using System.Text.Json;
 using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Contracts.Events;

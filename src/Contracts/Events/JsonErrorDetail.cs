@@ -1,6 +1,3 @@
-using System.Text;
-using System.Text.Json;
-
 namespace Pipeline.Contracts.Events;
 
 /// <summary>Builds error messages that locate invalid JSON, or a value that can't be stored, in an event.</summary>

@@ -1,6 +1,3 @@
-using System.Text;
-using System.Text.Json;
-
 namespace Pipeline.Contracts.Events;
 
 /// <summary>Validates and unescapes strings in UTF-8 JSON.</summary>

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Pipeline.Contracts.Events;
 
 /// <summary>The action that a task_status event reports. The numeric values are stored and must not change.</summary>

@@ -1,6 +1,3 @@
-using System.Text.Json;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Contracts.Labels;
 
 /// <summary>Recognizes label events without validating them.</summary>

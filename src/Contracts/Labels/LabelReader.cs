@@ -1,8 +1,4 @@
-using System.Globalization;
 using System.Runtime.InteropServices;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
-using Pipeline.Contracts.Ids;
 
 namespace Pipeline.Contracts.Labels;
 

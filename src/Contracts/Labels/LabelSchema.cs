@@ -1,6 +1,3 @@
-using System.Text.Json.Nodes;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Contracts.Labels;
 
 /// <summary>Describes what <see cref="LabelReader"/> checks, for the JSON Schema and the events reference.</summary>

@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-
 namespace Pipeline.Contracts.Labels;
 
 /// <summary>Writes labels as <see cref="LabelReader"/> reads them.</summary>

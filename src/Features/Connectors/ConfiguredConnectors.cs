@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Text.Json;
 using Pipeline.Features.Connectors.Tools;
 
 namespace Pipeline.Features.Connectors;

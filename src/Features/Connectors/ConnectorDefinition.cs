@@ -1,5 +1,3 @@
-using System.ComponentModel;
-using Pipeline.Contracts;
 using Pipeline.Features.Connectors.Tools;
 using Pipeline.Hosting;
 

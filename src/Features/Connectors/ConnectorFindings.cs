@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-using Pipeline.Contracts;
 using Pipeline.Operations.Doctor;
 
 namespace Pipeline.Features.Connectors;

@@ -1,6 +1,3 @@
-using System.ComponentModel.DataAnnotations;
-using Pipeline.Contracts;
-
 namespace Pipeline.Features.Connectors;
 
 /// <summary>Connectors, which pull from annotation tools. Section <c>Pipeline:Connectors</c>.</summary>

@@ -1,4 +1,3 @@
-using Pipeline.Features.Common;
 using Pipeline.Features.Connectors.Api;
 using Pipeline.Features.Connectors.Syncing;
 using Pipeline.Hosting;

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Text;
 using Pipeline.Features.Connectors.Tools;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.DeadLetters;

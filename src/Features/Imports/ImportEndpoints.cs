@@ -1,5 +1,3 @@
-using System.Globalization;
-using Pipeline.Features.Imports.Publishing;
 using Pipeline.Features.Imports.Uploads.Api;
 
 namespace Pipeline.Features.Imports;

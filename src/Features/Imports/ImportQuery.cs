@@ -1,5 +1,3 @@
-using System.ComponentModel;
-using Microsoft.AspNetCore.Mvc;
 using Pipeline.Features.Imports.Files;
 
 namespace Pipeline.Features.Imports;

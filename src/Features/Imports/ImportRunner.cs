@@ -1,4 +1,3 @@
-using System.Text;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Publishing;
 using Pipeline.Features.People.Names;

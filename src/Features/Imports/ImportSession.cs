@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Events;
-using Pipeline.Contracts.Ids;
 using Pipeline.Features.Imports.Accounting;
 using Pipeline.Features.Imports.Labels;
 using Pipeline.Features.Imports.Spreadsheets.History;

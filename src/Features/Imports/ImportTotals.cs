@@ -1,6 +1,3 @@
-using System.Globalization;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Features.Imports;
 
 /// <summary>An amount of work.</summary>

@@ -1,6 +1,3 @@
-using System.Text.Json.Nodes;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Features.Imports;
 
 /// <summary>An event from another tool, mapped to the event contract.</summary>

@@ -1,4 +1,3 @@
-using Pipeline.Features.Common;
 using Pipeline.Features.Imports.Labels;
 using Pipeline.Features.Imports.Notes;
 using Pipeline.Features.Imports.Pending;

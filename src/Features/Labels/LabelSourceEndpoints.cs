@@ -1,5 +1,3 @@
-using Microsoft.AspNetCore.Mvc;
-using Npgsql;
 using Pipeline.Features.Connectors;
 using Pipeline.Features.Connectors.LabelStudio;
 using Pipeline.Features.Imports;

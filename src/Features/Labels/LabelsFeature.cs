@@ -1,5 +1,4 @@
 using Pipeline.Analysis.Labels;
-using Pipeline.Features.Common;
 using Pipeline.Features.Labels.Agreement;
 using Pipeline.Features.Labels.Scoring;
 using Pipeline.Sinks.Postgres.Schema.Declarations;

@@ -1,4 +1,3 @@
-using Pipeline.Features.Common;
 using Pipeline.Features.Pay.Rates;
 using Pipeline.Features.Pay.Statements;
 using Pipeline.Features.People.Team;

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text.Json;
 using Pipeline.Operations.Backups;
 
 namespace Pipeline.Features.Pay;

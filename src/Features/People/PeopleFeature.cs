@@ -1,4 +1,3 @@
-using Pipeline.Features.Common;
 using Pipeline.Features.People.Calendar;
 using Pipeline.Features.People.Invitations;
 using Pipeline.Features.People.Names;

@@ -1,4 +1,3 @@
-using Pipeline.Features.Common;
 using Pipeline.Features.Progress.AnnotationTasks;
 using Pipeline.Features.Progress.Attention;
 using Pipeline.Features.Progress.Plans;

@@ -1,4 +1,3 @@
-using Pipeline.Features.Common;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.Efficiency;
 using Pipeline.Features.Statistics.Insights;
@@ -9,7 +8,6 @@ using Pipeline.Features.Statistics.Reports;
 using Pipeline.Features.Statistics.Timesheets;
 using Pipeline.Features.Statistics.UserActivity;
 using Pipeline.Features.Statistics.Workloads;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics;
 

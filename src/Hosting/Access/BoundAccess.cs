@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http.Features;
-using Pipeline.Contracts.Ids;
 
 namespace Pipeline.Hosting.Access;
 

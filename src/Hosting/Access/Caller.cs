@@ -1,5 +1,4 @@
 using System.Security.Claims;
-using Pipeline.Contracts;
 
 namespace Pipeline.Hosting.Access;
 

@@ -1,6 +1,3 @@
-using System.Text.Json;
-using Pipeline.Contracts.Ids;
-
 namespace Pipeline.Hosting.Access;
 
 /// <summary>Builds a caller from the claims of a validated token.</summary>

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Pipeline.Hosting.Access;
 
 /// <summary>Translates the role claim of a token into scopes. Unknown roles are ignored.</summary>

@@ -1,6 +1,4 @@
 using System.IO.Compression;
-using System.Text;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Hosting.Http;
 

@@ -1,8 +1,3 @@
-using System.Text;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
-using Pipeline.Contracts.Ids;
-
 namespace Pipeline.Hosting.Http;
 
 static class IdRules

@@ -1,7 +1,3 @@
-using System.Globalization;
-using System.Text;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Hosting.Http;
 
 /// <summary>Parses and formats the RFC 3339 times of query parameters.</summary>

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Compression;
 using Microsoft.Net.Http.Headers;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Hosting.Http;
 

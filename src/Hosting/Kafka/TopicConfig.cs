@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Pipeline.Hosting.Kafka;
 
 /// <summary>A topic's settings, including those that it inherits from the broker.</summary>

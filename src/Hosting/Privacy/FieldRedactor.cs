@@ -1,6 +1,3 @@
-using System.Text;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Hosting.Privacy;
 
 /// <summary>

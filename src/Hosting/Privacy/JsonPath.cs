@@ -1,7 +1,3 @@
-using System.Text;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Hosting.Privacy;
 
 /// <summary>

@@ -1,8 +1,5 @@
 using System.Buffers;
-using System.Text;
 using System.Text.Encodings.Web;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Hosting.Privacy;

@@ -1,6 +1,4 @@
-using System.Text;
 using System.Text.RegularExpressions;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Hosting.Privacy;
 

@@ -1,7 +1,4 @@
 using System.Security.Cryptography;
-using System.Text;
-using System.Text.Json;
-using Pipeline.Contracts.Ids;
 
 namespace Pipeline.Hosting.Privacy;
 

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Pipeline.Contracts;
 
 namespace Pipeline.Hosting.Settings;
 

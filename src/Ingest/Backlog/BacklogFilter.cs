@@ -1,6 +1,4 @@
 using Microsoft.Extensions.Options;
-using Pipeline.Hosting.Access;
-using Pipeline.Hosting.Http;
 
 namespace Pipeline.Ingest.Backlog;
 

@@ -1,6 +1,5 @@
 using Confluent.Kafka;
 using Microsoft.Extensions.Options;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Hosting.Workers;
 

@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using Pipeline.Contracts;
 using Pipeline.Ingest.Kafka;
 
 namespace Pipeline.Ingest.Backlog;

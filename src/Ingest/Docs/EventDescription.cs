@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 using Microsoft.OpenApi.Reader;
-using Pipeline.Contracts.Events;
 using Pipeline.Ingest.Events;
 
 namespace Pipeline.Ingest.Docs;

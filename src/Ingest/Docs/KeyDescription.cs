@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
-using Pipeline.Hosting.Access;
 
 namespace Pipeline.Ingest.Docs;
 

@@ -1,8 +1,6 @@
 using System.ComponentModel;
-using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
-using Pipeline.Contracts.Events;
 using Pipeline.Operations.DeadLetters.Redrive;
 
 namespace Pipeline.Ingest.Docs;

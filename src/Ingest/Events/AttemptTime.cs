@@ -1,5 +1,3 @@
-using Pipeline.Hosting.Http;
-
 namespace Pipeline.Ingest.Events;
 
 /// <summary>

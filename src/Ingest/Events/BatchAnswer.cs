@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Events;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Ingest.Limits;
 

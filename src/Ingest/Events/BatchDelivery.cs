@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using Pipeline.Contracts;
 using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Ingest.Events;

@@ -1,8 +1,5 @@
 using System.Security.Cryptography;
-using System.Text;
-using System.Text.Json;
 using System.Text.Unicode;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Ingest.Events;
 

@@ -1,8 +1,4 @@
-using System.Text;
-using System.Text.Json;
 using System.Text.Unicode;
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting.Http;
 
 namespace Pipeline.Ingest.Events;
 

@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Events;
 using Pipeline.Ingest.Backlog;
 
 namespace Pipeline.Ingest.Events;

@@ -1,6 +1,3 @@
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting.Http;
-
 namespace Pipeline.Ingest.Events;
 
 /// <summary>A warning that values in a batch were converted or ignored during parsing.</summary>

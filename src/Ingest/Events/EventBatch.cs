@@ -1,9 +1,5 @@
 using System.Buffers;
 using System.Security.Cryptography;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting;
-using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Backlog;
 
 namespace Pipeline.Ingest.Events;

@@ -1,7 +1,4 @@
 using Microsoft.Extensions.Options;
-using Pipeline.Hosting;
-using Pipeline.Hosting.Access;
-using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Ingest.Limits;
 using Pipeline.Ingest.Privacy;

@@ -1,7 +1,5 @@
 using Confluent.Kafka;
 using Microsoft.Extensions.Options;
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Ingest.Backlog;

@@ -1,5 +1,3 @@
-using Pipeline.Hosting;
-using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.IngestCounts;

@@ -1,6 +1,3 @@
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting.Http;
-
 namespace Pipeline.Ingest.Events;
 
 /// <summary>

@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Ingest.Events;
 

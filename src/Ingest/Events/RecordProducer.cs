@@ -1,7 +1,5 @@
 using Confluent.Kafka;
 using Microsoft.Extensions.Options;
-using Pipeline.Contracts;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Ingest.Events;

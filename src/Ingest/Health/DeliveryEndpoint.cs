@@ -1,8 +1,6 @@
 using Pipeline.Features.Connectors;
 using Pipeline.Features.Connectors.Api;
 using Pipeline.Features.Statistics.Performance;
-using Pipeline.Hosting.Access;
-using Pipeline.Hosting.Http;
 using Pipeline.Operations.DeadLetters;
 using Pipeline.Operations.Incidents;
 using Pipeline.Operations.TrafficRules;

@@ -1,7 +1,5 @@
 using Pipeline.Analysis.Gateway;
 using Pipeline.Features.Imports.Pending;
-using Pipeline.Hosting;
-using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Ingest.Backlog;

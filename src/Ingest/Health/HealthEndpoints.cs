@@ -1,7 +1,4 @@
-using Pipeline.Hosting;
-using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
-using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Backlog;
 
 namespace Pipeline.Ingest.Health;

@@ -1,6 +1,4 @@
-using System.Text;
 using Pipeline.Features.Imports.Publishing;
-using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Events;
 using Pipeline.Ingest.Limits;
 using Pipeline.Ingest.Privacy;

@@ -1,8 +1,6 @@
-using System.Text;
 using Confluent.Kafka;
 using Microsoft.Extensions.Options;
 using Pipeline.Analysis.Jobs;
-using Pipeline.Contracts;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Events;
 using Pipeline.Sinks.AnalysisJobs;

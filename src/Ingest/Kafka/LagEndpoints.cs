@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http.HttpResults;
-using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Backlog;
 
 namespace Pipeline.Ingest.Kafka;

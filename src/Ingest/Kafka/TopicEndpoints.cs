@@ -1,10 +1,7 @@
-using System.Globalization;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Options;
-using Pipeline.Contracts;
-using Pipeline.Hosting.Http;
 
 namespace Pipeline.Ingest.Kafka;
 

@@ -1,7 +1,4 @@
-using System.Text;
 using Confluent.Kafka;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Ids;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Operations.Trail;

@@ -1,9 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
-using System.Text;
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting.Access;
-using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Events;
 
 namespace Pipeline.Ingest.Limits;

@@ -1,6 +1,3 @@
-using Pipeline.Hosting;
-using Pipeline.Hosting.Access;
-
 namespace Pipeline.Ingest.Limits;
 
 static class LimitServices

@@ -1,8 +1,5 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Options;
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting;
-using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Events;
 
 namespace Pipeline.Ingest.Limits;

@@ -1,7 +1,4 @@
 using System.Buffers;
-using System.Text;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
 using Pipeline.Features.People.Names;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Ingest.Events;

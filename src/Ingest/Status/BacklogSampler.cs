@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using Pipeline.Contracts.Events;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Backlog;

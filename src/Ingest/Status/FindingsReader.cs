@@ -1,8 +1,5 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Pipeline.Features.Connectors;
 using Pipeline.Hosting.Health;
-using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Health;
 using Pipeline.Operations.Discovery;
 using Pipeline.Operations.Doctor;

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Pipeline.Operations.Instances;
 using Pipeline.Sinks.Postgres.Schema;
 

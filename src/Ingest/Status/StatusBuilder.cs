@@ -1,6 +1,4 @@
-using System.Text.Json;
 using Pipeline.Hosting.Health;
-using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Operations.Doctor;
 using Pipeline.Operations.Instances;

@@ -1,7 +1,5 @@
 using Microsoft.AspNetCore.Http.HttpResults;
 using Pipeline.Features.Statistics.Completeness;
-using Pipeline.Hosting.Access;
-using Pipeline.Hosting.Http;
 using Pipeline.Operations.Discovery;
 using Pipeline.Sinks.Postgres;
 

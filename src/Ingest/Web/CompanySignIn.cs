@@ -1,7 +1,4 @@
 using System.Net;
-using System.Text.Json;
-using Pipeline.Hosting.Access;
-using Pipeline.Hosting.Http;
 
 namespace Pipeline.Ingest.Web;
 

@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Cors.Infrastructure;
 using Microsoft.Extensions.Options;
 using Pipeline.Features.Statistics.Completeness;
-using Pipeline.Hosting.Http;
 
 namespace Pipeline.Ingest.Web;
 

@@ -1,7 +1,5 @@
 using Pipeline.Features.Pay;
 using Pipeline.Features.People.Calendar;
-using Pipeline.Hosting.Access;
-using Pipeline.Hosting.Http;
 
 namespace Pipeline.Ingest.Web;
 

@@ -1,6 +1,4 @@
-using System.Text.Json;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Pipeline.Hosting;
 
 namespace Pipeline.Ingest.Web;
 

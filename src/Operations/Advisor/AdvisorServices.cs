@@ -1,4 +1,3 @@
-using Pipeline.Hosting;
 using Pipeline.Operations.Advisor.Snapshots;
 using Pipeline.Operations.Advisor.Tuning;
 

@@ -1,5 +1,3 @@
-using Pipeline.Hosting;
-
 namespace Pipeline.Operations.Audit;
 
 /// <param name="NextBefore">Pass it as <c>before</c> to get the next page. Null on the last page.</param>

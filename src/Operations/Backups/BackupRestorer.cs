@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;

@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-using Pipeline.Contracts.Ids;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;

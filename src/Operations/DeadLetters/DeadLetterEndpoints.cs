@@ -1,7 +1,4 @@
-using System.Globalization;
-using System.Text;
 using System.Text.Unicode;
-using Pipeline.Contracts.Events;
 using Pipeline.Operations.DeadLetters.Redrive;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Envelopes;

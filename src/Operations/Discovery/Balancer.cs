@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
-using System.Text;
 using Pipeline.Hosting.Engines;
 
 namespace Pipeline.Operations.Discovery;

@@ -1,5 +1,3 @@
-using Pipeline.Hosting;
-
 namespace Pipeline.Operations.Discovery;
 
 /// <summary>How processes register, and how Ingest finds analysis engines. Section <c>Pipeline:Discovery</c>.</summary>

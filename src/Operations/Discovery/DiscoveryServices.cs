@@ -1,4 +1,3 @@
-using Pipeline.Hosting;
 using Pipeline.Hosting.Engines;
 using Pipeline.Operations.Instances;
 

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Pipeline.Contracts;
 using Pipeline.Contracts.Tls;
 using Pipeline.Hosting.Engines;
 using Pipeline.Hosting.Workers;

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text.Json.Nodes;
 using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Operations.Doctor;

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Pipeline.Hosting.Health;
 using Pipeline.Operations.Instances;
 

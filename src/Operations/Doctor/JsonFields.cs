@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Text.Json.Nodes;
-
 namespace Pipeline.Operations.Doctor;
 
 /// <summary>Reads JSON from hosts of any version, in which any field may be missing.</summary>

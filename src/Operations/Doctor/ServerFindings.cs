@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Text.Json.Nodes;
-
 namespace Pipeline.Operations.Doctor;
 
 /// <summary>Finds full disks, old versions and harmful settings in <c>/health/servers</c>.</summary>

@@ -1,5 +1,3 @@
-using System.Text.Json;
-using Pipeline.Contracts.Ids;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.Queries;
 using Pipeline.Sinks.Redaction;

@@ -1,5 +1,3 @@
-using Pipeline.Contracts;
-using Pipeline.Hosting;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Tenants;
 using Pipeline.Sinks.Influx;

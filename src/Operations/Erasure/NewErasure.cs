@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Ids;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Replays;
 using Pipeline.Sinks.Redaction;

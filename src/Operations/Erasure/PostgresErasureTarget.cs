@@ -1,4 +1,3 @@
-using Pipeline.Hosting;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Schema.Declarations;

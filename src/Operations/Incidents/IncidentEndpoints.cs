@@ -1,4 +1,3 @@
-using System.Globalization;
 using Pipeline.Operations.Audit;
 
 namespace Pipeline.Operations.Incidents;

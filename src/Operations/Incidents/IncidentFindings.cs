@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Pipeline.Operations.Doctor;
 using static Pipeline.Operations.Doctor.JsonFields;
 

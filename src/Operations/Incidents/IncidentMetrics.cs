@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
 using Pipeline.Sinks.Postgres.Schema;
 

@@ -1,6 +1,4 @@
-using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using Pipeline.Hosting;
 using Pipeline.Operations.Discovery;
 
 namespace Pipeline.Operations.Instances;

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Pipeline.Operations.Discovery;
 
 namespace Pipeline.Operations.Instances;

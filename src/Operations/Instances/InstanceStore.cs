@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Pipeline.Operations.Instances;
 
 /// <summary>Reads and writes the processes' heartbeats in <c>control.instances</c>, by PostgreSQL's clock.</summary>

@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Ids;
-
 namespace Pipeline.Operations.Keys;
 
 /// <summary>The query parameters that describe a new key.</summary>

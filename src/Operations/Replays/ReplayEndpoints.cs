@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Pipeline.Operations.Replays.Diff;
 
 namespace Pipeline.Operations.Replays;

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Pipeline.Metrics;
 
 namespace Pipeline.Operations.Replays;

@@ -1,5 +1,4 @@
 using System.Data;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
 using Pipeline.Operations.Replays.History;
 using Pipeline.Operations.Replays.Reading;

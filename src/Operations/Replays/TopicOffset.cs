@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Pipeline.Operations.Replays;
 
 /// <summary>An offset in a partition, written as <c>efficiency.events/3/42</c>.</summary>

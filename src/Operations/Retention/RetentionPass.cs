@@ -1,4 +1,3 @@
-using Pipeline.Hosting;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 

@@ -1,4 +1,3 @@
-using Pipeline.Hosting;
 using Pipeline.Sinks.Influx;
 
 namespace Pipeline.Operations.Retention;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Operations.Audit;
 using Pipeline.Sinks.TrafficRules;

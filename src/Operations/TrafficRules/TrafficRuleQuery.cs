@@ -1,6 +1,3 @@
-using System.Text;
-using Pipeline.Contracts.Events;
-using Pipeline.Contracts.Ids;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.TrafficRules;
 

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.TrafficRules;
 
 namespace Pipeline.Operations.TrafficRules;

@@ -1,5 +1,3 @@
-using System.Text;
-using Pipeline.Contracts;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Offsets;
 

@@ -1,10 +1,7 @@
-using Npgsql;
 using Pipeline.Analysis.Jobs;
-using Pipeline.Contracts.Events;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Retries;
 using Pipeline.Sinks.DeadLetters;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.AnalysisJobs;
 

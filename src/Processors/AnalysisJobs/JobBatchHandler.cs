@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using Pipeline.Analysis;
 using Pipeline.Analysis.Jobs;
-using Pipeline.Hosting;
 using Pipeline.Processors.AnalysisJobs.Fallback;
 using Pipeline.Sinks.AnalysisJobs;
 

@@ -1,8 +1,6 @@
 using Pipeline.Analysis.Jobs;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Sinks.AnalysisJobs;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.AnalysisJobs;
 

@@ -1,7 +1,6 @@
 using Pipeline.Analysis;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Contracts.Analysis;
-using Pipeline.Hosting;
 using Pipeline.Processors.Consuming;
 
 namespace Pipeline.Processors.AnalysisJobs;
@@ -45,7 +44,7 @@ sealed class JobExecutor(
     /// in this process, so that a crash can be attributed to one job.
     /// </summary>
     public Task<ConcurrencyLimiter.Permit> AcquireAsync(bool exclusive, CancellationToken cancellationToken) =>
-        _isolation.TakeAsync(exclusive, cancellationToken);
+        _isolation.AcquireAsync(exclusive, cancellationToken);
 
     /// <param name="maxTimeout">Caps the request's own timeout.</param>
     /// <param name="waitForCapacity">

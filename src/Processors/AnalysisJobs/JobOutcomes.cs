@@ -1,9 +1,7 @@
 using System.Buffers;
-using System.Text.Json;
 using Pipeline.Analysis;
 using Pipeline.Analysis.Http;
 using Pipeline.Contracts.Analysis;
-using Pipeline.Contracts.Events;
 using Pipeline.Processors.Retries;
 using Pipeline.Sinks.AnalysisJobs;
 

@@ -1,9 +1,6 @@
 using System.Security.Cryptography;
-using System.Text;
 using System.Text.Unicode;
-using Pipeline.Contracts;
 using Pipeline.Contracts.Analysis;
-using Pipeline.Contracts.Events;
 using Pipeline.Processors.Retries;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Envelopes;

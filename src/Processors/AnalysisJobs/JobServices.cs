@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Npgsql;
 using Pipeline.Analysis;
 using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Jobs;

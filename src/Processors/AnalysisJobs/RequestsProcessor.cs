@@ -2,12 +2,10 @@ using Confluent.Kafka;
 using Pipeline.Analysis;
 using Pipeline.Analysis.Python;
 using Pipeline.Contracts.Analysis;
-using Pipeline.Hosting;
 using Pipeline.Processors.AnalysisJobs.Fallback;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Retries;
 using Pipeline.Processors.Verification;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.AnalysisJobs;
 

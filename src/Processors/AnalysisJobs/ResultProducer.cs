@@ -1,7 +1,4 @@
-using System.Text;
 using Confluent.Kafka;
-using Pipeline.Contracts;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Processors.Servers;
 using Pipeline.Sinks.AnalysisJobs;

@@ -1,10 +1,6 @@
-using System.Text;
 using Confluent.Kafka;
 using Pipeline.Analysis.Jobs;
-using Pipeline.Contracts;
 using Pipeline.Contracts.Analysis;
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.DeadLetters;
@@ -12,8 +8,6 @@ using Pipeline.Processors.Retries;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.DeadLetters;
-using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors.AnalysisJobs;

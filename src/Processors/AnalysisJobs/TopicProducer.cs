@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Confluent.Kafka;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Hosting.Kafka.Watchdog;

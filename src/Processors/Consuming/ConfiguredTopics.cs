@@ -2,7 +2,6 @@ using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Operations;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
 

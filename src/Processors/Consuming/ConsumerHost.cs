@@ -1,6 +1,4 @@
 using Confluent.Kafka;
-using Npgsql;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Sinks.Postgres.Schema;

@@ -1,10 +1,8 @@
-using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Operations;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Processors.Verification;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
 

@@ -1,11 +1,8 @@
 using Confluent.Kafka;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Processors.Retries.RabbitMq;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Influx;
-using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.Consuming;
 

@@ -1,5 +1,3 @@
-using Npgsql;
-using Pipeline.Hosting;
 using static Npgsql.PostgresErrorCodes;
 
 namespace Pipeline.Processors.Consuming;

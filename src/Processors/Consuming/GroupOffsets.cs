@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Confluent.Kafka;
 using Pipeline.Processors.Verification;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
 

@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
 

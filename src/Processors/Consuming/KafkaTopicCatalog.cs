@@ -1,6 +1,5 @@
 using Confluent.Kafka;
 using Pipeline.Hosting.Kafka;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
 

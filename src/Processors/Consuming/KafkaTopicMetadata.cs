@@ -1,9 +1,7 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
 

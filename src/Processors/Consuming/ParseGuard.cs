@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Confluent.Kafka;
-using Pipeline.Hosting;
 
 namespace Pipeline.Processors.Consuming;
 
@@ -41,7 +40,7 @@ sealed class ParseGuard(ConcurrencyLimiter limiter, ProcessingDeadline deadline,
     /// a crash can be attributed to a single record.
     /// </summary>
     public Task<ConcurrencyLimiter.Permit> AcquireAsync(bool exclusive, CancellationToken cancellationToken) =>
-        limiter.TakeAsync(exclusive, cancellationToken);
+        limiter.AcquireAsync(exclusive, cancellationToken);
 
     /// <summary>Runs the parsing code with a shared permit and the deadline.</summary>
     public async Task<T> RunAsync<T>(string description, Func<T> parse, CancellationToken cancellationToken)

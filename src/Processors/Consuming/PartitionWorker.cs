@@ -1,7 +1,5 @@
 using Confluent.Kafka;
-using Pipeline.Hosting;
 using Pipeline.Processors.Verification;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.Consuming;
 

@@ -1,5 +1,3 @@
-using Pipeline.Hosting;
-
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>

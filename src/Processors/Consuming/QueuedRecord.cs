@@ -1,7 +1,6 @@
 using System.Collections;
 using System.Runtime.InteropServices;
 using Confluent.Kafka;
-using Pipeline.Contracts;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks;
 

@@ -1,7 +1,4 @@
 using Confluent.Kafka;
-using Pipeline.Contracts;
-using Pipeline.Hosting;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Consuming;
 

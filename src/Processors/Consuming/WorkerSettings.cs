@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using Pipeline.Hosting;
 
 namespace Pipeline.Processors.Consuming;
 

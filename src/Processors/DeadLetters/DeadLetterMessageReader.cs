@@ -1,11 +1,6 @@
-using System.Globalization;
 using System.Security.Cryptography;
-using System.Text;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
 using Pipeline.Processors.Retries;
 using Pipeline.Processors.Retries.RabbitMq;
-using Pipeline.Sinks.Offsets;
 using RabbitMQ.Client;
 
 namespace Pipeline.Processors.DeadLetters;

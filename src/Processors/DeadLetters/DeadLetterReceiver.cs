@@ -1,8 +1,5 @@
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting;
 using Pipeline.Processors.Retries;
 using Pipeline.Processors.Retries.RabbitMq;
-using Pipeline.Sinks.Postgres;
 using RabbitMQ.Client;
 
 namespace Pipeline.Processors.DeadLetters;

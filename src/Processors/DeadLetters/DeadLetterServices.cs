@@ -1,7 +1,5 @@
-using Pipeline.Hosting;
 using Pipeline.Processors.Retries;
 using Pipeline.Sinks.DeadLetters;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.DeadLetters;
 

@@ -1,12 +1,7 @@
-using Npgsql;
-using Pipeline.Contracts;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Processors.Retries;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.DeadLetters;
-using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Schema;
 

@@ -1,5 +1,3 @@
-using Pipeline.Contracts;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;

@@ -1,10 +1,6 @@
-using Npgsql;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Servers;
-using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.Events;
 

@@ -1,8 +1,5 @@
 using System.Diagnostics.Metrics;
-using Npgsql;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Processors.Events;

@@ -1,5 +1,3 @@
-using Pipeline.Sinks.Offsets;
-
 namespace Pipeline.Processors.Events;
 
 /// <summary>

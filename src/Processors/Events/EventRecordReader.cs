@@ -1,7 +1,4 @@
-using System.Text.Json;
 using Confluent.Kafka;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Processors.Consuming;
 using Pipeline.Sinks;

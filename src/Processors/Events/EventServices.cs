@@ -1,4 +1,3 @@
-using Pipeline.Hosting;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Retention;
@@ -7,8 +6,6 @@ using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Replays;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Influx;
-using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Events;

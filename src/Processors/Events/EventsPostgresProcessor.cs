@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Processors.Consuming;

@@ -1,7 +1,4 @@
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
-using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events.Ledger;
 using Pipeline.Sinks.Redaction;
 using Pipeline.Sinks.Undo;

@@ -1,12 +1,8 @@
 using System.Collections.Concurrent;
 using Confluent.Kafka;
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Verification;
-using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Redaction;
 using Pipeline.Sinks.TrafficRules;

@@ -1,6 +1,4 @@
 using Confluent.Kafka;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Envelopes;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Postgres.Events;

@@ -1,8 +1,6 @@
-using Pipeline.Contracts.Events;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Sinks.Influx;
-using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors.Events;

@@ -1,6 +1,4 @@
 using Confluent.Kafka;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
 using Pipeline.Processors.Consuming;
 using Pipeline.Sinks;
 using Pipeline.Sinks.Postgres.Events;

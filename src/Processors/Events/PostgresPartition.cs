@@ -1,14 +1,9 @@
 using Confluent.Kafka;
-using Npgsql;
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Replays;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.DeadLetters;
-using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.TrafficRules;
 

@@ -1,7 +1,5 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Pipeline.Analysis;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka.Watchdog;
@@ -9,7 +7,6 @@ using Pipeline.Operations.Instances;
 using Pipeline.Operations.Retention;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Retries;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.Health;
 

@@ -1,7 +1,6 @@
 using Pipeline.Hosting.Health;
 using Pipeline.Operations.Discovery;
 using Pipeline.Processors.Servers;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.Health;
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Pipeline.Analysis.Grpc;
 using Pipeline.Operations.Instances;
 using Pipeline.Processors.Servers;

@@ -1,8 +1,6 @@
-using System.Text.Json.Nodes;
 using Pipeline.Hosting.Workers;
 using Pipeline.Operations.Instances;
 using Pipeline.Processors.Consuming;
-using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Processors.Health;

@@ -1,6 +1,5 @@
 using Pipeline.Operations.Replays.History;
 using Pipeline.Operations.Replays.Reading;
-using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.TrafficRules;
 

@@ -1,12 +1,10 @@
 using Confluent.Kafka;
-using Pipeline.Hosting;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Events;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.DeadLetters;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Replays;
 

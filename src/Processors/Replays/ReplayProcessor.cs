@@ -1,11 +1,9 @@
 using Confluent.Kafka;
-using Pipeline.Hosting;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Events;
 using Pipeline.Processors.Verification;
-using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Queues;
 
 namespace Pipeline.Processors.Replays;

@@ -1,4 +1,3 @@
-using Pipeline.Hosting;
 using Pipeline.Sinks.Postgres.Queues;
 
 namespace Pipeline.Processors.Replays;

@@ -1,7 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Processors.Consuming;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Replays;
 

@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using Pipeline.Contracts.Events;
 using Pipeline.Operations.Replays.Points;
 using Pipeline.Processors.Events;
 

@@ -1,9 +1,6 @@
 using System.Diagnostics;
 using Confluent.Kafka;
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting;
 using Pipeline.Processors.Consuming;
-using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors.Retries;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Pipeline.Hosting;
 
 namespace Pipeline.Processors.Retries;
 

@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Retries.RabbitMq;
 

@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Processors.Retries;
 
 /// <summary>The next step for a failed record: a retry after a delay, or a dead letter.</summary>

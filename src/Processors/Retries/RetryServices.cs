@@ -1,4 +1,3 @@
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Processors.Retries.RabbitMq;
 using Pipeline.Processors.Servers;

@@ -1,4 +1,3 @@
-using Pipeline.Hosting;
 using Pipeline.Processors.Retries.RabbitMq;
 
 namespace Pipeline.Processors.Retries;

@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Hosting.Health;
 using Pipeline.Operations.Replays.Points;
 using Pipeline.Sinks.Influx;

@@ -1,6 +1,3 @@
-using Npgsql;
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Processors.Servers;
 
 /// <summary>Checks the settings that <see cref="SessionSettings"/> can't set.</summary>

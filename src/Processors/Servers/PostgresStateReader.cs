@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Hosting.Health;
 using Pipeline.Sinks.Postgres.Schema;
 

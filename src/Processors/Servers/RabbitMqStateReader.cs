@@ -1,7 +1,4 @@
 using System.Net.Http.Headers;
-using System.Text;
-using System.Text.Json.Nodes;
-using Pipeline.Contracts;
 using Pipeline.Hosting.Health;
 using Pipeline.Processors.Retries.RabbitMq;
 

@@ -1,7 +1,4 @@
-using Npgsql;
 using Pipeline.Operations.Retention;
-using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.Servers;
 

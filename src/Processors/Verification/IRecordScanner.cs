@@ -1,7 +1,5 @@
 using Confluent.Kafka;
-using Pipeline.Contracts;
 using Pipeline.Hosting.Kafka;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Verification;
 

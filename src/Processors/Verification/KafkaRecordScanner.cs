@@ -1,7 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Processors.Consuming;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Verification;
 

@@ -1,6 +1,5 @@
 using Confluent.Kafka;
 using Pipeline.Processors.Consuming;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Verification;
 

@@ -1,7 +1,5 @@
 using Confluent.Kafka;
 using Pipeline.Processors.Consuming;
-using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Processors.Verification;
 

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Numerics;
 using Confluent.Kafka;
 using Pipeline.Processors.Consuming;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Verification;
 

@@ -1,6 +1,3 @@
-using Npgsql;
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Sinks.AnalysisJobs;
 
 /// <summary>

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Text;
 using Pipeline.Hosting.Privacy;
 
 namespace Pipeline.Sinks.DeadLetters;

@@ -1,5 +1,3 @@
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Sinks.DeadLetters;
 
 /// <summary>A dead letter is open until its event is stored or an operator discards it.</summary>

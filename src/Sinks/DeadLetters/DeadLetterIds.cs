@@ -1,8 +1,4 @@
-using Npgsql;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Envelopes;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Sinks.DeadLetters;
 

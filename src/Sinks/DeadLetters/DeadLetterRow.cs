@@ -1,6 +1,4 @@
 using System.Runtime.CompilerServices;
-using Npgsql;
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Sinks.DeadLetters;

@@ -1,8 +1,5 @@
-using System.Text;
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using Pipeline.Contracts.Analysis;
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Envelopes;
 using Pipeline.Sinks.Postgres.Events;
 

@@ -1,8 +1,5 @@
-using Npgsql;
-using Pipeline.Contracts;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Outcomes;
 using Pipeline.Sinks.Redaction;

@@ -1,6 +1,3 @@
-using Npgsql;
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Sinks.DeadLetters;
 
 /// <summary>A tenant that exceeds its dead-letter quota, as the processors recorded it.</summary>

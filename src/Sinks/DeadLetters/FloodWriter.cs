@@ -1,6 +1,3 @@
-using Npgsql;
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Sinks.DeadLetters;
 
 /// <summary>Records the tenants that exceed their dead-letter quota, for all hosts to read.</summary>

@@ -1,7 +1,3 @@
-using Npgsql;
-using Pipeline.Contracts.Ids;
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Sinks.DeadLetters;
 
 sealed record UserDeadLetter(

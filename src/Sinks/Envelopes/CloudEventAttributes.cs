@@ -1,6 +1,3 @@
-using System.Text;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Sinks.Envelopes;
 
 /// <summary>The CloudEvents attributes that provide defaults for fields of the wrapped event.</summary>

@@ -1,6 +1,4 @@
-using System.Text.Json;
 using System.Text.Unicode;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Sinks.Envelopes;
 

@@ -1,6 +1,4 @@
 using System.Net.Http.Headers;
-using System.Text;
-using Pipeline.Contracts;
 using Pipeline.Contracts.Tls;
 
 namespace Pipeline.Sinks.Influx;

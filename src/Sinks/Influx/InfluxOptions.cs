@@ -1,6 +1,5 @@
 using System.ComponentModel.DataAnnotations;
 using System.Net.Security;
-using Pipeline.Contracts;
 using Pipeline.Contracts.Tls;
 
 namespace Pipeline.Sinks.Influx;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Runtime.Serialization;
 using InfluxDB.Client;
 using InfluxDB.Client.Api.Domain;

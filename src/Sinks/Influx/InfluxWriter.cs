@@ -1,9 +1,6 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Text.Json;
 using System.Text.RegularExpressions;
-using Pipeline.Contracts;
 using Pipeline.Contracts.Tls;
 
 namespace Pipeline.Sinks.Influx;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Text;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Sinks.Influx;
 

@@ -1,7 +1,3 @@
-using System.Globalization;
-using System.Text.Json;
-using Pipeline.Contracts.Ids;
-
 namespace Pipeline.Sinks.Influx;
 
 /// <summary>The values that identify the point of a stored event.</summary>

@@ -1,6 +1,3 @@
-using Npgsql;
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Sinks.IngestCounts;
 
 /// <param name="Bucket">The start of the 15-minute bucket.</param>

@@ -1,6 +1,4 @@
-using Npgsql;
 using Pipeline.Contracts.Labels;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Sinks.Labels;

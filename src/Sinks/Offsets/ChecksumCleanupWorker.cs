@@ -1,6 +1,4 @@
-using Npgsql;
 using Pipeline.Hosting.Workers;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Sinks.Offsets;

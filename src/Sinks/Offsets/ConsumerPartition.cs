@@ -1,5 +1,3 @@
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Sinks.Offsets;
 
 /// <summary>

@@ -1,6 +1,3 @@
-using Npgsql;
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Sinks.Offsets;
 
 /// <param name="Generation">The partition's generation when the offset was reached.</param>

@@ -1,5 +1,3 @@
-using Npgsql;
-using Pipeline.Sinks.Postgres;
 using static Pipeline.Sinks.Offsets.PartitionHistory;
 
 namespace Pipeline.Sinks.Offsets;

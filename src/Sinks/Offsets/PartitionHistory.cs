@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Pipeline.Sinks.Offsets;
 
 /// <summary>A range of records that Kafka lost from the end of a partition after they had been read.</summary>

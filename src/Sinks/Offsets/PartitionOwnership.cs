@@ -1,6 +1,3 @@
-using Npgsql;
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Sinks.Offsets;
 
 /// <summary>The settings for acquiring partitions, including those that don't match the stored offsets.</summary>

@@ -1,7 +1,5 @@
-using Npgsql;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Sinks.Offsets;
 

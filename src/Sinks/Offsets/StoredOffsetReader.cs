@@ -1,6 +1,3 @@
-using Npgsql;
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Sinks.Offsets;
 
 /// <summary>Reads how much of a topic events-postgres has stored in the live revision.</summary>

@@ -1,6 +1,3 @@
-using System.Globalization;
-using Npgsql;
-
 namespace Pipeline.Sinks.Postgres;
 
 /// <summary>

@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Contracts.Tls;
 
 namespace Pipeline.Sinks.Postgres;

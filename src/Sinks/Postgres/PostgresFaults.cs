@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Npgsql;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Sinks.Postgres;

@@ -1,5 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using Npgsql;
 using Pipeline.Contracts.Tls;
 
 namespace Pipeline.Sinks.Postgres;

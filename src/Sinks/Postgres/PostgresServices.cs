@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Schema;
 

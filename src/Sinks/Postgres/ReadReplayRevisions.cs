@@ -1,5 +1,3 @@
-using Npgsql;
-
 namespace Pipeline.Sinks.Postgres;
 
 /// <summary>Lists the revisions of running replays whose derived tables must be kept up to date.</summary>

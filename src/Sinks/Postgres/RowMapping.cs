@@ -2,7 +2,6 @@ using System.Data.Common;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Dapper;
-using Npgsql;
 
 namespace Pipeline.Sinks.Postgres;
 

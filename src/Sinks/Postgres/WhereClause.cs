@@ -1,5 +1,3 @@
-using Npgsql;
-
 namespace Pipeline.Sinks.Postgres;
 
 /// <summary>Builds a WHERE clause. Values are passed as parameters, never as SQL text.</summary>

@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Sinks.Postgres;

@@ -1,7 +1,3 @@
-using Npgsql;
-using Pipeline.Contracts.Events;
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Sinks.Queries;
 
 /// <summary>

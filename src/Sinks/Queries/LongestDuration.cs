@@ -1,5 +1,3 @@
-using Npgsql;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Sinks.Queries;

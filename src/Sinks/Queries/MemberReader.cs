@@ -1,6 +1,3 @@
-using Npgsql;
-using Pipeline.Sinks.Postgres;
-
 namespace Pipeline.Sinks.Queries;
 
 /// <summary>A user with at least one event in a project.</summary>

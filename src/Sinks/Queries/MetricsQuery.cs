@@ -1,6 +1,3 @@
-using Pipeline.Contracts.Ids;
-using Pipeline.Metrics;
-
 namespace Pipeline.Sinks.Queries;
 
 /// <summary>How a result is split, in addition to time buckets.</summary>

@@ -1,8 +1,5 @@
 using System.Data;
 using System.Diagnostics;
-using Npgsql;
-using Pipeline.Metrics;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Days;
 using WorkByPartAndBucket = System.Collections.Generic.Dictionary<(string, int), Pipeline.Metrics.WorkSums>;
 

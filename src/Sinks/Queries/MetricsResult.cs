@@ -1,6 +1,3 @@
-using Pipeline.Contracts.Ids;
-using Pipeline.Metrics;
-
 namespace Pipeline.Sinks.Queries;
 
 /// <summary>

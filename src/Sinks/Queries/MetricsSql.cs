@@ -1,5 +1,3 @@
-using Npgsql;
-using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.Days;
 
 namespace Pipeline.Sinks.Queries;

@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Ids;
-
 namespace Pipeline.Sinks.Queries;
 
 /// <summary>Lists of people leave out work that no person did. See <see cref="SourceIds.IsNobody"/>.</summary>

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Pipeline.Sinks.Queries;
 
 /// <summary>A tenant's merges: which stored ids belong to one person. A person is named by the id that was kept.</summary>

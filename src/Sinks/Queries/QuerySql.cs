@@ -1,6 +1,4 @@
-using Npgsql;
 using NpgsqlTypes;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Sinks.Queries;
 

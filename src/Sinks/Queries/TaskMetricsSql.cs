@@ -1,6 +1,3 @@
-using Npgsql;
-using Pipeline.Metrics;
-
 namespace Pipeline.Sinks.Queries;
 
 /// <summary>

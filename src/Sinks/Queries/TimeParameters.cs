@@ -1,6 +1,4 @@
-using System.Globalization;
 using Pipeline.Hosting.Http;
-using Pipeline.Metrics;
 
 namespace Pipeline.Sinks.Queries;
 

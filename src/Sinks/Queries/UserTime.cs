@@ -1,4 +1,3 @@
-using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.Days;
 
 namespace Pipeline.Sinks.Queries;

@@ -1,6 +1,3 @@
-using System.Text;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Envelopes;
 
 namespace Pipeline.Sinks.Redaction;

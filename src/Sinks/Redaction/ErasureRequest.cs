@@ -1,7 +1,3 @@
-using System.Globalization;
-using System.Text;
-using Pipeline.Metrics;
-
 namespace Pipeline.Sinks.Redaction;
 
 /// <summary>

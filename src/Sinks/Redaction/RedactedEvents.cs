@@ -1,6 +1,3 @@
-using Npgsql;
-using Pipeline.Contracts.Ids;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Sinks.Redaction;

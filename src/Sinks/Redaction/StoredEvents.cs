@@ -1,7 +1,3 @@
-using System.Text;
-using Npgsql;
-using Pipeline.Contracts.Events;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Subjects;

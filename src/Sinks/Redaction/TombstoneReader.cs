@@ -1,5 +1,3 @@
-using Npgsql;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Sinks.Redaction;

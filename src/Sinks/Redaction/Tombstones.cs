@@ -1,10 +1,5 @@
 using System.Security.Cryptography;
-using System.Text;
-using Npgsql;
-using Pipeline.Contracts.Events;
-using Pipeline.Contracts.Ids;
 using Pipeline.Sinks.DeadLetters;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Undo;
 

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Sinks.TrafficRules;
 

@@ -1,7 +1,4 @@
-using Npgsql;
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Sinks.TrafficRules;
 

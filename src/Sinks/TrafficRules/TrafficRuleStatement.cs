@@ -1,6 +1,4 @@
-using Npgsql;
 using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Sinks.TrafficRules;

@@ -1,11 +1,8 @@
 using System.ComponentModel;
-using System.Text;
-using System.Text.Json;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Options;
 using Pipeline.Hosting.Http;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Jobs.Requests;
 

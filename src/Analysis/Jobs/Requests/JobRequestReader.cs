@@ -1,11 +1,8 @@
 using System.Security.Cryptography;
-using Npgsql;
-using Pipeline.Contracts.Analysis;
 using Pipeline.Hosting.Http;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Envelopes;
 using Pipeline.Sinks.Offsets;
-using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Analysis.Jobs.Requests;
 

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Pipeline.Analysis.Labels.Scores;
 
 /// <summary>Numbers the classes of one question. A set of several choices is a class of its own.</summary>

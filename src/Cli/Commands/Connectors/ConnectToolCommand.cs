@@ -1,7 +1,4 @@
-using System.CommandLine;
 using System.Net.Http.Json;
-using System.Text.Json.Nodes;
-using Pipeline.Cli.Api;
 using Pipeline.Features.Connectors;
 using Pipeline.Features.Connectors.Tools;
 using Pipeline.Hosting.Http;

@@ -1,7 +1,3 @@
-using System.CommandLine;
-using System.Text;
-using System.Text.Json.Nodes;
-using Pipeline.Cli.Api;
 using Pipeline.Hosting;
 
 namespace Pipeline.Cli.Commands.DeadLetters;

@@ -1,7 +1,4 @@
-using System.CommandLine;
-using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.WebUtilities;
-using Pipeline.Cli.Api;
 using Pipeline.Features.Imports;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.LabelStudio;

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text.Json.Nodes;
 using Pipeline.Features.Imports.Labels.Spreadsheets;
 using Spectre.Console;
 using Spectre.Console.Rendering;

@@ -1,6 +1,3 @@
-using System.CommandLine;
-using Pipeline.Cli.Api;
-
 namespace Pipeline.Cli.Commands.Imports;
 
 /// <summary><c>pipeline labels</c>: turns labels on and off for a source.</summary>

@@ -1,7 +1,4 @@
-using System.CommandLine;
 using System.Net.Http.Json;
-using System.Text.Json.Nodes;
-using Pipeline.Cli.Api;
 
 namespace Pipeline.Cli.Commands.Imports;
 

@@ -1,7 +1,3 @@
-using System.CommandLine;
-using System.Text.Json.Nodes;
-using Pipeline.Cli.Api;
-
 namespace Pipeline.Cli.Commands.Replays;
 
 /// <summary><c>pipeline replay</c>: reprocesses events into a revision that can be compared and promoted.</summary>

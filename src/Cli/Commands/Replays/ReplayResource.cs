@@ -1,7 +1,3 @@
-using System.CommandLine;
-using System.Text.Json.Nodes;
-using Pipeline.Cli.Api;
-
 namespace Pipeline.Cli.Commands.Replays;
 
 /// <summary>The API calls and the table of one kind of replay: of events or of analysis jobs.</summary>

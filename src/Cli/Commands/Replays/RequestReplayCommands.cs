@@ -1,8 +1,3 @@
-using System.CommandLine;
-using System.Globalization;
-using System.Text.Json.Nodes;
-using Pipeline.Cli.Api;
-
 namespace Pipeline.Cli.Commands.Replays;
 
 /// <summary><c>pipeline replay requests</c>: runs past analysis jobs again and compares the results.</summary>

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Npgsql;
-using Pipeline.Contracts;
 
 namespace Pipeline.Cli.Demo.Shared;
 

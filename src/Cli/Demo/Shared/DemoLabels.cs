@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Cli.Demo.Simulation;
-using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Cli.Demo.Shared;

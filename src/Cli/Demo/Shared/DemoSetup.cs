@@ -2,7 +2,6 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
 using Pipeline.Cli.Demo.Simulation;
-using Pipeline.Contracts;
 
 namespace Pipeline.Cli.Demo.Shared;
 

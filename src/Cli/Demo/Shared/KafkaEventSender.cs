@@ -1,7 +1,5 @@
 using Confluent.Kafka;
 using Pipeline.Cli.Demo.Simulation;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
 using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Cli.Demo.Shared;

@@ -1,5 +1,4 @@
 using Pipeline.Cli.Demo.Simulation;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Cli.Demo.Shared;
 

@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Cli.Demo.Simulation;
 
 /// <summary>A simulated event and its delivery details. Times are in Unix milliseconds.</summary>

@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Cli.Demo.Simulation;
 
 /// <summary>

@@ -1,5 +1,4 @@
 using System.Text;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Cli.Demo.Simulation;
 

@@ -1,4 +1,3 @@
-using Pipeline.Contracts;
 using Pipeline.Processors;
 using Pipeline.Sinks.Influx;
 

@@ -1,4 +1,3 @@
-using System.Text;
 using Pipeline.Cli.Deploy.Checks;
 
 namespace Pipeline.Cli.Deploy.Targets;

@@ -1,6 +1,4 @@
-using System.Globalization;
 using System.IO.Pipelines;
-using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Pipeline.Features.Common.Downloads;

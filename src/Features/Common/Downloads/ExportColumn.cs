@@ -1,4 +1,3 @@
-using Pipeline.Contracts;
 using Pipeline.Features.Statistics.Exports;
 using Pipeline.Features.Statistics.Reports;
 

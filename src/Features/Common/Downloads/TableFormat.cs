@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Pipeline.Features.Common.Downloads;
 
 /// <summary>The query parameters that choose the file format of a table.</summary>

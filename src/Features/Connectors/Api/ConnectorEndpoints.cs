@@ -1,9 +1,5 @@
-using System.ComponentModel;
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.Mvc;
-using Pipeline.Contracts;
 
 namespace Pipeline.Features.Connectors.Api;
 

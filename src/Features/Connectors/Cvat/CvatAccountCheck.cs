@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Pipeline.Features.Connectors.Tools;
 
 namespace Pipeline.Features.Connectors.Cvat;

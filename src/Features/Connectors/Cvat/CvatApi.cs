@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Pipeline.Features.Connectors.Tools;
 
 namespace Pipeline.Features.Connectors.Cvat;

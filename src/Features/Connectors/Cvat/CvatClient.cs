@@ -1,6 +1,4 @@
 using System.Net.Http.Headers;
-using System.Text;
-using System.Text.Json;
 using Pipeline.Features.Connectors.Tools;
 using Pipeline.Features.Imports;
 using Pipeline.Features.Imports.Cvat;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Pipeline.Features.Connectors.Tools;
 using Pipeline.Features.Imports.Files;
 

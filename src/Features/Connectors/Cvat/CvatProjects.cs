@@ -1,6 +1,4 @@
-using System.Globalization;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Pipeline.Features.Connectors.Tools;
 using Pipeline.Features.Imports.Cvat;
 

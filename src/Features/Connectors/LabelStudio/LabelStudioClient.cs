@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Pipeline.Features.Connectors.Tools;
 using Pipeline.Features.Imports;
 using Pipeline.Features.Imports.LabelStudio;

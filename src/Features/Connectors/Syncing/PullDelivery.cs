@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-using Npgsql;
 using Pipeline.Features.Imports;
 using Pipeline.Features.Imports.Labels;
 using Pipeline.Features.Imports.Notes;

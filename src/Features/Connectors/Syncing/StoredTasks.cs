@@ -1,6 +1,3 @@
-using System.Globalization;
-using Npgsql;
-
 namespace Pipeline.Features.Connectors.Syncing;
 
 readonly record struct TaskCounts(long Tasks, long ToDo);

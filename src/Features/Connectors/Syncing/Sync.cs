@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Pipeline.Features.Connectors.Tools;
 using Pipeline.Features.Imports;
 using Pipeline.Features.People.Names;

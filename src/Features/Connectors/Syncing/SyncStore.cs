@@ -1,5 +1,3 @@
-using System.Text.Json;
-using Npgsql;
 using Pipeline.Features.Connectors.Tools;
 
 namespace Pipeline.Features.Connectors.Syncing;

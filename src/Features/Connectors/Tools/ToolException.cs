@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Pipeline.Features.Connectors.Tools;
 
 /// <summary>A check or a sync failed. Users see the message, so it must say what to do and contain no token.</summary>

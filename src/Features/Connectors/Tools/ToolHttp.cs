@@ -1,8 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
-using System.Text.Json;
-using Pipeline.Contracts;
 using Pipeline.Contracts.Tls;
 using Pipeline.Features.People.Names;
 using Pipeline.Hosting;

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Pipeline.Features.Connectors.Tools;
 
 /// <summary>A response that is neither a redirect nor a temporary failure.</summary>

@@ -1,8 +1,3 @@
-using System.Globalization;
-using System.Text.Json;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Features.Imports.Cvat;
 
 /// <summary>

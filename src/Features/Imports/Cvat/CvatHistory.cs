@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports.Notes;
 
 namespace Pipeline.Features.Imports.Cvat;

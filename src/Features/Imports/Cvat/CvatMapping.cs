@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-using Pipeline.Contracts.Events;
 using Pipeline.Features.People.Names;
 
 namespace Pipeline.Features.Imports.Cvat;

@@ -1,6 +1,4 @@
 using System.IO.Pipelines;
-using System.Text.Json;
-using Pipeline.Contracts;
 using Pipeline.Features.Imports.Files;
 
 namespace Pipeline.Features.Imports.Cvat;

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Pipeline.Features.Imports.Files;
 
 /// <summary>The values of the <c>encoding</c> parameter and of the report's field.</summary>

@@ -1,5 +1,4 @@
 using System.IO.Compression;
-using System.Text;
 using Microsoft.AspNetCore.WebUtilities;
 using Pipeline.Features.Imports.Workbooks;
 

@@ -1,4 +1,3 @@
-using System.Text;
 using UtfUnknown;
 
 namespace Pipeline.Features.Imports.Files;

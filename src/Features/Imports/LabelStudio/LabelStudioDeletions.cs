@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports.Notes;
 
 namespace Pipeline.Features.Imports.LabelStudio;

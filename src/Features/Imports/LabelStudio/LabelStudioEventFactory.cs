@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports.Accounting;
 
 namespace Pipeline.Features.Imports.LabelStudio;

@@ -1,6 +1,4 @@
-using System.Text.Json;
 using System.Text.RegularExpressions;
-using Pipeline.Contracts;
 using Pipeline.Features.Imports.Accounting;
 using Pipeline.Features.Imports.Files;
 

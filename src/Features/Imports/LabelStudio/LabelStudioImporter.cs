@@ -1,8 +1,5 @@
 using System.IO.Pipelines;
-using System.Text.Json;
 using Microsoft.Extensions.Primitives;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Ids;
 using Pipeline.Features.Imports.Files;
 
 namespace Pipeline.Features.Imports.LabelStudio;

@@ -1,8 +1,3 @@
-using System.Globalization;
-using System.Text;
-using System.Text.Json;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports.Accounting;
 using Pipeline.Features.People.Names;
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Pipeline.Features.Imports.Labels.LabelStudio;
 
 namespace Pipeline.Features.Imports.LabelStudio;

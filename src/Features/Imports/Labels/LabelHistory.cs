@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Imports.Publishing;
 using Pipeline.Hosting.Privacy;

@@ -1,5 +1,3 @@
-using System.Text.Json;
-using Pipeline.Contracts.Events;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Imports.Labels.LabelStudio;
 using Pipeline.Features.Imports.Publishing;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Npgsql;
 using Pipeline.Hosting.Workers;
 using Pipeline.Sinks.Postgres.Schema;
 

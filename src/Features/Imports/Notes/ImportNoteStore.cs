@@ -1,5 +1,3 @@
-using Npgsql;
-using Pipeline.Contracts.Events;
 using Pipeline.Hosting.Privacy;
 
 namespace Pipeline.Features.Imports.Notes;

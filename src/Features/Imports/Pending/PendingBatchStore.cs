@@ -1,4 +1,3 @@
-using Npgsql;
 using NpgsqlTypes;
 using Pipeline.Features.Imports.Publishing;
 

@@ -1,5 +1,3 @@
-using Npgsql;
-
 namespace Pipeline.Features.Imports.Publishing;
 
 /// <summary>The installation's longest duration that counts as work.</summary>

@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.Redaction;
 

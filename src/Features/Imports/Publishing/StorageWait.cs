@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Features.Connectors;
 using Pipeline.Sinks.Offsets;
 

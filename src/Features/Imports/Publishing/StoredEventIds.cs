@@ -1,5 +1,3 @@
-using Npgsql;
-
 namespace Pipeline.Features.Imports.Publishing;
 
 /// <summary>Looks up events in the ledger, so that a repeated import publishes only what is new.</summary>

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.LabelStudio;
 

@@ -1,7 +1,5 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
-using System.Text;
-using System.Text.Json;
 using Pipeline.Features.Imports.Files;
 
 namespace Pipeline.Features.Imports.Spreadsheets;

@@ -1,5 +1,3 @@
-using System.Globalization;
-using Pipeline.Contracts;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Spreadsheets.Cells;
 using Pipeline.Features.Imports.Spreadsheets.Rows;

@@ -1,4 +1,3 @@
-using Pipeline.Contracts;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Spreadsheets.Cells;
 using Pipeline.Features.Imports.Spreadsheets.Columns;

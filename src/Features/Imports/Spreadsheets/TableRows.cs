@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Pipeline.Contracts;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Spreadsheets.Cells;
 

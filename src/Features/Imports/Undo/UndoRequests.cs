@@ -1,5 +1,3 @@
-using Npgsql;
-
 namespace Pipeline.Features.Imports.Undo;
 
 /// <param name="State"><c>pending</c>, <c>done</c>, or <c>rejected</c> because retention has dropped rows.</param>

@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Features.Imports.Undo;

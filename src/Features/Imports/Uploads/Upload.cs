@@ -1,7 +1,3 @@
-using System.Text.Json;
-using Npgsql;
-using Pipeline.Contracts.Events;
-using Pipeline.Contracts.Ids;
 using Pipeline.Features.Imports.Accounting;
 using Pipeline.Features.Imports.Publishing;
 using Pipeline.Features.Imports.Undo;

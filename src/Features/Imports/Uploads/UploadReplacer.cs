@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Features.Imports.Undo;
 using Pipeline.Features.Imports.Uploads.Uncounted;
 

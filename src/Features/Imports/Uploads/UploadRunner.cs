@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Features.Imports.Labels;
 using Pipeline.Features.Imports.Notes;
 using Pipeline.Features.Imports.Publishing;

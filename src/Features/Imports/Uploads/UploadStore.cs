@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Features.Imports.Uploads.Api;
 
 namespace Pipeline.Features.Imports.Uploads;

@@ -1,6 +1,3 @@
-using System.Text;
-using Pipeline.Contracts;
-
 namespace Pipeline.Features.Imports.Workbooks;
 
 /// <summary>Names the files that look like a workbook but can't be read, so that users know what to do.</summary>

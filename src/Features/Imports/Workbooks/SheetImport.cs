@@ -1,5 +1,3 @@
-using System.Globalization;
-using Pipeline.Contracts;
 using Pipeline.Features.Imports.Labels.Spreadsheets;
 using Pipeline.Features.Imports.Recognition;
 using Pipeline.Features.Imports.Spreadsheets;

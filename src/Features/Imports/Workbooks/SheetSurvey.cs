@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Xml;
 using static Pipeline.Features.Imports.Workbooks.WorkbookLimits;
 

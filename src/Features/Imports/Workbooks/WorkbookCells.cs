@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Pipeline.Features.Imports.Workbooks;
 
 /// <summary>

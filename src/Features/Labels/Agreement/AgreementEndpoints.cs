@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Ids;
-using Pipeline.Features.Common;
 using Pipeline.Features.Common.Downloads;
 using Pipeline.Features.People.Team;
 

@@ -1,6 +1,4 @@
-using System.Text.Json;
 using Pipeline.Features.People.Names;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Labels.Agreement;
 

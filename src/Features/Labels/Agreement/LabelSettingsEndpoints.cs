@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Ids;
-
 namespace Pipeline.Features.Labels.Agreement;
 
 /// <param name="LinkedProjectIds">Other projects that have the same tasks. An empty list removes all links.</param>

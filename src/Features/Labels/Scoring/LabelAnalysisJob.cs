@@ -1,6 +1,4 @@
 using System.Data;
-using System.Text.Json;
-using Npgsql;
 using Pipeline.Features.Labels.Agreement;
 
 namespace Pipeline.Features.Labels.Scoring;

@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Features.Labels.Agreement;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;

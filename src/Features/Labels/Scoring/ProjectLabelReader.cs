@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Labels.Agreement;
 using Pipeline.Features.People.Team;

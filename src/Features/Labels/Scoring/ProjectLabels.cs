@@ -1,7 +1,4 @@
-using System.Text.Json;
-using Pipeline.Contracts.Ids;
 using Pipeline.Contracts.Labels;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Labels.Scoring;
 

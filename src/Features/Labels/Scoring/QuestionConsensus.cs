@@ -1,5 +1,4 @@
 using System.Text.Encodings.Web;
-using System.Text.Json;
 using Pipeline.Analysis.Labels.Scores;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Labels.Agreement;

@@ -1,15 +1,11 @@
 using System.Data;
-using Npgsql;
 using Pipeline.Analysis;
 using Pipeline.Analysis.Labels;
-using Pipeline.Contracts;
 using Pipeline.Contracts.Analysis;
-using Pipeline.Contracts.Ids;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Labels.Agreement;
 using Pipeline.Features.People.Team;
 using Pipeline.Hosting;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Labels.Scoring;
 

@@ -1,7 +1,5 @@
-using Pipeline.Contracts.Ids;
 using Pipeline.Features.Pay.Rates;
 using Pipeline.Features.Statistics.PayableHours;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Pay.Pricing;
 

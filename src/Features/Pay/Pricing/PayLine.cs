@@ -1,5 +1,3 @@
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.Pay.Pricing;
 
 /// <param name="WorkMonth">The month of the work. In a later month's statement, the line is an adjustment.</param>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Pipeline.Features.Pay.Rates;
 
 namespace Pipeline.Features.Pay.Pricing;

@@ -1,6 +1,5 @@
 using Pipeline.Features.Pay.Rates;
 using Pipeline.Features.People.Team;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Pay.Pricing;
 

@@ -1,6 +1,5 @@
 using Pipeline.Features.Statistics.PayableHours;
 using Pipeline.Sinks.Postgres.Days;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Pay.Pricing;
 

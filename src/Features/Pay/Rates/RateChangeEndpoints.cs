@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Text.Json;
-using Pipeline.Contracts.Ids;
 using Pipeline.Features.Pay.Pricing;
 using Pipeline.Features.Pay.Statements;
 using Pipeline.Features.People.Team;

@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Ids;
 using Pipeline.Features.Pay.Statements;
 
 namespace Pipeline.Features.Pay.Rates;

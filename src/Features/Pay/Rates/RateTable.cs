@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Ids;
-
 namespace Pipeline.Features.Pay.Rates;
 
 /// <param name="UserId">Empty for everyone.</param>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Pipeline.Features.Pay.Pricing;
 
 namespace Pipeline.Features.Pay.Statements;

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Pipeline.Features.Pay.Pricing;
 using Pipeline.Features.Pay.Rates;
 

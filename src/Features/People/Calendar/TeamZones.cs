@@ -1,5 +1,3 @@
-using Npgsql;
-
 namespace Pipeline.Features.People.Calendar;
 
 /// <summary>

@@ -1,6 +1,4 @@
-using Pipeline.Contracts.Ids;
 using Pipeline.Operations.Keys;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.People.Invitations;
 

@@ -1,9 +1,7 @@
-using Pipeline.Contracts.Ids;
 using Pipeline.Features.People.Team;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Operations;
 using Pipeline.Operations.Keys;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.People.Invitations;
 

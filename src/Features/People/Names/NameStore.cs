@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Sinks.Labels;
 
 namespace Pipeline.Features.People.Names;

@@ -1,5 +1,4 @@
 using Pipeline.Features.People.Team;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.People.Names;
 

@@ -1,6 +1,3 @@
-using Pipeline.Contracts.Ids;
-using Pipeline.Features.Common;
-
 namespace Pipeline.Features.People.Team;
 
 sealed record ArchivedProject(string ProjectId, string? ProjectName);

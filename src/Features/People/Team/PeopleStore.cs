@@ -1,5 +1,4 @@
 using Pipeline.Sinks.Labels;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.People.Team;
 

@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Ids;
-using Pipeline.Features.Common;
 using Pipeline.Features.People.Names;
 using Pipeline.Hosting.Privacy;
 

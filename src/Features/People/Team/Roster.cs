@@ -1,6 +1,5 @@
 using Pipeline.Features.People.Names;
 using Pipeline.Hosting.Privacy;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.People.Team;
 

@@ -1,5 +1,4 @@
 using Pipeline.Hosting.Privacy;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.People.Team;
 

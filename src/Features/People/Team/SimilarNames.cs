@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Pipeline.Contracts.Ids;
 
 namespace Pipeline.Features.People.Team;
 

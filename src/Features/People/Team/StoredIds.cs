@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Ids;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.Labels;
 

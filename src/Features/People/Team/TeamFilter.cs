@@ -1,6 +1,3 @@
-using Pipeline.Contracts.Ids;
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.People.Team;
 
 /// <summary>The parameter that limits a report to the people of one team or vendor.</summary>

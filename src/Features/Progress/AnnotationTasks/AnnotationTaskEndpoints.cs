@@ -1,9 +1,6 @@
-using Pipeline.Contracts.Ids;
-using Pipeline.Features.Common;
 using Pipeline.Features.Common.Downloads;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.People.Team;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Progress.AnnotationTasks;
 

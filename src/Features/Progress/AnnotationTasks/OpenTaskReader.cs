@@ -1,5 +1,3 @@
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.Progress.AnnotationTasks;
 
 /// <param name="ReturnedAt">When the user's submission was returned, if it hasn't been submitted again since.</param>

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Pipeline.Features.Progress.AnnotationTasks;
 
 /// <param name="State">to_do, in_work, submitted, accepted, returned or skipped.</param>

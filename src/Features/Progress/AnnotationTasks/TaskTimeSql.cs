@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Features.Progress.AnnotationTasks;
 
 /// <summary>The task tables don't store a <see cref="TimeKind"/>, so it is looked up in <c>activity</c>.</summary>

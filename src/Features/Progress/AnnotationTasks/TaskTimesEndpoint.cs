@@ -1,7 +1,5 @@
-using Pipeline.Features.Common;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.Statistics.Windows;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Progress.AnnotationTasks;
 

@@ -1,8 +1,6 @@
 using System.Text.Json.Serialization;
-using Pipeline.Features.Common;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.Statistics.Windows;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Progress.AnnotationTasks;
 

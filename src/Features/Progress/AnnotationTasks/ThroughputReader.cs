@@ -1,6 +1,3 @@
-using Pipeline.Contracts.Events;
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.Progress.AnnotationTasks;
 
 /// <summary>Reads how tasks move through a project.</summary>

@@ -1,6 +1,3 @@
-using System.Text.Json;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Features.Progress.AnnotationTasks;
 
 /// <summary>Identifies the verdict on a submission.</summary>

@@ -1,5 +1,3 @@
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.Progress.Attention;
 
 static class ArchivedWork

@@ -1,7 +1,6 @@
 using Pipeline.Features.Labels.Agreement;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.Timesheets;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Progress.Attention;
 

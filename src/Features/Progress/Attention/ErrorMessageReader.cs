@@ -1,7 +1,3 @@
-using System.Text.Json;
-using Pipeline.Contracts.Events;
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.Progress.Attention;
 
 /// <summary>Finds the most frequent message among the latest error events.</summary>

@@ -1,5 +1,4 @@
 using Pipeline.Features.Labels.Agreement;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Progress.Attention;
 

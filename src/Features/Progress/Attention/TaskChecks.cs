@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Ids;
-
 namespace Pipeline.Features.Progress.Attention;
 
 /// <summary>Finds tasks that wait too long for a review or for their annotator.</summary>

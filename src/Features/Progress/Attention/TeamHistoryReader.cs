@@ -1,9 +1,7 @@
-using Pipeline.Contracts.Events;
 using Pipeline.Features.People.Calendar;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.Progress.Plans;
 using Pipeline.Features.Statistics.Timesheets;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Progress.Attention;
 

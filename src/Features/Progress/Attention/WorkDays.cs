@@ -1,5 +1,4 @@
 using MathNet.Numerics.Statistics;
-using Pipeline.Contracts.Ids;
 using Pipeline.Features.Statistics.Timesheets;
 
 namespace Pipeline.Features.Progress.Attention;

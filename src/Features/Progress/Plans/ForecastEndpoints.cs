@@ -1,10 +1,7 @@
-using Pipeline.Contracts.Ids;
-using Pipeline.Features.Common;
 using Pipeline.Features.People.Team;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.Efficiency;
 using Pipeline.Features.Statistics.Windows;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Progress.Plans;
 

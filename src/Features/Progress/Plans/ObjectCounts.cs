@@ -1,5 +1,3 @@
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.Progress.Plans;
 
 /// <param name="Day">The index of a bucket of the query, or -1 for all earlier work.</param>

@@ -1,6 +1,4 @@
-using Pipeline.Contracts.Events;
 using Pipeline.Features.People.Calendar;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Progress.Plans;
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Pipeline.Features.People.Calendar;
 
 namespace Pipeline.Features.Progress.Plans;

@@ -1,5 +1,3 @@
-using Pipeline.Features.Common;
-
 namespace Pipeline.Features.Statistics.Completeness;
 
 /// <summary>Work that has not reached PostgreSQL yet. The host knows about Kafka, the processors and the connectors.</summary>

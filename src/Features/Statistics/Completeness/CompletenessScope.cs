@@ -1,5 +1,3 @@
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.Statistics.Completeness;
 
 /// <summary>The work that a response is based on.</summary>

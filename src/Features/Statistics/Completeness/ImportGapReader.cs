@@ -1,5 +1,3 @@
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.Statistics.Completeness;
 
 /// <summary>Imported rows that don't count, and that haven't been resolved or dismissed.</summary>

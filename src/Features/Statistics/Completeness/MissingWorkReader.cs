@@ -1,12 +1,7 @@
-using System.Text;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
-using Pipeline.Contracts.Ids;
 using Pipeline.Contracts.Labels;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Envelopes;
 using Pipeline.Sinks.IngestCounts;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Completeness;
 

@@ -1,6 +1,4 @@
-using Pipeline.Features.Common;
 using Pipeline.Features.Statistics.Windows;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Efficiency;
 

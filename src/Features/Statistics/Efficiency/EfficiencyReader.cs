@@ -1,5 +1,3 @@
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.Statistics.Efficiency;
 
 /// <param name="People">The same work by person, if some objects came without any time.</param>

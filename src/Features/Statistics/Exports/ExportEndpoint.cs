@@ -1,4 +1,3 @@
-using Pipeline.Features.Common;
 using Pipeline.Features.Common.Downloads;
 using Pipeline.Features.People.Team;
 using Pipeline.Features.Statistics.Reports;

@@ -1,5 +1,4 @@
 using Pipeline.Features.Statistics.Windows;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Insights;
 

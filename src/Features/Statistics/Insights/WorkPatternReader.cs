@@ -1,7 +1,6 @@
 using System.Data;
 using Pipeline.Features.Statistics.UserActivity;
 using Pipeline.Sinks.Postgres.Days;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Insights;
 

@@ -1,5 +1,4 @@
 using Pipeline.Features.Statistics.Workloads;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.PayableHours;
 

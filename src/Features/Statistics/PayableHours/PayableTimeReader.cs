@@ -1,5 +1,4 @@
 using Pipeline.Sinks.Postgres.Days;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.PayableHours;
 

@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Influx;
 
 namespace Pipeline.Features.Statistics.Performance;

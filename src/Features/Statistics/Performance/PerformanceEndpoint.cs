@@ -1,10 +1,8 @@
 using Microsoft.Extensions.Options;
-using Pipeline.Contracts.Ids;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.Influx;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Performance;
 

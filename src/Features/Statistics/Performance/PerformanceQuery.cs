@@ -1,6 +1,3 @@
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Features.Statistics.Performance;
 
 /// <summary>

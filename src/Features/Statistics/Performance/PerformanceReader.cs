@@ -1,4 +1,3 @@
-using Pipeline.Contracts;
 using Pipeline.Sinks.Influx;
 
 namespace Pipeline.Features.Statistics.Performance;

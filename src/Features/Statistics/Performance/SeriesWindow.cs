@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Pipeline.Features.Statistics.Performance;
 
 /// <summary>The window of a time series and its step, which is as small as the limit on points allows.</summary>

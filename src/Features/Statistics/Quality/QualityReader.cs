@@ -1,7 +1,6 @@
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.IngestCounts;
 using Pipeline.Sinks.Postgres.Events.Outcomes;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Quality;
 

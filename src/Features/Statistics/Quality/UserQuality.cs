@@ -1,11 +1,7 @@
-using System.Text;
 using NpgsqlTypes;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Outcomes;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Quality;
 

@@ -1,6 +1,5 @@
 using Pipeline.Features.Statistics.Insights;
 using Pipeline.Features.Statistics.Quality;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Reports;
 

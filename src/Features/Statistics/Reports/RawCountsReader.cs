@@ -1,6 +1,3 @@
-using Pipeline.Contracts.Events;
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.Statistics.Reports;
 
 /// <summary>How events are grouped.</summary>

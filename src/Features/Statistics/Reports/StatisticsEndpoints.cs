@@ -1,9 +1,7 @@
-using Pipeline.Features.Common;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.Statistics.Efficiency;
 using Pipeline.Features.Statistics.Exports;
 using Pipeline.Features.Statistics.Windows;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Reports;
 

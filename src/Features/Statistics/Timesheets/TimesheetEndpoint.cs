@@ -1,9 +1,7 @@
-using Pipeline.Features.Common;
 using Pipeline.Features.Common.Downloads;
 using Pipeline.Features.People.Team;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.Windows;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Timesheets;
 

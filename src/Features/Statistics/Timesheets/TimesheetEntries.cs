@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.Statistics.PayableHours;
 using Pipeline.Features.Statistics.Workloads;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Timesheets;
 

@@ -1,6 +1,5 @@
 using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Times;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Timesheets;
 

@@ -4,7 +4,6 @@ using Pipeline.Features.People.Team;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.PayableHours;
 using Pipeline.Features.Statistics.Windows;
-using Pipeline.Sinks.Queries;
 using static Pipeline.Features.Statistics.PayableHours.PayUnit;
 
 namespace Pipeline.Features.Statistics.Timesheets;

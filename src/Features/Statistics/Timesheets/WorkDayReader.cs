@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Data;
-using System.Text;
 using Pipeline.Sinks.Postgres.Days;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Timesheets;
 

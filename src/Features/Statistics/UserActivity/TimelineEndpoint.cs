@@ -1,4 +1,3 @@
-using Pipeline.Features.Common;
 using Pipeline.Features.Statistics.Windows;
 
 namespace Pipeline.Features.Statistics.UserActivity;

@@ -1,8 +1,6 @@
-using Pipeline.Features.Common;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.Statistics.Windows;
 using Pipeline.Features.Statistics.Workloads;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.UserActivity;
 

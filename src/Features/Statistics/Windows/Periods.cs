@@ -1,5 +1,3 @@
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.Statistics.Windows;
 
 /// <summary>Named windows, such as last month, and the window that a report is compared with.</summary>

@@ -1,5 +1,3 @@
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.Statistics.Windows;
 
 /// <summary>The window that a response covers, in UTC. An open end is null.</summary>

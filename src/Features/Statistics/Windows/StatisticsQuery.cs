@@ -1,5 +1,3 @@
-using Pipeline.Sinks.Queries;
-
 namespace Pipeline.Features.Statistics.Windows;
 
 /// <summary>A window and the pause that ends active time.</summary>

@@ -1,6 +1,4 @@
 using System.Text.Json.Serialization;
-using Pipeline.Contracts.Ids;
-using Pipeline.Features.Common;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.People.Team;
 using Pipeline.Hosting.Privacy;

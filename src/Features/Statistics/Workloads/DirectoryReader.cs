@@ -1,5 +1,4 @@
 using Pipeline.Features.People.Names;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Workloads;
 

@@ -1,6 +1,4 @@
 using System.Text.Json.Serialization;
-using Pipeline.Contracts;
-using Pipeline.Features.Common;
 using Pipeline.Features.Common.Downloads;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.People.Team;
@@ -8,7 +6,6 @@ using Pipeline.Features.Statistics.Exports;
 using Pipeline.Features.Statistics.Reports;
 using Pipeline.Features.Statistics.Timesheets;
 using Pipeline.Features.Statistics.Windows;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Workloads;
 

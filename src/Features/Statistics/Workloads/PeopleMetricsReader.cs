@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Pipeline.Features.People.Names;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Workloads;
 

@@ -1,10 +1,8 @@
 using System.Text.Json.Serialization;
-using Pipeline.Features.Common;
 using Pipeline.Features.People.Team;
 using Pipeline.Features.Statistics.Efficiency;
 using Pipeline.Features.Statistics.Reports;
 using Pipeline.Features.Statistics.Windows;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Workloads;
 

@@ -1,6 +1,4 @@
-using Pipeline.Contracts.Ids;
 using Pipeline.Features.People.Names;
-using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Features.Statistics.Workloads;
 

@@ -1,6 +1,5 @@
 using System.Reflection;
 using Microsoft.AspNetCore.Mvc;
-using Pipeline.Contracts;
 
 namespace Pipeline.Hosting.Http.Queries;
 

@@ -1,8 +1,6 @@
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
-using System.Text;
 using System.Text.RegularExpressions;
-using Pipeline.Hosting;
 
 namespace Pipeline.Operations.Advisor.Alerts;
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Pipeline.Operations.Advisor.Rules;
 using Pipeline.Operations.Advisor.Tuning;
 using Row = (System.DateTime At, string Json);

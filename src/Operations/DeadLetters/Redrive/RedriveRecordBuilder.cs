@@ -1,5 +1,3 @@
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Envelopes;
 

@@ -1,5 +1,3 @@
-using System.Globalization;
-using Pipeline.Contracts.Events;
 using Pipeline.Metrics;
 using Pipeline.Operations.Replays;
 using Pipeline.Sinks;

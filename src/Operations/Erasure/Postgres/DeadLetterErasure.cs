@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Ids;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Envelopes;
 using Pipeline.Sinks.Redaction;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Pipeline.Metrics;
 
 namespace Pipeline.Operations.Replays.Diff;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Operations.Replays.Diff;

@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Events;
 using Pipeline.Operations.Replays.History;
 using Pipeline.Sinks.Postgres.Schema;
 

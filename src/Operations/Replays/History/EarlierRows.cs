@@ -1,4 +1,3 @@
-using System.Globalization;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 

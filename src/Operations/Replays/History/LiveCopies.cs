@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Outcomes;

@@ -1,5 +1,3 @@
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Undo;

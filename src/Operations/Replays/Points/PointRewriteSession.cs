@@ -1,4 +1,3 @@
-using Pipeline.Contracts;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Retention;
 using Pipeline.Sinks.Postgres.Schema;

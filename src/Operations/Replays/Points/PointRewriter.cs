@@ -1,5 +1,3 @@
-using Pipeline.Contracts;
-using Pipeline.Hosting;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Offsets;
 

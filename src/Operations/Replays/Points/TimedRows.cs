@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Pipeline.Contracts;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Operations.Retention;
 using Pipeline.Sinks.Offsets;

@@ -1,5 +1,4 @@
 using System.Data;
-using Pipeline.Contracts;
 using Pipeline.Operations.Retention;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Offsets;

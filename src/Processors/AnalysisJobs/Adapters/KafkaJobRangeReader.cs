@@ -4,7 +4,6 @@ using Pipeline.Hosting.Kafka;
 using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Retries;
-using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.AnalysisJobs.Adapters;
 

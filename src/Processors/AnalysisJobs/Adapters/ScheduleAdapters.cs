@@ -1,7 +1,5 @@
-using System.Text;
 using Confluent.Kafka;
 using Pipeline.Analysis.Schedules;
-using Pipeline.Contracts;
 using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Processors.AnalysisJobs.Adapters;

@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Events;
 using Pipeline.Processors.Retries;
 
 namespace Pipeline.Processors.AnalysisJobs.Fallback;

@@ -1,4 +1,3 @@
-using Pipeline.Hosting;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Retries;
 using Pipeline.Sinks.AnalysisJobs;

@@ -1,7 +1,6 @@
 using Pipeline.Analysis;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Contracts.Analysis;
-using Pipeline.Hosting;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Retries;
 

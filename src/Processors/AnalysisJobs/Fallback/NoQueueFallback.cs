@@ -1,6 +1,5 @@
 using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Python;
-using Pipeline.Hosting;
 
 namespace Pipeline.Processors.AnalysisJobs.Fallback;
 

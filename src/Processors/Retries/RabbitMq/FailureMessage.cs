@@ -1,11 +1,5 @@
 using System.Buffers.Binary;
-using System.Globalization;
-using System.Text;
 using System.Text.Unicode;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
-using Pipeline.Hosting;
-using Pipeline.Sinks.Offsets;
 using RabbitMQ.Client;
 
 namespace Pipeline.Processors.Retries.RabbitMq;

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <summary>

@@ -1,7 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.Net.Security;
 using Pipeline.Contracts.Tls;
-using Pipeline.Hosting;
 using RabbitMQ.Client;
 
 namespace Pipeline.Processors.Retries.RabbitMq;

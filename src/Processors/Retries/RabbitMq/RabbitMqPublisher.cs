@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using Pipeline.Contracts;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using RabbitMQ.Client;
 using RabbitMQ.Client.Exceptions;

@@ -3,7 +3,6 @@ using System.Security.Authentication;
 using MassTransit;
 using MassTransit.Configuration;
 using MassTransit.RabbitMqTransport;
-using Pipeline.Hosting;
 
 namespace Pipeline.Processors.Retries.RabbitMq;
 

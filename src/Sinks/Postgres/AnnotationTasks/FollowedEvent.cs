@@ -1,7 +1,3 @@
-using System.Text;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
-using Pipeline.Contracts.Ids;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;

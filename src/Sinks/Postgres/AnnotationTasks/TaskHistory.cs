@@ -1,6 +1,3 @@
-using Pipeline.Contracts.Events;
-using Pipeline.Metrics;
-
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 
 /// <summary>

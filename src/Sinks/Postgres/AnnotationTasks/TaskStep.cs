@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Events;
-using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.Events.Subjects;
 
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;

@@ -1,5 +1,3 @@
-using System.Globalization;
-using Npgsql;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
 using Pipeline.Sinks.Postgres.Events.Subjects;

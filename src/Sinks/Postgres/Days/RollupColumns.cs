@@ -1,5 +1,3 @@
-using Pipeline.Metrics;
-
 namespace Pipeline.Sinks.Postgres.Days;
 
 /// <summary>The sums and histograms of table <c>activity_days</c>, as SQL select lists.</summary>

@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
 
 namespace Pipeline.Sinks.Postgres.Days;

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Numerics;
-using Pipeline.Metrics;
 
 namespace Pipeline.Sinks.Postgres.Days;
 

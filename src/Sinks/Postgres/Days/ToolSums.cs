@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Sinks.Postgres.Days;
 

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Text.Unicode;
-using Npgsql;
 
 namespace Pipeline.Sinks.Postgres.Events;
 

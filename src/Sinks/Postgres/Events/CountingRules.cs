@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
 
 namespace Pipeline.Sinks.Postgres.Events;

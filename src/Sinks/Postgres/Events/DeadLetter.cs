@@ -1,6 +1,3 @@
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Sinks.Postgres.Events;
 
 /// <summary>A record that couldn't be processed, with the cause and everything that is needed to redrive it.</summary>

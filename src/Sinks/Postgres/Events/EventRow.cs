@@ -1,9 +1,5 @@
 using System.Runtime.CompilerServices;
-using Pipeline.Contracts;
-using Pipeline.Contracts.Events;
-using Pipeline.Contracts.Ids;
 using Pipeline.Contracts.Labels;
-using Pipeline.Metrics;
 using Pipeline.Sinks.TrafficRules;
 
 namespace Pipeline.Sinks.Postgres.Events;

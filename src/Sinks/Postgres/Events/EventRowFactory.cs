@@ -1,9 +1,4 @@
-using System.Text;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
-using Pipeline.Contracts.Ids;
 using Pipeline.Contracts.Labels;
-using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.TrafficRules;
 

@@ -1,5 +1,3 @@
-using Npgsql;
-
 namespace Pipeline.Sinks.Postgres.Queues;
 
 /// <summary>A short transaction of the task follower or the daily rollup.</summary>

@@ -1,5 +1,3 @@
-using Npgsql;
-
 namespace Pipeline.Sinks.Postgres.Queues;
 
 /// <summary>A table of pending work that any number of processes share. See docs/background-work.md.</summary>

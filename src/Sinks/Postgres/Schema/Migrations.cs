@@ -1,7 +1,5 @@
 using System.Security.Cryptography;
-using System.Text;
 using System.Text.RegularExpressions;
-using Npgsql;
 
 namespace Pipeline.Sinks.Postgres.Schema;
 

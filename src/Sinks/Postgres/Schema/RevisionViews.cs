@@ -1,6 +1,4 @@
 using System.Text.RegularExpressions;
-using Npgsql;
-using Pipeline.Metrics;
 
 namespace Pipeline.Sinks.Postgres.Schema;
 

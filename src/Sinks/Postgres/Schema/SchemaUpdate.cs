@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Npgsql;
 
 namespace Pipeline.Sinks.Postgres.Schema;
 

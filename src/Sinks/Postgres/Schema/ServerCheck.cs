@@ -1,5 +1,3 @@
-using Npgsql;
-
 namespace Pipeline.Sinks.Postgres.Schema;
 
 /// <summary>Checks the server and any pooler in front of it at startup, so that the error can name the cause.</summary>

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text.Json;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Imports.LabelStudio;
 

@@ -1,5 +1,3 @@
-using System.Globalization;
-using Pipeline.Contracts;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Imports.Spreadsheets;
 using Pipeline.Features.Imports.Spreadsheets.Cells;

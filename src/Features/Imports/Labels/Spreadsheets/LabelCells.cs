@@ -1,7 +1,4 @@
-using System.Globalization;
-using System.Text.Json;
 using System.Text.RegularExpressions;
-using Pipeline.Contracts;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Imports.Spreadsheets.Cells;
 

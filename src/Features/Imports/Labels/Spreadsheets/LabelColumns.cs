@@ -1,4 +1,3 @@
-using Pipeline.Contracts;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Imports.Spreadsheets;
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Imports.Spreadsheets;
 using Pipeline.Features.Imports.Spreadsheets.Cells;

@@ -1,6 +1,3 @@
-using System.Globalization;
-using Pipeline.Contracts.Ids;
-
 namespace Pipeline.Features.Imports.Spreadsheets.Cells;
 
 /// <summary>Removes the padding and escaping that programs add to cells.</summary>

@@ -1,7 +1,4 @@
-using System.Globalization;
-using System.Text;
 using System.Text.RegularExpressions;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Features.Imports.Spreadsheets.Cells;
 

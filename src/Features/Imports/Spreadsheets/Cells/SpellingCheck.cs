@@ -1,5 +1,3 @@
-using Pipeline.Contracts;
-
 namespace Pipeline.Features.Imports.Spreadsheets.Cells;
 
 /// <summary>

@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Features.Imports.Spreadsheets.Cells;
 
 /// <summary>Maps a task status in a table to events and their users.</summary>

@@ -1,5 +1,3 @@
-using Pipeline.Contracts;
-
 namespace Pipeline.Features.Imports.Spreadsheets.Cells;
 
 /// <summary>Finds out from all rows how a table writes its dates and times.</summary>

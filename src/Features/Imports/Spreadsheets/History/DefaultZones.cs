@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Publishing;
 using Pipeline.Features.Imports.Spreadsheets.Rows;

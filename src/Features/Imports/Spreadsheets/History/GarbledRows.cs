@@ -1,4 +1,3 @@
-using System.Text;
 using Pipeline.Features.Imports.Spreadsheets.Cells;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 

@@ -1,4 +1,3 @@
-using Pipeline.Contracts;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 using Pipeline.Features.Imports.Uploads.Rows;
 

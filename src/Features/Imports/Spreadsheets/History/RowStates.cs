@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 
 namespace Pipeline.Features.Imports.Spreadsheets.History;

@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 
 namespace Pipeline.Features.Imports.Spreadsheets.History;

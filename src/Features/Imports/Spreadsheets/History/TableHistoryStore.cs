@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Features.Imports.Publishing;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.Redaction;

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Pipeline.Features.Imports.Spreadsheets.Rows;
 
 /// <summary>The values that apply to rows without a count or a status.</summary>

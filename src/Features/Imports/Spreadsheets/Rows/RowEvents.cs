@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports.Spreadsheets.Cells;
 
 namespace Pipeline.Features.Imports.Spreadsheets.Rows;

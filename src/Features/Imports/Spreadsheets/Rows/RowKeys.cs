@@ -1,6 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Features.Imports.Spreadsheets.Rows;
 

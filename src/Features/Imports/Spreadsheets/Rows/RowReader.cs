@@ -1,4 +1,3 @@
-using Pipeline.Contracts;
 using Pipeline.Features.Imports.Spreadsheets.Cells;
 
 namespace Pipeline.Features.Imports.Spreadsheets.Rows;

@@ -1,5 +1,3 @@
-using Pipeline.Contracts;
-
 namespace Pipeline.Features.Imports.Spreadsheets.Rows;
 
 /// <summary>Combines several cells into the start and end of a row's work.</summary>

@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports.Accounting;
 using Pipeline.Features.Imports.Spreadsheets.History;
 using Pipeline.Features.People.Names;

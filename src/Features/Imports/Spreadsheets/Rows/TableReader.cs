@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Spreadsheets.Layout;
 

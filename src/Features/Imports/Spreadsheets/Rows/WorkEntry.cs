@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Pipeline.Features.Imports.Spreadsheets.Rows;
 
 /// <summary>A wall-clock time, or just a date.</summary>

@@ -1,5 +1,4 @@
 using NpgsqlTypes;
-using Pipeline.Contracts.Events;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.Postgres.Events.Aggregates;

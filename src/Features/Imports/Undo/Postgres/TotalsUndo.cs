@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Ids;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Subjects;
 using Pipeline.Sinks.Redaction;

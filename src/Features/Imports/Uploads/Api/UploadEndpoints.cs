@@ -1,6 +1,3 @@
-using System.ComponentModel;
-using System.ComponentModel.DataAnnotations;
-using Microsoft.AspNetCore.Mvc;
 using Pipeline.Features.Imports.Uploads.Earlier;
 using Pipeline.Features.Imports.Uploads.Entries;
 using Pipeline.Features.Imports.Uploads.Uncounted;

@@ -1,7 +1,3 @@
-using System.ComponentModel;
-using System.Globalization;
-using Microsoft.AspNetCore.Mvc;
-using Pipeline.Contracts.Ids;
 using Pipeline.Hosting.Privacy;
 
 namespace Pipeline.Features.Imports.Uploads.Api;

@@ -1,5 +1,3 @@
-using Npgsql;
-using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 using Pipeline.Features.Imports.Undo;
 using Pipeline.Features.Imports.Uploads.Api;

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Pipeline.Contracts.Ids;
 using Pipeline.Features.Imports.Accounting;
 using Pipeline.Features.Imports.Publishing;
 using Pipeline.Features.Imports.Spreadsheets;

@@ -1,4 +1,3 @@
-using Pipeline.Contracts;
 using Pipeline.Features.Imports.Spreadsheets.History;
 
 namespace Pipeline.Features.Imports.Uploads.Rows;

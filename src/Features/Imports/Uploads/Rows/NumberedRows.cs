@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Features.Imports.Spreadsheets;
 using Pipeline.Features.Imports.Spreadsheets.History;
 using Pipeline.Features.Imports.Spreadsheets.Rows;

@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Features.Imports.Accounting;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 

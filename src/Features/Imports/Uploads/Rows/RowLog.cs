@@ -1,5 +1,3 @@
-using Npgsql;
-using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports.Publishing;
 using Pipeline.Features.Imports.Spreadsheets.History;
 using Pipeline.Features.Imports.Spreadsheets.Rows;

@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Events;
-using Pipeline.Contracts.Ids;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 
 namespace Pipeline.Features.Imports.Uploads.Rows;

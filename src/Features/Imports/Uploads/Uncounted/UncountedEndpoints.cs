@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Mvc;
 using Pipeline.Features.Imports.Uploads.Api;
 using Pipeline.Hosting.Privacy;
 

@@ -1,4 +1,3 @@
-using Npgsql;
 using NpgsqlTypes;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 using Pipeline.Sinks.Postgres.Queues;

@@ -1,5 +1,3 @@
-using Npgsql;
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 using Pipeline.Sinks.Redaction;
 

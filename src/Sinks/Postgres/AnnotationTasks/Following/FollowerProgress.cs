@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Sinks.Postgres.Queues;
 
 namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;

@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
 using Pipeline.Sinks.Postgres.Queues;

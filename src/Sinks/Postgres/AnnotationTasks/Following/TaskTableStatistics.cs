@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;

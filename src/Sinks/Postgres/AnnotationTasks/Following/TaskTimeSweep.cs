@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 
 namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;

@@ -1,6 +1,4 @@
-using Npgsql;
 using NpgsqlTypes;
-using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Queues;
 

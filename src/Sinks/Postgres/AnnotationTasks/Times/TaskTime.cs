@@ -1,5 +1,3 @@
-using Pipeline.Metrics;
-
 namespace Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 
 /// <summary>A person's active time in one annotation task on one UTC day: a row of table <c>task_times</c>.</summary>

@@ -1,5 +1,3 @@
-using Npgsql;
-
 namespace Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 
 /// <summary>Recomputes days in table <c>task_times</c>, and the totals of their tasks.</summary>

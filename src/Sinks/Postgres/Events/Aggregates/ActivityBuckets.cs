@@ -1,6 +1,4 @@
 using System.Runtime.InteropServices;
-using Pipeline.Contracts.Events;
-using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Events.Subjects;
 

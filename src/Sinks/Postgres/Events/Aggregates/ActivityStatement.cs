@@ -1,5 +1,3 @@
-using Npgsql;
-using Pipeline.Metrics;
 using Pipeline.Sinks.Postgres.Events.Subjects;
 
 namespace Pipeline.Sinks.Postgres.Events.Aggregates;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Pipeline.Metrics;
 
 namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 

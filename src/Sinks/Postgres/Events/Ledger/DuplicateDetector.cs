@@ -1,5 +1,3 @@
-using Pipeline.Contracts.Events;
-
 namespace Pipeline.Sinks.Postgres.Events.Ledger;
 
 /// <summary>The ledger entry of an id from an earlier batch: the event's digest and the position of its row.</summary>

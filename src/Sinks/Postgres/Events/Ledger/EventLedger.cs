@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Sinks.Postgres.Events.Ledger;

@@ -1,6 +1,4 @@
 using System.Buffers;
-using System.Text.Json;
-using Pipeline.Contracts.Events;
 
 namespace Pipeline.Sinks.Postgres.Events.Ledger;
 

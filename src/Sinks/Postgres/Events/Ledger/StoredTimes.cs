@@ -1,5 +1,3 @@
-using Npgsql;
-
 namespace Pipeline.Sinks.Postgres.Events.Ledger;
 
 /// <summary>Looks up the timestamps of stored events by event id.</summary>

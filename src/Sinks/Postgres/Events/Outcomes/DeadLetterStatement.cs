@@ -1,4 +1,3 @@
-using Npgsql;
 using NpgsqlTypes;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Offsets;

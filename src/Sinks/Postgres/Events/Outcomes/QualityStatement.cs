@@ -1,5 +1,3 @@
-using Npgsql;
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
 

@@ -1,6 +1,3 @@
-using Npgsql;
-using Pipeline.Contracts;
-
 namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 
 /// <summary>

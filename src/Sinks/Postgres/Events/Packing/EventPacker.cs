@@ -1,6 +1,5 @@
 using System.Buffers.Text;
 using System.Text.Unicode;
-using Pipeline.Contracts.Events;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Sinks.Postgres.Events.Packing;

@@ -1,5 +1,3 @@
-using Npgsql;
-
 namespace Pipeline.Sinks.Postgres.Events.Packing;
 
 /// <summary>Copies a batch's new events into table <c>events</c>.</summary>

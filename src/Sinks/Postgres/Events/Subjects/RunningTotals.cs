@@ -1,6 +1,4 @@
-using Npgsql;
 using NpgsqlTypes;
-using Pipeline.Contracts.Ids;
 
 namespace Pipeline.Sinks.Postgres.Events.Subjects;
 

@@ -1,4 +1,3 @@
-using Npgsql;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
 
 namespace Pipeline.Sinks.Postgres.Events.Subjects;
