@@ -130,7 +130,7 @@ static class StoredYear
     {
         var place = new ConsumerPartition(Roles.EventsPostgres, Topic.Name, TopicId, partition);
         var reading = new ParseGuard(
-            new Turns(int.MaxValue),
+            new ConcurrencyLimiter(int.MaxValue),
             new ProcessingDeadline(TimeSpan.FromSeconds(30), TimeProvider.System),
             new FailureLimit(1, TimeProvider.System)
         );

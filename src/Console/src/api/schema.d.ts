@@ -1,10 +1,5 @@
 // Generated from the OpenAPI document by npm run schema. Do not edit.
 export interface paths {
-    "/api/v1/metrics/definitions": {
-        parameters: {
-        };
-        get: operations["GetMetricDefinitions"];
-    };
     "/api/v1/stats/efficiency": {
         parameters: {
         };
@@ -14,11 +9,6 @@ export interface paths {
         parameters: {
         };
         get: operations["GetQuality"];
-    };
-    "/api/v1/stats/attention": {
-        parameters: {
-        };
-        get: operations["GetAttention"];
     };
     "/api/v1/stats/users/{user_id}/summary": {
         parameters: {
@@ -45,6 +35,11 @@ export interface paths {
         };
         get: operations["GetTimesheetSummary"];
     };
+    "/api/v1/stats/attention": {
+        parameters: {
+        };
+        get: operations["GetAttention"];
+    };
     "/api/v1/stats/projects": {
         parameters: {
         };
@@ -54,6 +49,11 @@ export interface paths {
         parameters: {
         };
         get: operations["GetThroughput"];
+    };
+    "/api/v1/metrics/definitions": {
+        parameters: {
+        };
+        get: operations["GetMetricDefinitions"];
     };
     "/api/v1/users": {
         parameters: {
@@ -356,6 +356,11 @@ export interface paths {
         };
         post: operations["PromoteReplay"];
     };
+    "/api/v1/me": {
+        parameters: {
+        };
+        get: operations["GetIdentity"];
+    };
     "/api/v1/access": {
         parameters: {
         };
@@ -380,11 +385,6 @@ export interface paths {
         parameters: {
         };
         post: operations["RedeemInvitation"];
-    };
-    "/api/v1/me": {
-        parameters: {
-        };
-        get: operations["GetIdentity"];
     };
     "/api/v1/ops/trail/{event_id}": {
         parameters: {
@@ -2261,17 +2261,6 @@ export interface components {
 }
 export type $defs = Record<string, never>;
 export interface operations {
-    GetMetricDefinitions: {
-        parameters: {
-        };
-        responses: {
-            200: {
-                content: {
-                    "application/json": components["schemas"]["MetricDefinitions"];
-                };
-            };
-        };
-    };
     GetEfficiency: {
         parameters: {
             query?: {
@@ -2314,22 +2303,6 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["QualityResponse"];
-                };
-            };
-        };
-    };
-    GetAttention: {
-        parameters: {
-            query?: {
-                project_id?: string;
-                to?: string;
-                tz?: string;
-            };
-        };
-        responses: {
-            200: {
-                content: {
-                    "application/json": components["schemas"]["AttentionList"];
                 };
             };
         };
@@ -2459,6 +2432,22 @@ export interface operations {
             };
         };
     };
+    GetAttention: {
+        parameters: {
+            query?: {
+                project_id?: string;
+                to?: string;
+                tz?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["AttentionList"];
+                };
+            };
+        };
+    };
     GetProjectOverview: {
         parameters: {
             query?: {
@@ -2493,6 +2482,17 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["ProjectThroughput"];
+                };
+            };
+        };
+    };
+    GetMetricDefinitions: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["MetricDefinitions"];
                 };
             };
         };
@@ -3797,6 +3797,17 @@ export interface operations {
             };
         };
     };
+    GetIdentity: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["Identity"];
+                };
+            };
+        };
+    };
     ListGrants: {
         parameters: {
             query?: {
@@ -3868,17 +3879,6 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["RedeemedKey"];
-                };
-            };
-        };
-    };
-    GetIdentity: {
-        parameters: {
-        };
-        responses: {
-            200: {
-                content: {
-                    "application/json": components["schemas"]["Identity"];
                 };
             };
         };
