@@ -4,9 +4,7 @@ namespace Pipeline.Analysis;
 
 /// <summary>An algorithm's entry in the response to <c>GET algorithms</c>.</summary>
 /// <param name="Parameters">The JSON Schema of its parameters.</param>
-/// <param name="Reads">
-/// The accepted kinds of input: values, columns, texts or labels. Empty if the algorithm takes only parameters.
-/// </param>
+/// <param name="Reads">The accepted input kinds: values, columns, texts or labels. Empty if it takes no input.</param>
 /// <param name="Summary">A one-sentence description.</param>
 /// <param name="Source">The publication that defines the algorithm. Optional for Python algorithms.</param>
 /// <param name="Complexity">The implementation's time complexity for n values, rows or texts.</param>

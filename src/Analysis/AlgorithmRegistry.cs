@@ -20,10 +20,7 @@ sealed record ChosenAlgorithm(NativeAlgorithm? Native, AlgorithmDescription? Pyt
 /// <summary>The available algorithms: the native ones and those in the loaded Python files.</summary>
 sealed class AlgorithmRegistry(PythonEngine python)
 {
-    /// <summary>
-    /// All algorithms, sorted by name. If an algorithm has both implementations, the list has the native one, which
-    /// runs by default.
-    /// </summary>
+    /// <summary>All algorithms, sorted by name. A native algorithm hides a Python one with the same name.</summary>
     public IReadOnlyList<AlgorithmDescription> All =>
         [
             .. NativeAlgorithms
@@ -114,7 +111,7 @@ sealed class AlgorithmRegistry(PythonEngine python)
         );
     }
 
-    /// <summary>A file need not be named after its algorithm, so any file with an error may hold the missing one.</summary>
+    /// <summary>Lists all files with errors, because a file needn't be named after its algorithm.</summary>
     string DescribeFilesWithErrors() =>
         python.Catalogue.Faults is { Count: > 0 } faults
             ? $" It may be in a Python file that has errors: {string.Join(", ", faults.Select(f => f.File).Distinct())}. The processors' log has the details."

@@ -16,8 +16,8 @@ sealed class AlgorithmRunner(
 )
 {
     /// <summary>
-    /// A kernel with a higher estimate gets a dedicated thread. Below it, starting the thread would cost as much as the
-    /// work. An algorithm that takes only parameters can't be estimated, so it always gets a thread.
+    /// The estimated time above which a kernel gets a dedicated thread. For shorter work, starting the thread costs as
+    /// much as the work. An algorithm without input has no useful estimate, so it always gets a thread.
     /// </summary>
     static readonly TimeSpan LongRunningThreshold = TimeSpan.FromMilliseconds(5);
 
@@ -33,7 +33,6 @@ sealed class AlgorithmRunner(
 
     public bool HasCapacity => _running < settings.MaxConcurrent;
 
-    /// <summary>Tracks the elapsed and remaining time of one request.</summary>
     public readonly record struct RequestTimer(TimeProvider Clock, long StartTimestamp, TimeSpan Timeout)
     {
         public TimeSpan Elapsed => Clock.GetElapsedTime(StartTimestamp);
@@ -44,9 +43,7 @@ sealed class AlgorithmRunner(
     public RequestTimer StartTimer(AnalysisRequest request) =>
         new(clock, clock.GetTimestamp(), TimeSpan.FromMilliseconds(request.Options.TimeoutMs));
 
-    /// <returns>
-    /// True if a slot was reserved. The caller must then call <see cref="RunAsync"/>, which frees it.
-    /// </returns>
+    /// <returns>True on success. The caller must then call <see cref="RunAsync"/>, which frees the slot.</returns>
     public bool TryReserveSlot()
     {
         if (Interlocked.Increment(ref _running) <= settings.MaxConcurrent)
@@ -89,7 +86,7 @@ sealed class AlgorithmRunner(
         var work = ScheduleKernelAsync(
             algorithm,
             request,
-            // The time for labels also depends on their classes and regions, which the estimate doesn't know.
+            // Label algorithms also get a thread, because the estimate ignores the number of classes and regions.
             algorithm.Reads
                 is []
                     or ["labels"]

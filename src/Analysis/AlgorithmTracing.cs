@@ -3,7 +3,6 @@ namespace Pipeline.Analysis;
 /// <summary>Wraps an algorithm's execution in a tracing span that is named after the algorithm.</summary>
 static class AlgorithmTracing
 {
-    /// <inheritdoc cref="AlgorithmRunner.RunAsync"/>
     public static Task<AnalysisOutcome> RunTracedAsync(
         this AlgorithmRunner runner,
         ChosenAlgorithm chosen,

@@ -7,7 +7,6 @@ namespace Pipeline.Analysis;
 /// runs the algorithm if there is capacity, and caches the result.
 /// </summary>
 /// <param name="storedEvents">Null if the engine has no database. It then rejects <c>input.events</c>.</param>
-/// <param name="metrics">Null to record no metrics.</param>
 /// <param name="labels">Null if the engine has no access to stored labels.</param>
 sealed class AnalysisEngine(
     AlgorithmRegistry registry,
@@ -113,7 +112,7 @@ sealed class AnalysisEngine(
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // The request was cancelled during a database query. Report that as an outcome, too.
+            // The request was cancelled during a database query.
             return AlgorithmRunner.CancelledOrTimedOut(request, cancellationToken);
         }
     }
@@ -138,7 +137,7 @@ sealed class AnalysisEngine(
         try
         {
             var loaded = await storedEvents.ReadAsync(request.Tenant, eventsInput, deadline.Token);
-            // A schedule may name a project that has not started yet. Each failed run would be a dead letter.
+            // Schedules skip this check. Otherwise, each run for a project without events would be a dead letter.
             if (request.RequestId?.StartsWith(Topics.ScheduledRequests, StringComparison.Ordinal) != true)
                 await storedEvents.RequireKnownAsync(request.Tenant, eventsInput, deadline.Token);
             return (request with { Input = loaded.Input }, loaded.Events);

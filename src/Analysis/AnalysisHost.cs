@@ -17,9 +17,7 @@ static class AnalysisHost
 {
     const int BlockBytes = 64 * 1024;
 
-    /// <summary>
-    /// The HTTP/2 flow control window. With Kestrel's default of 768 KiB, an 8 MB upload stalls ten times.
-    /// </summary>
+    /// <summary>The HTTP/2 flow control window. Kestrel's default, 768 KiB, stalls an 8 MB upload ten times.</summary>
     const int WindowBytes = 2 * 1024 * 1024;
 
     /// <summary>Registers the settings, unless another role has already done so.</summary>

@@ -6,7 +6,6 @@ using Pipeline.Analysis.Python;
 
 namespace Pipeline.Analysis;
 
-/// <summary>The telemetry of the analysis engine.</summary>
 sealed class AnalysisMetrics
 {
     public const string MeterName = "Pipeline.Analysis";
@@ -97,8 +96,8 @@ sealed class AnalysisMetrics
     }
 
     /// <summary>
-    /// Includes 0 for faults that have not occurred, so that <c>increase()</c> sees the first one. Python algorithms can
-    /// be added at any time, so this is done at each collection.
+    /// Returns the execution counts, with 0 for faults that haven't occurred, so that PromQL's <c>increase()</c> sees
+    /// the first fault. Each collection adds the zeros, because Python algorithms can appear at any time.
     /// </summary>
     IEnumerable<Measurement<long>> ObserveExecutions(IEnumerable<string> pythonAlgorithms)
     {

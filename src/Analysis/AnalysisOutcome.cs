@@ -4,7 +4,6 @@ namespace Pipeline.Analysis;
 /// <param name="Engine"><c>native</c> or <c>python</c>.</param>
 /// <param name="N">The number of input values.</param>
 /// <param name="Worker">The process id of the Python worker.</param>
-/// <param name="IsCached">Whether the result came from the cache.</param>
 /// <param name="Attempts">The number of times that the request was executed. Set only for analysis jobs.</param>
 sealed record AnalysisMetadata(
     string Engine,
@@ -31,32 +30,32 @@ sealed record AnalysedEvents(IReadOnlyList<string>? Rows, IReadOnlyList<string>?
 {
     public StoredWindow? Window { get; init; }
 
-    /// <summary>The local date of each of <see cref="Rows"/>. Null for hours.</summary>
+    /// <summary>The local dates of <see cref="Rows"/>. Null for hourly buckets.</summary>
     public IReadOnlyList<string>? Dates { get; init; }
 
-    /// <summary>The metric's value in each of <see cref="Rows"/>. A missing value is NaN.</summary>
+    /// <summary>The metric's value in each bucket. A missing value is NaN.</summary>
     public IReadOnlyList<double>? Values { get; init; }
 
-    /// <summary>When each duration's event occurred. There can be a million, so a finished outcome omits them.</summary>
+    /// <summary>The event time of each duration. The final outcome omits these, as there can be a million.</summary>
     public DateTime[]? EventTimes { get; init; }
 
-    /// <summary>The times of the input values that the result points to, such as those of outliers.</summary>
+    /// <summary>The times of the input values whose indexes are in the result, such as outliers.</summary>
     public IReadOnlyList<string>? IndexRows { get; init; }
 
-    /// <summary>The local date of each of <see cref="IndexRows"/>. Null for hours.</summary>
+    /// <summary>The local dates of <see cref="IndexRows"/>. Null for hourly buckets.</summary>
     public IReadOnlyList<string>? IndexDates { get; init; }
 
-    /// <summary>The start of the bucket of each value in the result's <c>forecast</c>.</summary>
+    /// <summary>The bucket start for each value in the result's <c>forecast</c>.</summary>
     public IReadOnlyList<string>? ForecastRows { get; init; }
 
-    /// <summary>The local date of each of <see cref="ForecastRows"/>. Null for hours.</summary>
+    /// <summary>The local dates of <see cref="ForecastRows"/>. Null for hourly buckets.</summary>
     public IReadOnlyList<string>? ForecastDates { get; init; }
 
     public bool HasSkippedBuckets { get; init; }
 
     public IEnumerable<string> Texts => [.. Rows ?? [], .. Users ?? [], UserId ?? ""];
 
-    /// <summary>The size in JSON of the dates that <see cref="Texts"/> omits. They need no escaping.</summary>
+    /// <summary>The JSON size of the local dates and forecast times, which need no escaping.</summary>
     public int DateBytes => JsonBytes(Dates, ForecastRows, ForecastDates);
 
     public int IndexBytes => JsonBytes(IndexRows, IndexDates);
@@ -73,10 +72,10 @@ sealed record AnalysisOutcome(ReadOnlyMemory<byte> Result, AnalysisFault? Fault,
     public static AnalysisOutcome Failed(AnalysisFaultCode code, string message, string path = "") =>
         new(default, new AnalysisFault(code, message, path), null);
 
-    /// <summary>The JSON size of the timestamps of outlier durations. It can exceed the size of the result.</summary>
+    /// <summary>The JSON size of the timestamps of outliers among durations. It can exceed the result size.</summary>
     public int DurationTimeBytes => Metadata?.Events is { Rows: null } events ? events.IndexBytes : 0;
 
-    /// <summary>Removes those timestamps. At a size limit, callers do this instead of failing the request.</summary>
+    /// <summary>Removes the outliers' timestamps, so that a request at a size limit doesn't have to fail.</summary>
     public AnalysisOutcome WithoutDurationTimes() =>
         Metadata?.Events is { Rows: null } events
             ? this with

@@ -35,8 +35,8 @@ public sealed class AnalysisSettings : PythonOptions, IValidatableObject
     public TimeSpan CacheFor { get; set; } = TimeSpan.FromHours(1);
 
     /// <summary>
-    /// Results are cached if their estimated computing time is at least this. Below it, a lookup costs about as much.
-    /// Default 5 ms.
+    /// The minimum estimated running time for a result to be cached. For faster analyses, a lookup costs about as much
+    /// as computing the result. Default 5 ms.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:00", "01:00:00")]
     public TimeSpan CacheFrom { get; set; } = TimeSpan.FromMilliseconds(5);
@@ -48,9 +48,7 @@ public sealed class AnalysisSettings : PythonOptions, IValidatableObject
     [Range(0L, 1L << 40)]
     public long SharedCacheBytesMax { get; set; } = 256L << 20;
 
-    /// <summary>
-    /// Results go into the shared cache if their estimated computing time is at least this. Default 100 ms.
-    /// </summary>
+    /// <summary>The minimum estimated running time for a result to enter the shared cache. Default 100 ms.</summary>
     [Range(typeof(TimeSpan), "00:00:00", "01:00:00")]
     public TimeSpan SharedCacheFrom { get; set; } = TimeSpan.FromMilliseconds(100);
 
@@ -69,15 +67,15 @@ public sealed class AnalysisSettings : PythonOptions, IValidatableObject
     public TimeSpan LongFrom { get; set; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// The maximum number of long jobs that one process runs at a time. High, normal and low priority share them 8:3:1.
-    /// Default: the number of cores.
+    /// The maximum number of long jobs that one process runs at a time. High, normal and low priority share these slots
+    /// in the ratio 8:3:1. Default: the number of cores.
     /// </summary>
     [Range(1, 1000)]
     public int JobsMax { get; set; } = Environment.ProcessorCount;
 
     /// <summary>
-    /// The longest that a job may run, regardless of its own timeout. Together with two waits of 5 minutes, it must
-    /// stay below RabbitMQ's consumer timeout of 30 minutes. Default 15 min.
+    /// The longest that a job may run, regardless of its own timeout. A job may also wait twice for up to 5 minutes,
+    /// and the total must stay below RabbitMQ's consumer timeout of 30 minutes. Default 15 min.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:01", "00:18:00")]
     public TimeSpan JobTimeoutMax { get; set; } = TimeSpan.FromMinutes(15);
@@ -101,7 +99,7 @@ public sealed class AnalysisSettings : PythonOptions, IValidatableObject
     public TimeSpan TasksFor { get; set; } = TimeSpan.FromDays(30);
 
     /// <summary>
-    /// The path of the YAML file of scheduled analyses, which the role schedules submits. Default:
+    /// The path of the YAML file of scheduled analyses. Processors with the role <c>schedules</c> submit them. Default:
     /// <c>schedules.yaml</c> next to the program.
     /// </summary>
     public string SchedulesFile { get; set; } = "";
@@ -119,9 +117,7 @@ public sealed class AnalysisSettings : PythonOptions, IValidatableObject
     /// </summary>
     public string GrpcAddress { get; set; } = "127.0.0.1:50051";
 
-    /// <summary>
-    /// The path of a Unix socket that also serves gRPC, only for the same user (mode 0600). Default none.
-    /// </summary>
+    /// <summary>The path of an extra Unix socket for gRPC, restricted to its owner (mode 0600). Default none.</summary>
     public string GrpcSocket { get; set; } = "";
 
     /// <summary>
@@ -131,8 +127,8 @@ public sealed class AnalysisSettings : PythonOptions, IValidatableObject
     public int Float64BytesMax { get; set; } = 64 * 1024 * 1024;
 
     /// <summary>
-    /// The total size of the float64 bodies, and of the gRPC messages over 64 KiB, that are being read or processed.
-    /// Beyond it, requests are rejected as overloaded. Default 256 MiB.
+    /// The limit on the total size of the float64 bodies and large gRPC messages (over 64 KiB) in progress. Further
+    /// requests are rejected as overloaded. Default 256 MiB.
     /// </summary>
     [Range(1024 * 1024, 1L << 40)]
     public long InFlightBytesMax { get; set; } = 256L << 20;
@@ -144,7 +140,7 @@ public sealed class AnalysisSettings : PythonOptions, IValidatableObject
     /// <summary>How often old jobs and cached results are cleaned up.</summary>
     public TimeSpan KeepingInterval => new[] { UnreadAfter, TasksFor, TimeSpan.FromMinutes(5) }.Min();
 
-    /// <summary>The path of the schedule file that is used.</summary>
+    /// <summary>The effective path of the schedule file.</summary>
     public string SchedulesPath =>
         SchedulesFile.Length > 0 ? SchedulesFile : Path.Combine(AppContext.BaseDirectory, "schedules.yaml");
 

@@ -2,9 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Pipeline.Analysis;
 
-/// <summary>
-/// Tracks the ratio of measured to estimated running time for each algorithm, as an exponential moving average.
-/// </summary>
+/// <summary>Tracks each algorithm's ratio of actual to estimated time, as an exponential moving average.</summary>
 sealed class CostCorrections
 {
     /// <summary>

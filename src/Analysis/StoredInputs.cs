@@ -29,10 +29,7 @@ sealed class StoredInputs(
 
     const int UserPageSize = 500;
 
-    /// <summary>
-    /// A read can take seconds, and must not delay the queries that admit and complete analysis jobs, which use the
-    /// same connection pool.
-    /// </summary>
+    /// <summary>Reads can take seconds. This limit leaves pooled connections free to admit and complete jobs.</summary>
     const int MaxConcurrentReads = 4;
 
     static readonly SortedDictionary<string, Func<MetricValues, double>> MetricSelectors = new(
@@ -40,7 +37,6 @@ sealed class StoredInputs(
         StringComparer.Ordinal
     );
 
-    /// <summary>All valid metric names.</summary>
     public static IEnumerable<string> Metrics => MetricSelectors.Keys.Append(Durations).Append(UserFeatures);
 
     /// <summary>The columns of the feature matrix, in order. These metrics distinguish working styles.</summary>
@@ -317,7 +313,6 @@ sealed class StoredInputs(
         : ZoneNames.TryFind(name, out var zone) ? zone
         : throw Invalid("tz", "tz must be an IANA time zone, such as Europe/Berlin.");
 
-    /// <summary>Returns the approximate length of a bucket.</summary>
     static TimeSpan LengthOf(BucketUnit unit) =>
         unit switch
         {
@@ -327,7 +322,6 @@ sealed class StoredInputs(
             _ => TimeSpan.FromDays(1),
         };
 
-    /// <summary>Returns the approximate length of the window.</summary>
     static TimeSpan LengthOf(EventsInput input) =>
         input switch
         {

@@ -9,10 +9,10 @@ static class StoredOutcomes
     /// <summary>Part of the error message for a missing value, in both native and Python algorithms.</summary>
     const string NotFiniteMessage = "is not a finite number";
 
-    /// <summary>The parameters with which algorithms accept missing values.</summary>
+    /// <summary>The parameter values that make an algorithm skip missing values.</summary>
     static readonly (string Name, string Value)[] MissingValueOptions = [("nan", "omit"), ("missing", "skip")];
 
-    /// <summary>The fields in which algorithms return positions in their input.</summary>
+    /// <summary>The result fields that hold indexes into the input.</summary>
     static readonly string[] IndexFields = ["indexes", "anomalies"];
 
     public static AnalysisOutcome Complete(AnalysisOutcome outcome, AlgorithmDescription algorithm)
@@ -58,9 +58,7 @@ static class StoredOutcomes
             items is null ? null : Array.ConvertAll(indexes, index => items[index]);
     }
 
-    /// <summary>
-    /// Finds a list of valid row indexes. A custom algorithm may use these field names for other data.
-    /// </summary>
+    /// <summary>Finds and validates row indexes. A custom algorithm may use the same fields for other data.</summary>
     static int[]? FindIndexes(JsonElement result, int rowCount)
     {
         foreach (var name in IndexFields)
@@ -79,7 +77,7 @@ static class StoredOutcomes
 
     static AnalysedEvents WithForecastDates(AnalysedEvents events, JsonElement result)
     {
-        // After buckets were left out, a step of the forecast is no longer one bucket.
+        // If buckets were skipped, forecast steps don't correspond to buckets, so they get no dates.
         if (events is not { Window: { } window, HasSkippedBuckets: false })
             return events;
         if (!result.TryGetProperty("forecast", out var forecast) || forecast.ValueKind != JsonValueKind.Array)

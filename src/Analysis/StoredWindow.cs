@@ -56,7 +56,7 @@ sealed record StoredWindow(DateTime From, DateTime To, BucketUnit? Unit, TimeZon
             yield return start;
     }
 
-    /// <summary>The local dates on which these buckets start. Null for hours, which a date does not identify.</summary>
+    /// <summary>Returns the local date of each time, or null if the buckets are hourly.</summary>
     public IReadOnlyList<string>? GetLocalDates(IEnumerable<DateTime> starts) =>
         Unit == BucketUnit.Hour
             ? null
@@ -67,7 +67,7 @@ sealed record StoredWindow(DateTime From, DateTime To, BucketUnit? Unit, TimeZon
                 ),
             ];
 
-    /// <summary>Clamps a time to the range that events can have.</summary>
+    /// <summary>Clamps a time to the range of valid event timestamps.</summary>
     static DateTime Clamp(DateTime time) =>
         time < TimeLimits.Beginning ? TimeLimits.Beginning
         : time > TimeLimits.End ? TimeLimits.End

@@ -2,9 +2,7 @@ using Pipeline.Hosting.Access;
 
 namespace Pipeline.Analysis.Gateway;
 
-/// <summary>
-/// Forwards the caller's key, which the engine checks again, and the tenant whose events an analysis may read.
-/// </summary>
+/// <summary>Forwards the caller's key and tenant to the engine, which checks the key again.</summary>
 sealed class CredentialForwarder(IHttpContextAccessor contextAccessor, HttpMessageHandler inner)
     : DelegatingHandler(inner)
 {

@@ -8,7 +8,7 @@ using Pipeline.Hosting.Privacy;
 
 namespace Pipeline.Analysis.Gateway;
 
-/// <summary>Synchronous analyses: forwards the request to an engine, and the engine's response to the client.</summary>
+/// <summary>The endpoints for synchronous analyses, which proxy each request to an engine.</summary>
 static class EngineEndpoints
 {
     /// <summary>The memory reserved for the buffers of a streamed body, including Kestrel's.</summary>

@@ -21,19 +21,17 @@ sealed class EngineOptions : IValidatableObject
     public int BodyBytesMax { get; set; } = 16 * 1024 * 1024;
 
     /// <summary>
-    /// The total size of the bodies that are being read or are waiting for an engine. Beyond it, clients get status
-    /// 503. Events have a separate limit, so analyses never delay them. Default 64 MiB.
+    /// The limit on the total size of the bodies that are being read or are waiting for an engine. Further requests get
+    /// status 503. Events have a separate limit, so analyses never delay them. Default 64 MiB.
     /// </summary>
     [Range(1024 * 1024, 4L * 1024 * 1024 * 1024)]
     public long InFlightBytesMax { get; set; } = 64 * 1024 * 1024;
 
-    /// <summary>
-    /// How long Ingest waits for an engine's response, regardless of the request's own timeout. Default 10 min.
-    /// </summary>
+    /// <summary>How long Ingest waits for an engine, regardless of the request's own timeout. Default 10 min.</summary>
     [Range(typeof(TimeSpan), "00:00:01", "1.00:00:00")]
     public TimeSpan AnswerTimeout { get; set; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>How long an unreachable engine is tried only after all the others. Default 1 s.</summary>
+    /// <summary>How long Ingest prefers other engines after an engine was unreachable. Default 1 s.</summary>
     [Range(typeof(TimeSpan), "00:00:00", "00:10:00")]
     public TimeSpan AvoidFor { get; set; } = TimeSpan.FromSeconds(1);
 
@@ -48,9 +46,7 @@ sealed class EngineOptions : IValidatableObject
     [Range(1024, 1024 * 1024 * 1024)]
     public int Float64BytesMax { get; set; } = 64 * 1024 * 1024;
 
-    /// <summary>
-    /// How long a client may take to send a float64 body. After that it gets status 408. Default 1 min.
-    /// </summary>
+    /// <summary>How long a client may take to send a float64 body before it gets status 408. Default 1 min.</summary>
     [Range(typeof(TimeSpan), "00:00:00.1", "01:00:00")]
     public TimeSpan BodyTimeout { get; set; } = TimeSpan.FromMinutes(1);
 

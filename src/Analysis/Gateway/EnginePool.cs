@@ -38,7 +38,7 @@ sealed class EnginePool : IDisposable
     {
         (_directory, _avoidFor) = (directory, options.Value.AvoidFor);
         Budget = new InFlightBytes(options.Value.InFlightBytesMax);
-        // The engine enforces the request's own timeout. The client's timeout is for an engine that hangs.
+        // The engine enforces the request's own timeout. HttpClient's timeout only guards against a hung engine.
         var connections = new ConnectErrors(
             new SocketsHttpHandler
             {
@@ -64,7 +64,7 @@ sealed class EnginePool : IDisposable
     public IReadOnlyList<EngineState> States =>
         [.. _directory.Engines.Select(e => new EngineState(e.Address, e.Pending, e.LastError))];
 
-    /// <summary>Analysis bodies have their own budget, so that slow analyses don't delay events.</summary>
+    /// <summary>The memory budget for analysis bodies. It is separate so that analyses can't delay events.</summary>
     public InFlightBytes Budget { get; }
 
     /// <inheritdoc cref="IEngineDirectory.IsConfiguredAsync"/>
@@ -117,8 +117,7 @@ sealed class EnginePool : IDisposable
                     continue;
                 }
                 engine.RecordFailure(e.Message, _avoidFor);
-                // A request that crashed one engine may crash the next. Once its body has been sent, retry it only
-                // once.
+                // A request that crashed one engine may crash the next, so retry only once after the body was sent.
                 if (
                     e is not HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
                     && ++failures > 1

@@ -69,7 +69,7 @@ sealed class StreamedBody(HttpRequest request, EngineOptions options, TimeProvid
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            // The filter excludes a canceled send, which is the engine's failure.
+            // The filter excludes a canceled request to the engine, which isn't the client's fault.
             ClientFailure = e;
             throw;
         }

@@ -92,9 +92,7 @@ sealed class AnalyticsGrpcService(IAnalysisEngine engine, HealthCheckService hea
         };
     }
 
-    /// <summary>
-    /// Enables compression if the request was compressed. The gRPC server checks that the client accepts gzip.
-    /// </summary>
+    /// <summary>Enables compression if the request was compressed. gRPC checks that the client accepts gzip.</summary>
     static WriteOptions GetWriteOptions(ServerCallContext context, AnalyzeResponse response) =>
         new(
             context.GetHttpContext().Request.Headers["grpc-encoding"] == BudgetedGzipProvider.Name

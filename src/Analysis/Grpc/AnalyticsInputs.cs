@@ -27,14 +27,13 @@ static class AnalyticsInputs
                 : throw TooLarge($"A request is limited to {AnalysisLimits.TextsMax} texts.", "/texts");
         if (request.Data.Count > AnalysisLimits.ValuesMax)
             throw TooLarge($"A request is limited to {AnalysisLimits.ValuesMax} numbers.", "/data");
-        // Protobuf doesn't distinguish an empty list from a missing one. If the algorithm takes a series, treat the
-        // input as an empty series.
+        // Protobuf can't tell an empty list from a missing one, so an algorithm that takes values gets an empty series.
         return request.Data.Count > 0 || algorithm?.Reads.Contains("values") == true
             ? new ValuesInput(request.Data.ToArray())
             : null;
     }
 
-    /// <summary>A gRPC error has no field for the path, so the message includes it.</summary>
+    /// <summary>Parses the labels. Error messages include the path, because a gRPC error has no field for it.</summary>
     static AnalysisInput? ReadLabels(string json) =>
         AnalysisRequestReader.ReadLabels(Encoding.UTF8.GetBytes(json), out var labels) is { } fault
             ? throw new AnalysisException(

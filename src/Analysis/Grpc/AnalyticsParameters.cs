@@ -9,9 +9,7 @@ static class AnalyticsParameters
     /// <summary>In a JSON request, the root object and <c>parameters</c> take two levels of the depth limit.</summary>
     static readonly JsonDocumentOptions JsonOptions = new() { MaxDepth = AnalysisLimits.DepthMax - 2 };
 
-    /// <summary>
-    /// Converts all parameters. Those without a declared type stay strings, for the engine to validate.
-    /// </summary>
+    /// <summary>Converts the parameters. Those without a declared type stay strings for the engine to check.</summary>
     /// <exception cref="AnalysisException">A string can't be converted to any of the allowed types.</exception>
     public static JsonElement? Read(IReadOnlyDictionary<string, string> rawParameters, JsonElement? schema)
     {

@@ -44,10 +44,7 @@ static class AnalyticsServices
         );
     }
 
-    /// <summary>
-    /// Maps the services. Without TLS there is no protocol negotiation, so they need an address that serves only
-    /// HTTP/2.
-    /// </summary>
+    /// <summary>Maps the services. They need an HTTP/2-only address, because protocol negotiation needs TLS.</summary>
     public static void MapAnalytics(this IEndpointRouteBuilder app)
     {
         app.MapGrpcService<AnalyticsGrpcService>()
@@ -59,7 +56,7 @@ static class AnalyticsServices
         reflection.MapGrpcReflectionService().Needs(Scope.None);
     }
 
-    /// <summary>Aborts open calls at shutdown. Otherwise, a client could delay it by keeping a stream open.</summary>
+    /// <summary>Aborts open calls, so that a client can't delay shutdown by keeping a stream open.</summary>
     static void AbortOnShutdown(EndpointBuilder endpoint, IServiceProvider services)
     {
         var next = endpoint.RequestDelegate!;

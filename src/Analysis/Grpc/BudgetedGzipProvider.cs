@@ -10,7 +10,7 @@ sealed class BudgetedGzipProvider : ICompressionProvider
 
     static readonly AsyncLocal<IncomingMessage?> Current = new();
 
-    /// <summary>The message of the current call. The provider interface doesn't identify a stream's call.</summary>
+    /// <summary>The current call's message. It is ambient because gRPC passes only a stream to the provider.</summary>
     public static IncomingMessage? CurrentMessage
     {
         set => Current.Value = value;
@@ -28,9 +28,7 @@ sealed class BudgetedGzipProvider : ICompressionProvider
     {
         long _decompressedBytes;
 
-        /// <summary>
-        /// In a subclass of <see cref="GZipStream"/>, the other synchronous reads call this overload.
-        /// </summary>
+        /// <summary>In a <see cref="GZipStream"/> subclass, all other synchronous reads call this overload.</summary>
         public override int Read(byte[] buffer, int offset, int count)
         {
             var read = base.Read(buffer, offset, count);

@@ -12,10 +12,7 @@ sealed class GrpcListener
     public ListenOptions? Options { get; set; }
 }
 
-/// <summary>
-/// Configures the TCP address and Unix socket for gRPC. They serve only HTTP/2, because without TLS there is no
-/// protocol negotiation.
-/// </summary>
+/// <summary>Configures gRPC's TCP address and Unix socket as HTTP/2-only, because negotiation needs TLS.</summary>
 static class GrpcAddresses
 {
     const string Urls = "urls",
@@ -76,7 +73,7 @@ static class GrpcAddresses
                 .. Split(configuration[HttpPorts]).Select(p => $"http://*:{p}"),
                 .. Split(configuration[HttpsPorts]).Select(p => $"https://*:{p}"),
             ];
-        // This is an empty list. With an empty string, ASP.NET Core would fall back to other settings.
+        // ";" is an empty list. With an empty string, ASP.NET Core would fall back to other settings.
         configuration[Urls] = ";";
         return urls.Count > 0 ? urls : [DefaultUrl];
     }

@@ -71,9 +71,7 @@ sealed class SocketFiles : IDisposable
         }
     }
 
-    /// <summary>
-    /// Deletes the file only if a connection is refused. Another program may be listening without holding the lock.
-    /// </summary>
+    /// <summary>Deletes the socket only if it refuses connections. Another program may be listening on it.</summary>
     static void RemoveStale(string path, UnixDomainSocketEndPoint endpoint)
     {
         using var probe = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)

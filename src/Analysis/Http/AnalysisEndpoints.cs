@@ -133,7 +133,7 @@ static class AnalysisEndpoints
                             > MaxBatchTimestampBytes
                         )
                             responses[i].Item2 = responses[i].Item2.WithoutDurationTimes();
-                        // A thousand small requests can have a thousand large results.
+                        // Limit the total, because even small requests can have large results.
                         if (Interlocked.Add(ref resultBytes, responses[i].Item2.Result.Length) > MaxBatchResultBytes)
                             responses[i].Item2 = AnalysisOutcome.Failed(
                                 AnalysisFaultCode.TooLarge,

@@ -34,7 +34,7 @@ static class AnalysisResponseWriter
         json.WriteEndObject();
     }
 
-    /// <summary>Writes Ingest's usual problem details, plus the <c>error</c> object of batches and jobs.</summary>
+    /// <summary>Writes problem details in Ingest's format, plus the <c>error</c> object that batches use.</summary>
     public static void WriteProblem(Utf8JsonWriter json, int status, string? requestId, AnalysisFault fault)
     {
         json.WriteStartObject();
@@ -115,10 +115,7 @@ static class AnalysisResponseWriter
         json.WriteEndArray();
     }
 
-    /// <summary>
-    /// Returns 4xx for a fault in the request, its values or its algorithm, and 429, 503 or 504 for a transient fault.
-    /// Never returns 500.
-    /// </summary>
+    /// <summary>Returns 429, 503 or 504 for a transient fault, and 4xx for any other. Never returns 500.</summary>
     public static int GetStatusCode(AnalysisFault? fault) =>
         fault?.Reason switch
         {

@@ -15,10 +15,7 @@ sealed class Float64BodyReader(AnalysisEngine engine, AnalysisSettings settings,
 {
     const int InitialBufferBytes = 64 * 1024;
 
-    /// <param name="execute">
-    /// Processes the values, and returns true if the array can be reused. After a timeout, a kernel may still be
-    /// reading it.
-    /// </param>
+    /// <param name="execute">Returns false if a kernel may still be reading the values, as after a timeout.</param>
     public async Task ReadAsync(
         HttpContext http,
         int columns,
@@ -63,10 +60,7 @@ sealed class Float64BodyReader(AnalysisEngine engine, AnalysisSettings settings,
         }
     }
 
-    /// <summary>
-    /// Runs the checks that don't need the body, so that a client that waits for 100 Continue is rejected before it
-    /// sends any data.
-    /// </summary>
+    /// <summary>Runs the checks that need no body, so that a client can be rejected before 100 Continue.</summary>
     AnalysisFault? CheckBeforeReading(HttpRequest request)
     {
         if (request.Headers.ContentEncoding.ToString().ToLowerInvariant() is not ("" or "identity"))

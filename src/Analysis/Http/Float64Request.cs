@@ -65,9 +65,7 @@ sealed record Float64Request(AnalysisRequest Request, IReadOnlyList<string>? Col
         return buffer.WrittenSpan;
     }
 
-    /// <summary>
-    /// Parses a list of names, or a column count, which gives the names <c>c0</c>, <c>c1</c> and so on.
-    /// </summary>
+    /// <summary>Parses a list of names, or a count, which gives the names <c>c0</c>, <c>c1</c> and so on.</summary>
     static string[] ParseColumnNames(string columns)
     {
         if (int.TryParse(columns, NumberStyles.None, CultureInfo.InvariantCulture, out var count))

@@ -1,8 +1,8 @@
 namespace Pipeline.Analysis.Http;
 
 /// <summary>
-/// The size limit of a JSON request. A list of labels may exceed it, because its ids repeat and take little memory once
-/// they are parsed.
+/// The size limit of a JSON request. Requests with labels may be larger, because the ids in labels repeat and take
+/// little memory after parsing.
 /// </summary>
 /// <param name="BytesMax">The limit of everything except <c>input.labels</c>.</param>
 /// <param name="InFlightBytesMax">The limit of all bodies together.</param>

@@ -71,7 +71,10 @@ static class LabelAlgorithms
 
     public static readonly TimeSpan LongCost = TimeSpan.FromSeconds(5);
 
-    /// <summary>A project's size is unknown until it has been read, and matching grows with the square of the regions.</summary>
+    /// <summary>
+    /// Returns true for stored labels, whose number is unknown until they are read, and for many regions, because the
+    /// matching time grows with the square of their number.
+    /// </summary>
     public static bool MayTakeLong(AnalysisInput? input) =>
         input is ProjectLabelsInput || (input is LabelsInput labels && labels.Answers.Sum(a => a.Regions.Count) > 2000);
 

@@ -43,9 +43,7 @@ static class LabelResults
             call.Json.WriteEndArray();
     }
 
-    /// <summary>
-    /// Writes each worker's accuracy. Tasks with one vote are left out, because there is nothing to compare it with.
-    /// </summary>
+    /// <summary>Writes each worker's accuracy on the tasks that have other votes to compare with.</summary>
     public static void WriteWorkers(this NativeCall call, LabelSet labels, DawidSkene fit)
     {
         var votes = labels.Votes;

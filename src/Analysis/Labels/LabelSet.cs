@@ -2,7 +2,7 @@ using Pipeline.Analysis.Labels.Scores;
 
 namespace Pipeline.Analysis.Labels;
 
-/// <summary>The input of the label algorithms: the votes, and the tasks, workers and answers that they index.</summary>
+/// <summary>The input of the label algorithms. The votes refer to tasks, workers and answers by index.</summary>
 /// <param name="Classes">The answers, if they are choices.</param>
 /// <param name="RegionSets">The answers, if they are spans or boxes.</param>
 /// <param name="NotCompared">The number of answer parts that were left out because they can't be compared.</param>
@@ -17,7 +17,7 @@ sealed record LabelSet(
 {
     const int NoAnswer = -1;
 
-    /// <summary>Groups a request's labels by task, and selects each worker's last one.</summary>
+    /// <summary>Groups a request's labels by task, and keeps each worker's last label on each task.</summary>
     public static LabelSet FromInput(LabelsInput input, bool asRegions)
     {
         var choices = new ChoiceClasses();

@@ -42,7 +42,8 @@ readonly record struct Inference(double StandardError, double T, double P, doubl
     {
         if (degreesOfFreedom < 1)
             return double.NaN;
-        // StudentT.InvCDF searches only up to 800 and throws beyond. With one degree of freedom, t is below 1 / alpha.
+        // Find the root here, because StudentT.InvCDF throws if t is above 800. The upper bound 1 / alpha holds even
+        // for one degree of freedom.
         var alpha = 1 - confidence;
         return Brent.FindRoot(
             t => (TwoSidedP(t, degreesOfFreedom) / alpha) - 1,
@@ -54,12 +55,12 @@ readonly record struct Inference(double StandardError, double T, double P, doubl
     }
 
     /// <summary>
-    /// Both tails of Student's t, which are an incomplete beta function. Small p-values come straight from it and not
-    /// from 1 - CDF, so they keep their relative accuracy.
+    /// Returns the two-sided p-value of Student's t. Small p-values come directly from the incomplete beta function
+    /// instead of 1 - CDF, so they keep their relative accuracy.
     /// </summary>
     static double TwoSidedP(double t, int degreesOfFreedom) =>
         double.IsNaN(t) || degreesOfFreedom < 1 ? double.NaN
-        // For a small t, the other argument would round to 1. Here p is above 0.3, so subtracting is harmless.
+        // For a small t, df / (df + t²) would round to 1. Here p is above 0.3, so subtracting is harmless.
         : Math.Abs(t) < 1 ? 1 - Beta.CDF(0.5, degreesOfFreedom / 2.0, t * t / (degreesOfFreedom + (t * t)))
         : Beta.CDF(degreesOfFreedom / 2.0, 0.5, degreesOfFreedom / (degreesOfFreedom + (t * t)));
 }

@@ -36,9 +36,7 @@ sealed class AlgorithmCatalogue(string folder)
 
     public IReadOnlyList<AlgorithmFault> Faults => _faults;
 
-    /// <summary>
-    /// Returns the load error of the file that is named after an algorithm, or null if there is none.
-    /// </summary>
+    /// <summary>Returns the load error of the file that is named after the algorithm, if any.</summary>
     public string? GetLoadError(string algorithm) =>
         _faults.Find(fault => fault.File == $"{algorithm}.py") is { } fault
             ? $"The algorithm {algorithm} could not be loaded from {fault.File}: {fault.Reason}"
@@ -98,7 +96,7 @@ sealed class AlgorithmCatalogue(string folder)
     }
 
     /// <param name="timedOut">
-    /// Whether the import timed out. If so, the next scan retries it, up to <see cref="MaxImportAttempts"/> attempts. Until then,
+    /// If true, the next scan retries the import, up to <see cref="MaxImportAttempts"/> attempts in total. Meanwhile,
     /// the file keeps its previous algorithms.
     /// </param>
     public void RecordFailure(string file, string reason, bool timedOut)
@@ -116,7 +114,7 @@ sealed class AlgorithmCatalogue(string folder)
             _timeoutCounts.TryRemove(file, out _);
     }
 
-    /// <summary>Whether an import timed out and will be retried, so that the catalog may be incomplete.</summary>
+    /// <summary>Whether a timed-out import will be retried. If so, the catalog may be incomplete.</summary>
     public bool HasPendingRetries => !_timeoutCounts.IsEmpty;
 
     public void Remove(string file)
@@ -132,7 +130,7 @@ sealed class AlgorithmCatalogue(string folder)
         > change
     )
     {
-        // A call that finds its file changed reloads the file concurrently with the polling loop.
+        // Both the polling loop and a call that detects a changed file can reload files.
         lock (_sync)
             RebuildIndex(_files = change(_files));
     }

@@ -67,7 +67,7 @@ sealed class ChildProcess : IDisposable
                 $"{_tail}{line}\n" is var all && all.Length > OutputCharactersMax ? all[^OutputCharactersMax..] : all;
     }
 
-    /// <param name="entireProcessTree">Whether to kill its descendants too. Set it if the OS won't kill them.</param>
+    /// <param name="entireProcessTree">Pass true if the OS won't kill the process's descendants.</param>
     public void Kill(bool entireProcessTree = false)
     {
         try

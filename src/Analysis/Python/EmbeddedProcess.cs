@@ -56,16 +56,14 @@ sealed class EmbeddedProcess : IWorkerProcess
             // A killed process would leave the debugger's sockets in the temporary folder.
             ("DOTNET_EnableDiagnostics", "0")
         );
-        // Send the token through standard input, because every local user can read command-line arguments. The stream
-        // stays open, because the worker exits when it closes.
+        // Send the token through standard input, because every local user can read command-line arguments. Keep the
+        // stream open, because closing it makes the worker exit.
         child.Process.StandardInput.Write(host.Token);
         child.Process.StandardInput.Flush();
         return new EmbeddedProcess(child);
     }
 
-    /// <summary>
-    /// Finds the <c>dotnet</c> executable, which is three folders above this host's runtime directory.
-    /// </summary>
+    /// <summary>Finds the <c>dotnet</c> executable, three folders above this host's runtime directory.</summary>
     static string FindDotNet()
     {
         var name = OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet";

@@ -60,7 +60,7 @@ readonly record struct FramePrefix(FrameType Type, int HeaderBytes, int PayloadB
     }
 }
 
-/// <summary>A frame violates the worker protocol.</summary>
+/// <summary>Thrown if a frame violates the worker protocol.</summary>
 sealed class FrameException(string message) : Exception(message);
 
 /// <summary>Builds frames one at a time in a reusable buffer.</summary>
@@ -73,9 +73,7 @@ sealed class FrameWriter
 
     public FrameWriter() => _json = new Utf8JsonWriter(_frame, new JsonWriterOptions { SkipValidation = true });
 
-    /// <summary>
-    /// Starts a frame. Write its header to the returned writer, and then call <see cref="EndHeader"/>.
-    /// </summary>
+    /// <summary>Starts a frame. Write the header to the returned writer, then call <see cref="EndHeader"/>.</summary>
     public Utf8JsonWriter Begin(FrameType type)
     {
         _frame.ResetWrittenCount();
@@ -126,6 +124,7 @@ sealed record Reply
 
     public long ElapsedUs { get; init; }
 
+    /// <summary>The worker's resident memory, in bytes.</summary>
     public long Resident { get; init; }
 
     /// <summary>Why the worker asks to be replaced.</summary>
@@ -144,6 +143,7 @@ sealed record Reply
     public AlgorithmDescription[]? Algorithms { get; init; }
 }
 
+/// <param name="At">The byte offset in the payload, or in the result region of the shared memory.</param>
 sealed record ReplyArray(int[] Shape, long At);
 
 /// <summary>The zygote's report that a worker was forked or has exited. An exit has a code or a signal.</summary>

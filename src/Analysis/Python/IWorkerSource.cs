@@ -11,7 +11,7 @@ interface IWorkerSource : IAsyncDisposable
     /// <summary>The id of the zygote process, or null if there is none.</summary>
     int? ProcessId { get; }
 
-    /// <summary>Completes with the reason when this source can no longer create workers.</summary>
+    /// <summary>Completes when this source can no longer create workers. The result is the reason.</summary>
     Task<string> Completion { get; }
 
     /// <summary>Cancelled when the zygote exits. Never cancelled for embedded workers.</summary>
@@ -28,7 +28,7 @@ sealed record WorkerExit(int? Code, int? Signal, string Output);
 /// <summary>A worker's process. Disposing of it kills the process and its descendants.</summary>
 interface IWorkerProcess : IDisposable
 {
-    /// <summary>The process id in the host's PID namespace, or null if the process exited before it was read.</summary>
+    /// <summary>The PID in the host's namespace, or null if the process exited before its PID was read.</summary>
     int? ProcessId { get; }
 
     Task<WorkerExit> Exit { get; }

@@ -5,9 +5,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Pipeline.Analysis.Python;
 
-/// <summary>
-/// Wraps Linux system calls that .NET doesn't expose, for passing file descriptors, shared memory and pidfds.
-/// </summary>
+/// <summary>Linux system calls that .NET doesn't expose: file descriptor passing, shared memory and pidfds.</summary>
 static unsafe partial class LinuxSyscalls
 {
     const int SolSocket = 1,

@@ -11,7 +11,6 @@ sealed class PythonCall
     /// <summary>A JSON object, or undefined if there are no parameters.</summary>
     public JsonElement Parameters { get; init; }
 
-    /// <summary>Plain values are one column without a name.</summary>
     public IReadOnlyList<PythonColumn> Columns { get; init; } = [];
 
     public IReadOnlyList<string>? Texts { get; init; }
@@ -48,18 +47,14 @@ enum PythonErrorCode
     InvalidInput,
     TooFewValues,
 
-    /// <summary>The input exceeds a size limit.</summary>
     InputTooLarge,
 
-    /// <summary>The result exceeds a size limit.</summary>
     ResultTooLarge,
 
     /// <summary>The algorithm raised an exception.</summary>
     AlgorithmFailed,
 
-    /// <summary>
-    /// The call timed out. A running algorithm is interrupted by SIGALRM, or else its worker is killed.
-    /// </summary>
+    /// <summary>The call timed out. SIGALRM interrupts the algorithm. If that fails, the worker is killed.</summary>
     Timeout,
     MemoryLimit,
 
@@ -79,13 +74,10 @@ enum PythonErrorCode
     Unavailable,
     Cancelled,
 
-    /// <summary>
-    /// The algorithm's file has changed since it was loaded. The engine reloads it and retries the call.
-    /// </summary>
+    /// <summary>The algorithm's file changed after loading. The engine reloads it and retries the call.</summary>
     Changed,
 }
 
-/// <summary>The reason why a call failed.</summary>
 sealed record PythonError(PythonErrorCode Code, string Message)
 {
     /// <summary>The JSON pointer of the invalid parameter.</summary>
@@ -118,9 +110,7 @@ sealed record PythonOutcome(PythonResult? Result, PythonError? Error)
     /// <summary>The worker's process id, or null if the call didn't reach a worker.</summary>
     public int? Worker { get; init; }
 
-    /// <summary>
-    /// The running time as measured by the worker, including reading the arrays and serializing the result.
-    /// </summary>
+    /// <summary>The running time in the worker, including reading the arrays and serializing the result.</summary>
     public TimeSpan Elapsed { get; init; }
 
     public static PythonOutcome Failed(PythonErrorCode code, string message) =>

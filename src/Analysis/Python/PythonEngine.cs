@@ -30,7 +30,7 @@ sealed record PythonState(PythonStatus Status, string Reason)
 
     public IReadOnlyDictionary<string, string>? Libraries { get; init; }
 
-    /// <summary>The active isolation for processes, network, files and system_calls.</summary>
+    /// <summary>The isolation in effect, under the keys processes, network, files and system_calls.</summary>
     public IReadOnlyDictionary<string, string>? Isolation { get; init; }
 
     public int Restarts { get; init; }
@@ -76,9 +76,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
 
     public AlgorithmCatalogue Catalogue => _catalogue;
 
-    /// <summary>
-    /// Completes after the first scan of the algorithms folder, or when Python is disabled or has failed to start.
-    /// </summary>
+    /// <summary>Completes after the first scan for algorithms, or if Python is disabled or fails to start.</summary>
     public Task Ready => _ready.Task;
 
     public async Task<PythonOutcome> CallAsync(PythonCall call, CancellationToken cancellationToken)
@@ -287,10 +285,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         return true;
     }
 
-    /// <summary>
-    /// Imports a file in a worker, and records its algorithms. An import that fails or crashes doesn't affect other
-    /// files.
-    /// </summary>
+    /// <summary>Imports a file in a worker and records its algorithms. A failure doesn't affect other files.</summary>
     async Task DiscoverAsync(string file, CancellationToken cancellationToken)
     {
         if (!_catalogue.FileExists(file))

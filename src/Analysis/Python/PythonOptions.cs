@@ -37,9 +37,7 @@ public class PythonOptions : IValidatableObject
     /// </summary>
     public string PythonFolder { get; set; } = "";
 
-    /// <summary>
-    /// The folder that contains the algorithm files. Default: <c>algorithms</c> in <see cref="PythonFolder"/>.
-    /// </summary>
+    /// <summary>The folder of algorithm files. Default: <c>algorithms</c> in <see cref="PythonFolder"/>.</summary>
     public string PythonAlgorithms { get; set; } = "";
 
     /// <summary>

@@ -12,10 +12,7 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
 {
     static readonly TimeSpan ExitStatusTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// The soft deadline (SIGALRM in the worker) precedes the hard deadline by a fifth of the timeout, up to this
-    /// limit.
-    /// </summary>
+    /// <summary>The maximum time between the soft deadline (SIGALRM in the worker) and the hard deadline.</summary>
     static readonly TimeSpan MaxGracePeriod = TimeSpan.FromMilliseconds(250);
 
     readonly FrameWriter _writer = new();
@@ -164,7 +161,7 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
         }
         catch (FrameException e)
         {
-            // Nothing was sent.
+            // Nothing was sent, so the worker can be reused.
             RetireReason = null;
             return Failed(PythonErrorCode.InputTooLarge, e.Message);
         }
@@ -293,9 +290,7 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
             Trace = reply.Trace,
         };
 
-    /// <summary>
-    /// Builds the error after the socket has closed. The exit status arrives separately, so it is awaited.
-    /// </summary>
+    /// <summary>Builds the error for a closed socket. Waits for the exit status, which arrives separately.</summary>
     async Task<PythonOutcome> DescribeCrashAsync()
     {
         try

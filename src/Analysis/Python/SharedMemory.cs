@@ -35,9 +35,7 @@ sealed unsafe class SharedMemory(IMapping mapping, int arrayBytes) : IDisposable
             ? new((byte*)mapping.Start + _pageSize, bytes)
             : throw new ArgumentOutOfRangeException(nameof(bytes));
 
-    /// <summary>
-    /// Copies an array from the result region. The bounds come from the worker, so they are validated.
-    /// </summary>
+    /// <summary>Copies an array from the result region, after validating the bounds that the worker sent.</summary>
     public double[] ReadResultArray(long offset, int count)
     {
         if (offset < 0 || offset % 8 != 0 || offset > arrayBytes - (8L * count))

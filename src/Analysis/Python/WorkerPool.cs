@@ -129,8 +129,8 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
     }
 
     /// <summary>
-    /// Returns true if an idle worker is usable, and otherwise discards it. It may have crashed while idle, from lack
-    /// of memory or in a leftover thread. It is outdated if it was returned during <see cref="RecycleAll"/>.
+    /// Returns true if an idle worker is usable, and otherwise discards it. An idle worker can crash from lack of
+    /// memory or in a leftover thread, and a worker that was returned during <see cref="RecycleAll"/> is outdated.
     /// </summary>
     bool ValidateOrDiscard(PythonWorker worker)
     {

@@ -34,7 +34,7 @@ sealed class Zygote : IWorkerSource
 
     public int? ProcessId => _process.Process.Id;
 
-    /// <summary>Completes when the zygote has exited, with any error and the end of its output.</summary>
+    /// <summary>Completes when the zygote has exited. The result has any error and the zygote's last output.</summary>
     public Task<string> Completion => _completion.Task;
 
     public CancellationToken ExitToken => _exited.Token;

@@ -7,7 +7,7 @@ static class Assignment
 
     /// <summary>Assigns each row to a different column, and returns the highest possible total weight.</summary>
     /// <param name="weights">The weights in row-major order.</param>
-    /// <param name="columns">At least <paramref name="rows"/>, and few enough for the stack.</param>
+    /// <param name="columns">At least <paramref name="rows"/>, and small enough for <c>stackalloc</c>.</param>
     public static double MaxTotal(ReadOnlySpan<double> weights, int rows, int columns)
     {
         // Every path starts at an extra column, which holds the new row.
@@ -38,7 +38,7 @@ static class Assignment
                     var cost = rowPrices[row] + columnPrices[c] - weights[(row * columns) + c];
                     if (cost < slack[c])
                         (slack[c], previous[c]) = (cost, column);
-                    // Most weights are 0. Preferring a free column among equals keeps the paths short.
+                    // Most weights are 0, so ties are common. Preferring a free column keeps the paths short.
                     if (slack[c] < step || (slack[c] == step && rowOf[c] == Free))
                         (next, step) = (c, slack[c]);
                 }

@@ -1,9 +1,9 @@
 namespace Pipeline.Analysis.Labels.Scores;
 
-/// <summary>Numbers the classes of one question. A set of several choices is a class of its own.</summary>
+/// <summary>Assigns a class number to each distinct set of choices in the answers to one question.</summary>
 sealed class ChoiceClasses
 {
-    /// <summary>Choices have no control characters.</summary>
+    /// <summary>A control character, which can't occur in a choice.</summary>
     const char Separator = '\u001f';
 
     static readonly Comparer<byte[]> ByteOrder = Comparer<byte[]>.Create((a, b) => a.SequenceCompareTo(b));
@@ -22,7 +22,7 @@ sealed class ChoiceClasses
         return number;
     }
 
-    /// <summary>Replaces provisional numbers with their final ones, which are in byte order.</summary>
+    /// <summary>Replaces the provisional numbers with final ones, which follow the choices' UTF-8 byte order.</summary>
     /// <returns>The choices of each class.</returns>
     public string[][] Renumber(params ReadOnlySpan<int[]> lists)
     {

@@ -42,7 +42,7 @@ sealed class ConfusionModel : IWorkerModel
         _priors = new double[_blocksPerRow * Block.Count];
         var rows = votes.WorkerCount * votes.AnswerCount;
         _confusion = NewRows(rows);
-        // If the matrices exceed the cache, a pass must be long enough to use each row several times.
+        // If the matrices exceed the CPU cache, use large batches, so that a pass uses each row several times.
         var batchSize = _confusion.Count <= CachedCellsMax ? TaskBatch.SmallSize : LargeBatchSize;
         _parts = new Part[votes.Answers.Length < ParallelVotesMin ? 1 : 2];
         ForEachPart(i =>
@@ -61,7 +61,10 @@ sealed class ConfusionModel : IWorkerModel
     /// <summary>Whether the matrices are small enough. They grow with the square of the number of classes.</summary>
     public static bool Fits(Votes votes) => votes.AnswerCount <= ClassesMax && CountCells(votes) <= CellsMax;
 
-    /// <summary>With fewer compared votes than cells, the matrices fit noise and can overrule unanimous votes.</summary>
+    /// <summary>
+    /// Returns false if the tasks with several votes have fewer votes in total than the matrices have cells. The
+    /// matrices would then overfit, and could overrule unanimous votes.
+    /// </summary>
     public static bool HasEnoughVotes(Votes votes)
     {
         var missing = CountCells(votes);
@@ -121,7 +124,7 @@ sealed class ConfusionModel : IWorkerModel
 
     static Span<Block> AsBlocks(Span<double> rows) => MemoryMarshal.Cast<double, Block>(rows);
 
-    /// <summary>The rows start at a cache line, because a block that spans two lines is slower.</summary>
+    /// <summary>Allocates rows aligned to a cache line, because a block that spans two lines is slower.</summary>
     ArraySegment<double> NewRows(int count)
     {
         const int LineBytes = 64;
@@ -173,7 +176,7 @@ sealed class ConfusionModel : IWorkerModel
             );
     }
 
-    /// <summary>Turns the counts into probabilities, and clears them.</summary>
+    /// <summary>Turns the counts into probabilities and clears the counts. Returns the largest change.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     double Maximize()
     {

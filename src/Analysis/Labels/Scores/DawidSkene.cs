@@ -3,11 +3,11 @@ namespace Pipeline.Analysis.Labels.Scores;
 /// <summary>Models the errors of each worker. The constructor runs the first round, using the vote shares.</summary>
 interface IWorkerModel
 {
-    /// <summary>Estimates the tasks' classes from the model, and then the model from those.</summary>
+    /// <summary>Estimates the tasks' classes (E step), and then updates the model from them (M step).</summary>
     /// <returns>The largest change of any of a worker's probabilities.</returns>
     double RunRound();
 
-    /// <param name="tasks">Receives each task's most probable class. The lowest number wins a tie.</param>
+    /// <param name="tasks">Receives each task's most probable class. The lowest class number wins a tie.</param>
     /// <param name="voteProbabilities">Receives the probability that each vote is right.</param>
     void Estimate((int Class, double Probability)[] tasks, double[] voteProbabilities);
 }
@@ -22,7 +22,7 @@ sealed class DawidSkene
 
     public const string Auto = "auto";
 
-    /// <summary>Probabilities that are closer than this are equal, both between rounds and between classes.</summary>
+    /// <summary>Probabilities closer than this count as equal in the checks for convergence and for ties.</summary>
     public const double Tolerance = 1e-6;
 
     readonly Votes _votes;
@@ -82,7 +82,7 @@ sealed class DawidSkene
     /// <summary>The probability that a vote is right.</summary>
     public double ProbabilityOf(int vote) => _voteProbabilities[vote];
 
-    /// <returns>The new numbers, which have the same order, and the old number of each.</returns>
+    /// <returns>The renumbered values, which keep their sort order, and a map from new to old numbers.</returns>
     static (int[] Numbers, int[] Originals) RenumberWithoutGaps(int[] numbers, int count)
     {
         var isUsed = new bool[count];

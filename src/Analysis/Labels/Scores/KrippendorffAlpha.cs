@@ -54,7 +54,7 @@ sealed record KrippendorffAlpha(double? Value, double? Low = null, double? High 
         return new(alpha, Math.Max(-1, alpha - below), Math.Min(1, alpha + above));
     }
 
-    /// <param name="squares">The sum of each class's squared number of votes.</param>
+    /// <param name="squares">The sum of the squared vote counts of all classes.</param>
     static double? Alpha(double count, double squares, double disagreement) =>
         count * count > squares ? 1 - ((count - 1) * disagreement / ((count * count) - squares)) : null;
 }

@@ -19,7 +19,7 @@ sealed class OneCoinModel : IWorkerModel
     /// <summary>The current task's scores, indexed by class. They are reset to zero after each task.</summary>
     readonly double[] _scores;
 
-    /// <summary>For each vote, the number of equal votes on its task (itself included) and its probability.</summary>
+    /// <summary>Indexed by vote. The count of equal votes on a task includes the vote itself.</summary>
     readonly double[] _equalVotes,
         _voteProbabilities;
 

@@ -1,14 +1,14 @@
 namespace Pipeline.Analysis.Labels.Scores;
 
 /// <summary>The vote that agrees best with the others on its task. For choices, that is the majority.</summary>
-/// <param name="Share">Its mean score against all votes, itself included. For choices, its share of the votes.</param>
-/// <param name="TiedAnswers">The number of different answers that are equally good. The lowest number wins.</param>
+/// <param name="Share">The mean score against all votes, including itself. For choices, the vote share.</param>
+/// <param name="TiedAnswers">The number of answers that tie for the best score. The lowest-numbered one wins.</param>
 readonly record struct Consensus(int Answer, double Share, int TiedAnswers);
 
-/// <summary>Each vote's total score against the other votes on its task. Agreement and consensus follow from it.</summary>
+/// <summary>Each vote's total score against the other votes on its task, used for agreement and consensus.</summary>
 sealed class PairScores(Votes votes, double[] sums)
 {
-    /// <summary>Sums of IoUs depend on the order in which they are added.</summary>
+    /// <summary>Allows for rounding errors in sums of IoUs, which depend on the order of addition.</summary>
     const double TieTolerance = 1e-9;
 
     public Votes Votes => votes;
@@ -53,7 +53,7 @@ sealed class PairScores(Votes votes, double[] sums)
 
     public double SumOf(int vote) => sums[vote];
 
-    /// <summary>The sum over all ordered pairs of a task's votes.</summary>
+    /// <summary>Returns the total score of all ordered pairs of a task's votes.</summary>
     public double TotalOf(int task)
     {
         var total = 0.0;

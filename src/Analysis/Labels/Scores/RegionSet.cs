@@ -4,7 +4,7 @@ using Pipeline.Contracts.Labels;
 namespace Pipeline.Analysis.Labels.Scores;
 
 /// <summary>The spans or boxes of one answer, each with a positive size.</summary>
-/// <param name="NotCompared">The number of further regions, which can't be compared.</param>
+/// <param name="NotCompared">The number of regions that were left out because they can't be compared.</param>
 sealed record RegionSet(LabelRegion[] Regions, int NotCompared)
 {
     public static RegionSet Empty { get; } = new([], 0);
@@ -47,7 +47,7 @@ sealed record RegionSet(LabelRegion[] Regions, int NotCompared)
     }
 
     /// <summary>
-    /// Returns true if there is nothing to compare, because the match of every region may be among the other answer's
+    /// Returns true if no region can be scored, because each region's counterpart may be one of the other answer's
     /// non-comparable regions.
     /// </summary>
     public bool SharesNothingWith(RegionSet other) =>
@@ -65,7 +65,7 @@ sealed record RegionSet(LabelRegion[] Regions, int NotCompared)
                 Math.Min(other.Regions.Length, Regions.Count(a => other.Regions.Any(b => Iou(a, b) > 0)))
             );
 
-    /// <summary>In this form, equal regions overlap by exactly their size, without a rounding error.</summary>
+    /// <summary>Returns the overlap of two intervals. This formula has no rounding error if they are equal.</summary>
     static double Overlap(double a, double aSize, double b, double bSize) =>
         a < b ? Math.Min(bSize, aSize - (b - a)) : Math.Min(aSize, bSize - (a - b));
 

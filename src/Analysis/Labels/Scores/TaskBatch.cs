@@ -7,14 +7,14 @@ using Block = System.Runtime.Intrinsics.Vector256<double>;
 namespace Pipeline.Analysis.Labels.Scores;
 
 /// <summary>
-/// The inner loops of <see cref="ConfusionModel"/>, for tasks with the same number of votes. The CPU predicts
-/// loops of equal length, and overlaps the work on several tasks.
+/// Runs the inner loops of <see cref="ConfusionModel"/> for tasks with the same number of votes. Equal loop lengths
+/// help branch prediction, so the CPU can overlap the work on several tasks.
 /// </summary>
 sealed class TaskBatch(int votesPerTask)
 {
     public const int SmallSize = 64;
 
-    /// <summary>Every probability is above 1e-17, so the product of a prior and this many can't underflow.</summary>
+    /// <summary>A prior times this many probabilities can't underflow, because each factor is above 1e-17.</summary>
     const int FactorsMax = 16;
 
     /// <summary>Each vote's row in the matrices.</summary>
@@ -78,7 +78,7 @@ sealed class TaskBatch(int votesPerTask)
             products[i] = Multiply(prior, confusion, rows.Slice(first, votes));
     }
 
-    /// <summary>Scales the products so that the largest is 1.</summary>
+    /// <summary>Multiplies in log space, and scales the products so that the largest is 1.</summary>
     void MultiplyByLogarithms(
         ReadOnlySpan<Block> priors,
         ReadOnlySpan<Block> confusion,

@@ -4,8 +4,8 @@ namespace Pipeline.Analysis.Labels.Scores;
 /// The answers to one question, grouped by task. Tasks, workers and answers are numbered from 0. Every task has a vote,
 /// and a worker has at most one for each task.
 /// </summary>
-/// <param name="Starts">The index of each task's first vote, followed by the number of votes.</param>
-/// <param name="Answers">For choices, the classes, which are numbered in byte order.</param>
+/// <param name="Starts">The index of each task's first vote. An extra last element holds the total vote count.</param>
+/// <param name="Answers">Each vote's answer. For choices, this is the class, numbered in byte order.</param>
 sealed record Votes(int[] Starts, int[] Workers, int[] Answers, int WorkerCount, int AnswerCount)
 {
     public int TaskCount => Starts.Length - 1;
