@@ -35,8 +35,8 @@ static class CommandLine
         """;
 
     /// <summary>
-    /// Static options keep a list of every command that they were added to, so each new tree takes longer to build. That
-    /// matters in tests, which run thousands of commands in one process.
+    /// The cached command tree. Tests run thousands of commands in one process, and each rebuild would be slower than
+    /// the last, because a static option tracks every command that it was added to.
     /// </summary>
     static readonly Lazy<RootCommand> RootWithoutSettings = new(() => CreateRoot(new([])));
 

@@ -3,9 +3,7 @@ using Spectre.Console;
 
 namespace Pipeline.Cli;
 
-/// <summary>
-/// Prints rows as a table on a terminal, as tab-separated lines in a pipe, or as JSON with <c>--json</c>.
-/// </summary>
+/// <summary>Prints rows as a table on a terminal, as TSV in a pipe, or as JSON with <c>--json</c>.</summary>
 static class Listing
 {
     public static readonly Option<bool> Json = new("--json") { Description = "Print the result as JSON" };

@@ -24,7 +24,7 @@ static class TerminalText
                 or UnicodeCategory.LineSeparator
                 or UnicodeCategory.ParagraphSeparator;
 
-    /// <summary>Hides a URL's user name and password. It takes a string, because the URL may be malformed.</summary>
+    /// <summary>Hides the user name and password in a URL, even if the URL is malformed.</summary>
     public static string RedactUrl(string url) =>
         Escape(url.LastIndexOf('@') is >= 0 and var at ? $"***{url[at..]}" : url);
 }

@@ -2,7 +2,7 @@ using Pipeline.Hosting;
 
 namespace Pipeline.Cli;
 
-/// <summary>Hides passwords in the parser's errors, which quote every argument that it didn't expect.</summary>
+/// <summary>Hides passwords in command-line parse errors, which quote every unexpected argument.</summary>
 sealed class UsageErrorWriter(TextWriter inner, string[] args) : TextWriter
 {
     public override Encoding Encoding => inner.Encoding;

@@ -25,7 +25,7 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
         Description = $"The address of Ingest. Default: ${UrlVariable}, or {DefaultUrl} if that is not set",
     };
 
-    /// <summary>The option for <c>pipeline connect</c>, whose <c>--url</c> can be the address of a tool.</summary>
+    /// <summary>Ingest's address in <c>pipeline connect</c>, where <c>--url</c> can mean an annotation tool.</summary>
     public static readonly Option<string> IngestUrl = new("--ingest-url") { Description = Url.Description };
 
     public static readonly Option<string> Tenant = new("--tenant")
@@ -73,7 +73,7 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
         }
     }
 
-    /// <summary>The name that the audit log records for changes. It is sent in a header, so it must be ASCII.</summary>
+    /// <summary>The operator's name for the audit log. It is sent in a header, so it must be ASCII.</summary>
     public static string Operator =>
         new([.. $"{Environment.UserName}@{Environment.MachineName}".Select(c => c is > ' ' and <= '~' ? c : '?')]);
 
@@ -122,7 +122,7 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
         {
             HttpRequestException or HttpIOException => Reason.Of(e).TrimEnd('.'),
             OperationCanceledException { InnerException: TimeoutException } => "the connection timed out",
-            // Commands read the fields that Ingest always returns without checking for them.
+            // Commands read the expected fields without null checks, so an unexpected response throws one of these.
             JsonException or NullReferenceException or InvalidOperationException or ArgumentNullException =>
                 "the server did not return the JSON that this version expects",
             _ => null,
@@ -178,7 +178,7 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
             throw new CommandFailedException(
                 "--tenant must be printable ASCII. For other tenants, use a key of that tenant"
             );
-        // Without keys Ingest ignores the header, and the request would change the default tenant instead.
+        // If API keys are disabled, Ingest ignores the header, so the request would change the default tenant.
         if (tenant != Topics.DefaultTenant && !await HasRouteAsync(KeysPath, cancellationToken))
             throw new CommandFailedException(
                 "--tenant needs an Ingest with Pipeline:Auth:Mode=Keys and operations enabled"
@@ -225,7 +225,7 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
         CancellationToken cancellationToken
     )
     {
-        // Otherwise an export would save a proxy's login page as the table.
+        // Reject HTML, so that an export doesn't save a proxy's login page as its result.
         if (response.IsSuccessStatusCode && response.Content.Headers.ContentType?.MediaType == "text/html")
             throw new HttpRequestException("the server returned an HTML page");
         if (response.IsSuccessStatusCode)
@@ -240,7 +240,10 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
         throw new CommandFailedException(message) { RetryAfter = response.Headers.RetryAfter?.Delta };
     }
 
-    /// <summary>Probes other routes, because a disabled route returns the same error as an unknown path.</summary>
+    /// <summary>
+    /// Returns an error message if the path's feature is disabled. Probes other routes to find out, because a disabled
+    /// route returns the same error as an unknown path.
+    /// </summary>
     async Task<string?> FindDisabledFeatureAsync(string path, CancellationToken cancellationToken)
     {
         const string KeysOff =

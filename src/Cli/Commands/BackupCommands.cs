@@ -91,7 +91,7 @@ static class BackupCommands
                 UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
             );
         var database = hostDb.Source;
-        // Writing the list before the dump makes the command fail early if the folder belongs to another database.
+        // Write the erasure list before the dump too, to fail early if the folder belongs to another database.
         var erasures = await ErasureList.WriteAsync(database, folder, cancellationToken);
         var result = new JsonObject { ["file"] = Path.Combine(folder, ErasureList.FileName), ["erasures"] = erasures };
         if (!parsed.GetValue(ErasuresOnly))

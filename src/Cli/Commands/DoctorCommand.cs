@@ -52,7 +52,7 @@ static class DoctorCommand
                 var givenUrl = parsed.GetValue(Processors)
                     ?? ProcessContext.Current.GetEnvironmentVariable(UrlVariable);
                 var processors = givenUrl ?? DefaultUrl;
-                // Run the requests concurrently, because this one is slow if a server hangs.
+                // health/servers is slow if a server hangs, so run it concurrently with the other requests.
                 var servers = TryGetAsync(processors, "health/servers", key, cancellationToken);
                 if (parsed.GetValue(Servers))
                     return ListServers(parsed, processors, await servers);
@@ -88,8 +88,8 @@ static class DoctorCommand
     }
 
     /// <summary>
-    /// Merges the findings of the processor at <c>--processors-url</c> with those from the heartbeats. Its direct
-    /// response is newer than its heartbeat, and is available even if PostgreSQL is down.
+    /// Merges the findings of the processor at <c>--processors-url</c> with those from the heartbeats. The direct
+    /// response takes priority, because it is newer and is available even if PostgreSQL is down.
     /// </summary>
     /// <param name="instances">The response of <c>/health/instances</c>.</param>
     static IEnumerable<Finding> GetProcessorFindings(
@@ -116,8 +116,8 @@ static class DoctorCommand
             .. ServerFindings.Of(servers?["servers"] as JsonArray),
         ];
         var name = JsonFields.Text(health, "instance");
-        // An unregistered processor may run the roles that seem to be missing. If there is no processor at all, the
-        // finding "is not responding" covers that.
+        // Don't report missing roles if this processor is unregistered, because it may run them, or if there is no
+        // processor at all, which is reported as "is not responding".
         var areRolesKnown = health?["roads"] is null ? names.Count > 0 : names.Contains(name);
         // Prefer the direct server checks, because heartbeats are up to a minute old. If there are other processors,
         // keep their findings too, because their settings may differ.
@@ -140,8 +140,8 @@ static class DoctorCommand
     }
 
     /// <summary>
-    /// A heartbeat stays live for some seconds after a crash, so a processor at the default URL must respond. The
-    /// default is ignored only if the processors have registered other addresses.
+    /// Returns whether the processors URL must respond. A heartbeat isn't enough, because it outlives a crash by some
+    /// seconds. Only the default URL is exempt, and only if all processors have registered other addresses.
     /// </summary>
     static bool MustRespond(string? givenUrl, JsonObject? instances) =>
         givenUrl is not null
@@ -149,8 +149,8 @@ static class DoctorCommand
         || GetStrings(instances, "addresses").Exists(a => InstanceFindings.IsSameAddress(a, DefaultUrl));
 
     /// <summary>
-    /// Returns true if a processor is dead and no live one has this URL. An unregistered URL, such as a service name,
-    /// may point to any processor.
+    /// Returns true if any processor is dead and no live processor has registered this URL. An unregistered URL, such
+    /// as a service name, may point to the dead processor.
     /// </summary>
     static bool IsReportedAsDead(string url, JsonObject? instances) =>
         GetStrings(instances, "dead_addresses") is [_, ..] dead

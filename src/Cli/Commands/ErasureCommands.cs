@@ -94,14 +94,14 @@ static class ErasureCommands
         var reported = new HashSet<string>();
         while (parsed.GetValue(Wait) && (string?)receipt["status"] == "pending")
         {
-            // Includes the id, so that the receipt can be found if the wait is interrupted.
+            // Print the erasure id, so that the user can find the receipt if the wait is interrupted.
             var errors = receipt["stores"]!.AsArray().Select(s => (string?)s!["last_error"]).OfType<string>();
             foreach (var progress in errors.Prepend("waiting for the processors").Where(reported.Add))
                 Console.Error.WriteLine(TerminalText.Escape($"Erasure {id}: {progress}"));
             await Task.Delay(PollInterval, cancellationToken);
             receipt = await api.GetWithRetryAsync(PathOf(id), cancellationToken);
         }
-        // The server no longer has the ids once they are erased.
+        // Use the user ids from the first response, because the server no longer has them after the erasure.
         if (userIds is not null)
             receipt["user_ids"] = userIds;
         if (parsed.GetValue(Listing.Json))

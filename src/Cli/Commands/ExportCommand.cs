@@ -6,7 +6,6 @@ namespace Pipeline.Cli.Commands;
 /// <summary><c>pipeline export</c>: writes a table from the statistics API to standard output.</summary>
 static class ExportCommand
 {
-    /// <summary>Maps each table name to its API route.</summary>
     static readonly Dictionary<string, string> Tables = new()
     {
         ["metrics"] = "api/v1/stats/export",
@@ -36,7 +35,7 @@ static class ExportCommand
                     return CommandLine.UsageError;
                 if (query.TrueForAll(p => p.Key != "format"))
                     query.Add(new("format", "csv"));
-                // The output usually ends up in a spreadsheet, and ids and names are text that anyone can send.
+                // Prevent formula injection, because ids and names are untrusted and usually end up in a spreadsheet.
                 if (!query.Exists(p => p.Key.ToLowerInvariant() is "bom" or "escape_formulas"))
                     query.Add(new("escape_formulas", "true"));
                 return await IngestApi.RunAsync(parsed, async api =>

@@ -11,9 +11,7 @@ sealed class GrafanaSources(string tenant)
 {
     static readonly JsonSerializerOptions RelaxedJson = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>
-    /// The suffix of the variable names. It isn't uppercased, because acme and Acme are different tenants.
-    /// </summary>
+    /// <summary>The variable names' suffix. It keeps its case, because tenant names are case-sensitive.</summary>
     readonly string _suffix = TenantName.Encode(tenant).Replace("-", "__", StringComparison.Ordinal);
 
     public string Role { get; } = $"grafana_{TenantName.Encode(tenant)}";
@@ -64,9 +62,7 @@ sealed class GrafanaSources(string tenant)
                     """
         );
 
-    /// <summary>
-    /// Quotes a string and doubles each <c>$</c>, which Grafana would otherwise expand as a variable.
-    /// </summary>
+    /// <summary>Quotes a string and doubles each <c>$</c>, so that Grafana doesn't expand it as a variable.</summary>
     static string Quote(string text) =>
         JsonSerializer.Serialize(text, RelaxedJson).Replace("$", "$$", StringComparison.Ordinal);
 }

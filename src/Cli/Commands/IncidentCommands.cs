@@ -58,7 +58,7 @@ static class IncidentCommands
         return command;
     }
 
-    /// <param name="ids">Empty for all unacknowledged incidents.</param>
+    /// <param name="ids">The incidents to acknowledge, or empty for all unacknowledged incidents.</param>
     static async Task<int> AcknowledgeAsync(
         ParseResult parsed,
         IngestApi api,

@@ -6,9 +6,7 @@ using Pipeline.Sinks.Influx;
 
 namespace Pipeline.Cli.Commands;
 
-/// <summary>
-/// <c>pipeline tenants</c>: manages each tenant's PostgreSQL role, InfluxDB bucket and Grafana data sources.
-/// </summary>
+/// <summary><c>pipeline tenants</c>: manages PostgreSQL roles, InfluxDB buckets and Grafana data sources.</summary>
 static class TenantCommands
 {
     const string Application = "pipeline-tenants";
@@ -63,7 +61,6 @@ static class TenantCommands
                         parsed.GetValue(NewPassword),
                         cancellationToken
                     );
-                    // If the command failed, its audit entry gets no outcome.
                     if (exitCode == CommandLine.Success)
                         await hostDb.RecordSuccessAsync(entry);
                     return exitCode;

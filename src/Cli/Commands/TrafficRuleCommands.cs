@@ -1,8 +1,6 @@
 namespace Pipeline.Cli.Commands;
 
-/// <summary>
-/// <c>pipeline switch</c>: manages traffic rules, which pause consumers or drop, sample or redirect events.
-/// </summary>
+/// <summary><c>pipeline switch</c>: manages rules that pause consumers or drop, sample or redirect events.</summary>
 static class TrafficRuleCommands
 {
     const string Path = "api/v1/ops/switches";

@@ -49,7 +49,7 @@ static class DemoCommand
         var postgres = new PostgresOptions
         {
             ConnectionString = address ?? settings.ReadOne(Setting) ?? "",
-            // Unlike a host, the demo doesn't retry a connection that a busy machine is slow to open.
+            // Allow extra time for a busy machine. Unlike a host, the demo doesn't retry the connection.
             ConnectTimeout = TimeSpan.FromSeconds(30),
         };
         if (FindUsageError(postgres, source, port) is { } error)
@@ -116,7 +116,7 @@ static class DemoCommand
         }
         catch (Exception) when (hosts.Stopping.IsCancellationRequested)
         {
-            // A host that crashed has logged the cause.
+            // Print nothing, because a crashed host has already logged the cause.
             return hosts.HasCrashed ? CommandLine.Failure : Interrupted;
         }
     }

@@ -5,8 +5,8 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Cli.Demo;
 
 /// <summary>
-/// The demo's temporary database. If the user can't create databases, the configured one is used and must be empty.
-/// Disposing removes only this run's data. A killed run's database is kept, because it may hold real data.
+/// The demo's temporary database. If the user can't create databases, the demo uses the configured database, which must
+/// be empty. Disposing removes only this run's data, because data left by a killed demo may include real work.
 /// </summary>
 sealed class DemoDatabase : IAsyncDisposable
 {
@@ -20,9 +20,7 @@ sealed class DemoDatabase : IAsyncDisposable
            AND NOT EXISTS (SELECT FROM pg_class WHERE relnamespace = to_regnamespace('public'))
         """;
 
-    /// <summary>
-    /// Selects the statement that drops the demo's schemas, or null if no demo has marked the database.
-    /// </summary>
+    /// <summary>Selects the SQL that drops the demo's schemas, or null if the marker schema doesn't exist.</summary>
     const string SelectDropSchemas = $"""
         SELECT 'DROP SCHEMA ' || string_agg(nspname, ', ' ORDER BY nspname) || ' CASCADE' FROM pg_namespace
         WHERE nspname ~ '^({Marker}|control|pipeline|rev_[0-9]+)$' AND to_regnamespace('{Marker}') IS NOT NULL
@@ -46,8 +44,8 @@ sealed class DemoDatabase : IAsyncDisposable
     public string ConnectionString { get; }
 
     /// <summary>
-    /// Creates or claims the database. Only connecting can be canceled, so that the caller can always dispose of a
-    /// database that was created.
+    /// Creates or claims the database. Cancellation is ignored once the connection is open, so that a new database is
+    /// always returned to the caller for disposal.
     /// </summary>
     public static async Task<DemoDatabase> CreateAsync(PostgresOptions options, CancellationToken cancellationToken)
     {

@@ -12,8 +12,8 @@ using Pipeline.Sinks.Postgres.Schema;
 namespace Pipeline.Cli.Demo;
 
 /// <summary>
-/// The embedded broker and both hosts, on loopback. They get only the settings below, so that a demo on a production
-/// machine can't reach that installation's servers.
+/// Runs the embedded broker and both hosts on loopback. The hosts ignore the machine's configuration, so that a demo on
+/// a production machine can't reach production servers.
 /// </summary>
 sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : IAsyncDisposable
 {
@@ -40,7 +40,7 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
     /// <param name="port">Ingest's port, or 0 for any.</param>
     public async Task<(Uri Ingest, Uri Processors)> StartAsync(int port)
     {
-        // The telemetry exporter reads this variable directly.
+        // Clear this variable, because the telemetry exporter reads it directly from the environment.
         Environment.SetEnvironmentVariable("OTEL_EXPORTER_OTLP_ENDPOINT", null);
         // Bypass any configured HTTP proxy, because it can't reach the hosts on loopback.
         var noProxy = Environment.GetEnvironmentVariable("no_proxy") ?? Environment.GetEnvironmentVariable("NO_PROXY");
@@ -82,7 +82,7 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
     async Task<Uri> StartAsync(HostProgram host, int port, Dictionary<string, string?> settings)
     {
         settings["urls"] = $"http://127.0.0.1:{port}";
-        // Containers reach their machine under names such as host.docker.internal.
+        // Allow names such as host.docker.internal, which containers use to reach the host machine.
         settings["Pipeline:Auth:HostNames"] =
             $"*.internal,{Environment.GetEnvironmentVariable("Pipeline__Auth__HostNames")}";
         settings["Logging:LogLevel:Default"] = "Error";
@@ -97,10 +97,10 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
                 host.Add(builder);
             },
         };
-        // Build checks the address before it calls Add.
+        // Pass the address as an argument too, because Build validates it before it calls Add.
         var app = isolated.Build([$"--urls={settings["urls"]}", "--environment=Production"]);
         _apps.Add(app);
-        // HostProgram.RunAsync would exit at a second Ctrl-C, before the demo's data is removed.
+        // Don't use HostProgram.RunAsync, which exits at a second Ctrl-C, before the demo's data is removed.
         app.Services.GetRequiredService<MeterProvider>();
         host.Map(app);
         app.Lifetime.ApplicationStopping.Register(() => _ = _stopping.CancelAsync());

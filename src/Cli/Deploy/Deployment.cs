@@ -3,7 +3,7 @@ using Pipeline.Processors;
 namespace Pipeline.Cli.Deploy;
 
 /// <summary>The content of a <c>pipeline.yaml</c> (docs/guides/deployment-file.md).</summary>
-/// <param name="Capacity">The machine or cluster that everything must fit.</param>
+/// <param name="Capacity">The total cores and memory of the machine or cluster.</param>
 sealed record Deployment(
     IReadOnlyList<Service> Services,
     IReadOnlyList<Server> Servers,
@@ -40,7 +40,7 @@ enum HostKind
     All,
 }
 
-/// <param name="Settings">Its own settings, and the shared ones that it doesn't override.</param>
+/// <param name="Settings">The service's own settings, plus the shared settings that it doesn't override.</param>
 sealed record Service(
     string Name,
     HostKind Host,
@@ -92,7 +92,7 @@ sealed record Server(string Name, string? Address, string? Secret, bool IsExtern
 
     public int? Pool { get; init; }
 
-    /// <summary>Returns the optional server that a role uses if the deployment has it.</summary>
+    /// <summary>Returns the optional server that a role can use, or null if there is none.</summary>
     public static string? OptionalFor(string role) =>
         role switch
         {

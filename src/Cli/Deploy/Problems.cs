@@ -12,7 +12,7 @@ sealed class Problems
 
     public bool IsEmpty => _errors.Count == 0;
 
-    /// <summary>Shared settings and YAML aliases are checked once for each use, but reported once.</summary>
+    /// <summary>The errors in line order, without duplicates from shared settings and YAML aliases.</summary>
     public IEnumerable<FileProblem> ByLine => _errors.Distinct().OrderBy(p => p.Line);
 
     public void Add(int line, string code, string message) =>
@@ -24,8 +24,10 @@ sealed class Problems
     public void Warn(int line, string code, string message) =>
         _warnings.Add(new(line, code, TerminalText.Escape(message)));
 
-    /// <summary>Reports a name that is not one of the known ones.</summary>
-    /// <returns>The name that was probably meant. Checking continues with it, which avoids follow-up errors.</returns>
+    /// <summary>
+    /// Returns the name if it is known. Otherwise, reports an error and returns the closest known name, if any, so that
+    /// a typo doesn't cause follow-up errors.
+    /// </summary>
     public string? Match(int line, string kind, string name, IReadOnlyCollection<string> known)
     {
         if (known.Contains(name))
@@ -46,6 +48,6 @@ sealed class Problems
             $"{name} holds a secret. Remove the secret, and store it as described in docs/guides/deployment-file.md#secrets."
         );
 
-    /// <summary>Shortens a text from the file, and hides the password of a URL.</summary>
+    /// <summary>Quotes text from the file for a message, truncating it and hiding any URL password.</summary>
     public static string Quote(string text) => $"'{NearNames.Shown(TerminalText.RedactUrl(text))}'";
 }

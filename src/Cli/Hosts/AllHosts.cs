@@ -49,7 +49,7 @@ static class AllHosts
         };
         if (ingest.HandleUsageCommands(hostArgs) is { } infoExitCode)
             return infoExitCode == 0 ? processors.HandleUsageCommands(hostArgs) ?? 0 : infoExitCode;
-        // The processors come first, so that their address is checked before Ingest uses it.
+        // Build the processors first, so that their address is validated before Ingest uses it.
         var processorsApp = processors.Build([.. hostArgs, $"--urls={urls}"]);
         var ingestApp = ingest.Build(hostArgs);
         var report = ingest.CheckSettings(ingestApp, hostArgs).Union(processors.CheckSettings(processorsApp, hostArgs));
@@ -84,9 +84,7 @@ static class AllHosts
     static bool RunsEngine(IConfiguration settings) =>
         (settings[RolesSetting] ?? DefaultRoles).Split(',').Any(r => r.Trim() is "analysis" or "engine");
 
-    /// <summary>
-    /// Returns the local URL of the first listen address, or null if its port is assigned dynamically.
-    /// </summary>
+    /// <summary>Returns the local URL of the first listen address, or null if its port is dynamic.</summary>
     static string? GetLocalUrl(string urls)
     {
         var address = BindingAddress.Parse(urls.Split(';')[0]);

@@ -23,7 +23,7 @@ sealed class PythonReport
     public List<PythonFinding> Warnings { get; } = [];
 }
 
-/// <summary>Starts Python with the processors' own engine, loads every algorithm file and runs one call.</summary>
+/// <summary>Starts the Python engine as a processor would, loads every algorithm file and runs a test call.</summary>
 static class PythonCheck
 {
     const string TestAlgorithm = "linear_regression";
@@ -35,7 +35,7 @@ static class PythonCheck
             return report;
         if (Environment.IsPrivilegedProcess && !OperatingSystem.IsWindows())
             report.Warnings.Add(PythonFixes.RunAsRoot);
-        // The engine would wait forever for a folder that it can't read.
+        // Check the folders first, because the engine would wait forever for an unreadable folder.
         report.Problems.AddRange(PythonFixes.CheckFolders(options));
         if (report.Problems.Count > 0)
             return report;
@@ -61,7 +61,7 @@ static class PythonCheck
             await engine.StartAsync(cancellationToken);
             try
             {
-                // If the engine fails unexpectedly, it never becomes ready.
+                // Also wait for ExecuteTask, because Ready never completes if the engine fails unexpectedly.
                 await await Task.WhenAny(engine.Ready, engine.ExecuteTask!).WaitAsync(cancellationToken);
                 if (engine.State.Status == PythonStatus.Ready)
                     await use(engine);

@@ -93,7 +93,10 @@ static class PythonFixes
             );
     }
 
-    /// <summary>Python reports the packages of a virtual environment that it can't read as missing.</summary>
+    /// <summary>
+    /// Checks that the interpreter and its virtual environment are readable, because Python reports unreadable packages
+    /// as missing.
+    /// </summary>
     static PythonFinding? CheckInterpreterAccess(string interpreter)
     {
         var environment = Path.GetFullPath(Path.Combine(interpreter, "..", ".."));

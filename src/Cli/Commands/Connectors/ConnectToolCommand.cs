@@ -88,7 +88,7 @@ static class ConnectToolCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            // The message would repeat the path, which may be the token itself.
+            // Don't print the exception's message. It includes the path, which may be a token passed by mistake.
             return Fail(
                 "cannot read --token-file. It must name a readable file that contains the token",
                 CommandLine.Failure

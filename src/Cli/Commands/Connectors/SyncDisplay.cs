@@ -3,7 +3,7 @@ using Spectre.Console;
 
 namespace Pipeline.Cli.Commands.Connectors;
 
-/// <summary>Shows a sync that runs in Ingest: a progress bar on a terminal, and plain lines in a pipe.</summary>
+/// <summary>Shows the progress of a connector's sync, as a bar on a terminal or as plain lines in a pipe.</summary>
 static class SyncDisplay
 {
     static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(0.5);
@@ -45,7 +45,7 @@ static class SyncDisplay
         return connector;
     }
 
-    /// <summary>Ignores the connector's error while a sync is pending, because it is from an earlier sync.</summary>
+    /// <summary>Returns success while a sync is pending, because any error is from an earlier sync.</summary>
     public static int ExitCodeOf(JsonNode connector) =>
         connector["error"] is null || (bool)connector["is_sync_pending"]! ? CommandLine.Success : CommandLine.Failure;
 
@@ -102,7 +102,7 @@ static class SyncDisplay
                     name,
                     progress =>
                     {
-                        // A bar that reaches 100% stops for good, but another phase may follow.
+                        // Stay below 100%, because a finished bar can't restart and another phase may follow.
                         bar.Value = Math.Min(
                             99,
                             100.0 * (long)progress["done"]! / Math.Max(1, (long)progress["total"]!)

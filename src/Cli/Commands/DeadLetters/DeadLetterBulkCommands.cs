@@ -8,7 +8,6 @@ static class DeadLetterBulkCommands
     /// <summary>The API's limit on dead letters per request.</summary>
     const int MaxPageSize = 500;
 
-    /// <summary>The limit for each request. By default, the attempts are 2 seconds apart.</summary>
     const int MaxAttempts = 60;
 
     static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);

@@ -160,7 +160,7 @@ static class DeadLetterCommands
                     );
                     return Task.FromResult(CommandLine.UsageError);
                 }
-                // A topic's id may have slashes.
+                // A topic id may contain slashes.
                 var topicId = string.Join('/', parts[1..^2]);
                 var path = string.Join(
                     '/',

@@ -1,9 +1,6 @@
 namespace Pipeline.Cli.Commands.DeadLetters;
 
-/// <summary>
-/// Prints a line with each dead letter's outcome as it arrives, and the totals at the end. JSON output is buffered and
-/// printed at the end as one array.
-/// </summary>
+/// <summary>Prints each dead letter's outcome as it arrives, then the totals. Buffers JSON into one array.</summary>
 sealed class OutcomeListing(bool isJson)
 {
     readonly JsonArray _rows = [];

@@ -137,7 +137,7 @@ static class ImportCommand
         {
             return await api.PostAsync(route, query, body, cancellationToken);
         }
-        // An Ingest of an earlier release doesn't know this parameter.
+        // An older Ingest rejects file_name, so retry without that parameter.
         catch (CommandFailedException e)
             when (file.CanSeek
                 && e.Message.Contains($"{FileNameParameter} is not", StringComparison.Ordinal)

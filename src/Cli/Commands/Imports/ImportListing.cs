@@ -10,7 +10,7 @@ static class ImportListing
     const int Width = 80,
         MaxNameWidth = 24;
 
-    /// <summary>Scripts read this line, so it comes first and is never wrapped.</summary>
+    /// <summary>Writes the first line. Scripts read it, so it is never wrapped.</summary>
     public static void WriteSummary(JsonNode report) => Console.WriteLine(Field(report, "message"));
 
     public static void WriteDetails(JsonNode report)
@@ -33,7 +33,7 @@ static class ImportListing
             Write(Console.Out, "Warnings", Bullets(warnings.Select(w => Field(w, "detail"))));
     }
 
-    /// <summary>Writes to standard error: as text for people, and as one JSON object per line for scripts.</summary>
+    /// <summary>Writes the rejections to standard error, as text for people or as NDJSON for scripts.</summary>
     public static void WriteRejections(JsonNode report, bool asJson)
     {
         var rejections = report["refusals"]!.AsArray();
@@ -114,7 +114,7 @@ static class ImportListing
             WriteList("Columns not used", unused.Select(name => name.Length > 0 ? name : "(no name)"));
     }
 
-    /// <summary>Shows the example next to its interpretation.</summary>
+    /// <summary>Formats a column's example value and how it was interpreted.</summary>
     static string DescribeColumn(JsonNode? column) =>
         Field(column, "example") is { Length: > 0 } example
             ? $"{example} -> {Field(column, "how")}"
@@ -192,6 +192,6 @@ static class ImportListing
 
     static JsonArray Items(JsonNode report, string field) => report[field] as JsonArray ?? [];
 
-    /// <summary>All text in a report may come from the file, so it is escaped for the terminal.</summary>
+    /// <summary>Returns a field's text, escaped for the terminal because it may come from the imported file.</summary>
     static string Field(JsonNode? item, string field) => TerminalText.Escape((string?)item![field] ?? "");
 }

@@ -1,6 +1,6 @@
 namespace Pipeline.Cli.Commands.Imports;
 
-/// <summary><c>pipeline labels</c>: turns labels on and off for a source.</summary>
+/// <summary><c>pipeline labels</c>: enables or disables the import of labels from a source.</summary>
 static class LabelCommands
 {
     const string Path = "api/v1/label-sources";

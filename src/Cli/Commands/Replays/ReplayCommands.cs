@@ -146,7 +146,7 @@ static class ReplayCommands
                 throw new CommandFailedException($"replay {name} is stalled: {error}");
             if ((string?)replay["state"] == "live")
                 return replay;
-            // While events keep arriving, the replay stays one in-flight batch behind the live revision.
+            // Under steady traffic, the replay stays one batch behind the live revision, so "left" may never reach 0.
             caughtUpPolls =
                 (string?)replay["state"] == "running" && (double?)replay["left_s"] is 0 ? caughtUpPolls + 1 : 0;
             if (

@@ -1,8 +1,6 @@
 namespace Pipeline.Cli.Commands.Replays;
 
-/// <summary>
-/// <c>pipeline replay promote</c>, <c>rollback</c> and <c>discard</c>: change the live revision or delete a replay.
-/// </summary>
+/// <summary><c>pipeline replay promote</c>, <c>rollback</c> and <c>discard</c>.</summary>
 static class ReplayLifecycleCommands
 {
     static readonly ReplayResource Resource = ReplayCommands.Resource;
@@ -109,9 +107,7 @@ static class ReplayLifecycleCommands
             }
     }
 
-    /// <summary>
-    /// Waits while the rewrite of the InfluxDB points is pending, and prints its error when it changes.
-    /// </summary>
+    /// <summary>Waits until the InfluxDB points are rewritten, and prints each new error.</summary>
     static async Task<JsonNode> WaitForPointsAsync(IngestApi api, JsonNode live, CancellationToken cancellationToken)
     {
         var reportedError = "";

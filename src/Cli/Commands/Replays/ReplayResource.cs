@@ -1,6 +1,6 @@
 namespace Pipeline.Cli.Commands.Replays;
 
-/// <summary>The API calls and the table of one kind of replay: of events or of analysis jobs.</summary>
+/// <summary>The API calls and table output that event replays and analysis job replays share.</summary>
 sealed class ReplayResource(string path, params (string Head, string Field)[] columns)
 {
     public static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);

@@ -80,9 +80,7 @@ static class RequestReplayCommands
         return start;
     }
 
-    /// <summary>
-    /// Polls until the replay has started or, with <paramref name="untilDone"/>, until it has finished.
-    /// </summary>
+    /// <summary>Polls until the replay starts or, with <paramref name="untilDone"/>, until it finishes.</summary>
     static async Task<JsonNode> WaitAsync(
         IngestApi api,
         string name,

@@ -38,9 +38,7 @@ sealed record ConservationSnapshot(
     public long CountOf(string outcome) => ByOutcome.Where(row => row.Outcome == outcome).Sum(row => row.N);
 }
 
-/// <summary>
-/// Reads the counts for the conservation check, which verifies that every consumed offset has exactly one outcome.
-/// </summary>
+/// <summary>Reads the counts for the conservation check: each consumed offset must have exactly one outcome.</summary>
 sealed class ConservationReader(
     string connectionString,
     string topic = Topics.EfficiencyEvents,
@@ -84,7 +82,7 @@ sealed class ConservationReader(
             """;
         await foreach (var row in QueryAsync(connection, conservation, cancellationToken, Consumer, Topic))
         {
-            // A recreated topic also has a closed row. The open row sorts last, so its offset is the one that is kept.
+            // A recreated topic also has a closed row. The open row sorts last, so its offset wins.
             next[row.GetInt32(0)] = row.GetInt64(2);
             consumed += row.GetInt64(2) - row.GetInt64(1);
             outcomes += row.GetInt64(3);

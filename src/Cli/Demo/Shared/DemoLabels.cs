@@ -29,7 +29,7 @@ sealed class DemoLabels(int seed)
     readonly HashSet<string> _tasks = [];
     SeededRandom _rng = SeededRandom.Create(seed, RandomStream.Labels);
 
-    /// <summary>Returns the work unchanged, with the labels after each task's first submission.</summary>
+    /// <summary>Returns the events, with label events inserted after each task's first submission.</summary>
     public IEnumerable<SimulatedEvent> AddTo(IEnumerable<SimulatedEvent> work) =>
         work.SelectMany(e => e.Type == EventType.TaskStatus ? CreateLabels(e).Prepend(e) : [e]);
 

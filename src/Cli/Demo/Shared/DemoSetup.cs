@@ -10,12 +10,12 @@ static class DemoSetup
 {
     const string Prefix = "sim-";
 
-    /// <summary>A project has five weeks of history, and its deadline is five weeks away.</summary>
+    /// <summary>Five weeks, the same as the length of the simulated history.</summary>
     const int DaysLeft = 35;
 
     /// <summary>
-    /// The upper bound of the search for a plan's total, as a multiple of the finished tasks. No project reaches it by
-    /// the deadline.
+    /// The upper bound of the search for a plan's task count, as a multiple of the finished tasks. No project can
+    /// finish that many tasks by the deadline.
     /// </summary>
     const int MaxTotalFactor = 10;
 
@@ -32,7 +32,7 @@ static class DemoSetup
         "Farid Haddad",
     ];
 
-    /// <summary>On-time chances that make one project late, one at risk and one on track, on any weekday.</summary>
+    /// <summary>Probabilities that make one project late, one at risk and one on track, on any weekday.</summary>
     static readonly double[] OnTimeChances = [0.02, 0.62, 0.95];
 
     /// <summary>Produces the team's work and labels of the last five weeks to the events topic.</summary>
@@ -95,8 +95,8 @@ static class DemoSetup
         var due = DateOnly.FromDateTime(TimeProvider.System.GetUtcNow().UtcDateTime).AddDays(DaysLeft);
         foreach (var ((id, done), chance) in projects.Zip(OnTimeChances))
         {
-            // Binary search for the largest total with this on-time chance. Varying the deadline would be too coarse,
-            // because one day can skip a whole status.
+            // Find the largest task count with this on-time chance by binary search. Varying the deadline instead would
+            // be too coarse, because a single day can move a project from on track to late.
             var (total, tooMany) = (done + 1, done * MaxTotalFactor);
             while (tooMany - total > 1)
             {

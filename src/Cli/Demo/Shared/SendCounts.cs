@@ -2,9 +2,7 @@ using Pipeline.Cli.Demo.Simulation;
 
 namespace Pipeline.Cli.Demo.Shared;
 
-/// <summary>
-/// Counts generated, accepted and rejected events by type. Outcomes can be recorded from several threads.
-/// </summary>
+/// <summary>Counts generated, accepted and rejected events by type. Accept and Reject are thread-safe.</summary>
 sealed class SendCounts
 {
     static readonly EventType[] Types = [.. Enum.GetValues<EventType>().Where(type => type != EventType.None)];
@@ -25,10 +23,10 @@ sealed class SendCounts
 
     public long Rejected => _rejected.Sum();
 
-    /// <summary>The number of a user who has at least one event.</summary>
+    /// <summary>The index of a user who has at least one event.</summary>
     public int AnyUser => _users.Min();
 
-    /// <summary>Only the demo sends labels.</summary>
+    /// <summary>Omits the label type if it has no events, because only the demo sends labels.</summary>
     IEnumerable<EventType> PrintedTypes => Types.Where(type => type != EventType.Label || _generated[(int)type] > 0);
 
     /// <summary>Counts the events as generated while they are enumerated.</summary>

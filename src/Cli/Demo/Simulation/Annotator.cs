@@ -48,10 +48,10 @@ sealed class Annotator
     /// <summary>The unfinished task, which can carry over to the next day.</summary>
     public SimulatedTask? CurrentTask { get; set; }
 
-    /// <summary>The project of each task that was created for this user and has not been started.</summary>
+    /// <summary>The user's unstarted tasks, each represented by its project.</summary>
     public Queue<Project> ToDo { get; } = new();
 
-    /// <summary>Tasks that a review sent back.</summary>
+    /// <summary>The tasks that are waiting for rework.</summary>
     public Queue<SimulatedTask> Returned { get; } = new();
 
     /// <summary>
@@ -73,14 +73,14 @@ sealed class Annotator
             Habits = Habits.Generate(options, number),
             Talent = rng.Between(0.5, 1),
             DaysWorked = rng.NextBool(0.5) ? 0 : rng.NextInt(200),
-            // The second member of each project and every sixth after that, so that small teams have a reviewer too.
+            // Every sixth project member reviews, starting with the second, so that small teams have a reviewer too.
             IsReviewer = number / projects.Length % 6 == 1,
             MachineSpeed = rng.Between(0.5, 1.2),
             SkewMs = IsSelected(options.SkewShare, number) ? GenerateSkewMs(ref rng) : 0,
         };
     }
 
-    /// <summary>Selects a fraction of the users, spread as evenly as possible over their numbers.</summary>
+    /// <summary>Returns true for the given fraction of user numbers, spaced as evenly as possible.</summary>
     static bool IsSelected(double fraction, int number) =>
         Math.Floor((number + 1) * fraction + 1e-9) > Math.Floor(number * fraction + 1e-9);
 
@@ -96,7 +96,7 @@ sealed class Annotator
 }
 
 /// <summary>
-/// A user's working hours, in local time. They have their own random stream, so that <see cref="Schedule"/> can
+/// A user's working hours, in local time. Habits use a separate random stream, so that <see cref="Schedule"/> can
 /// generate them without creating the user.
 /// </summary>
 /// <param name="ZoneMinutes">The UTC offset, which is positive east of Greenwich.</param>

@@ -1,8 +1,6 @@
 namespace Pipeline.Cli.Demo.Simulation;
 
-/// <summary>
-/// Simulates the events that accompany annotation: loads, navigation, performance samples and errors.
-/// </summary>
+/// <summary>Simulates the events that accompany annotation: loads, navigation, performance and errors.</summary>
 sealed class BackgroundActivity(Workday workday)
 {
     /// <summary>The fraction of the simulation after which a new release of the tool makes loading faster.</summary>

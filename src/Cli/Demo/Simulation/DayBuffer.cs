@@ -38,7 +38,8 @@ sealed class DayBuffer(SimulationOptions options)
     }
 
     /// <summary>
-    /// Sets the user for the following events. Delivery has its own random stream, so it doesn't affect the work.
+    /// Sets the user for the following events. Delays and duplicates use a separate random stream, so they don't change
+    /// which events are generated.
     /// </summary>
     public void BeginUser(Annotator user, int day) =>
         (_user, _rng) = (user, SeededRandom.Create(options.Seed, RandomStream.Delivery, user.Number, day));

@@ -32,7 +32,7 @@ sealed class EventJsonWriter
     public void Truncate(int length) => Length = length;
 
     /// <summary>Writes the start of an event, up to and including the opening brace of <c>data</c>.</summary>
-    /// <param name="context">The shared JSON from the closing quote of <c>timestamp</c> to that brace.</param>
+    /// <param name="context">Prebuilt JSON from the timestamp's closing quote through <c>"data":{</c>.</param>
     /// <param name="id">Random bits of the event's id.</param>
     public EventJsonWriter Begin(
         (ulong High, ulong Low) id,
@@ -127,8 +127,8 @@ sealed class EventJsonWriter
     }
 
     /// <summary>
-    /// Mixes the event's time and content into its id. A run with other dates or options uses the same random numbers
-    /// for different events, and a reused id with different content would be a conflict.
+    /// Mixes the event's time and content into its id. Otherwise, a run with other dates or options would reuse the
+    /// same ids for different events, which would be rejected as conflicts.
     /// </summary>
     void WriteId(long atMs)
     {
@@ -167,9 +167,7 @@ sealed class EventJsonWriter
         Length += written;
     }
 
-    /// <summary>
-    /// Writes a version 4 UUID (RFC 9562) as browsers do, so the ledger receives ids in random order.
-    /// </summary>
+    /// <summary>Writes a version 4 UUID (RFC 9562), so the ledger receives ids in random order.</summary>
     void WriteUuid(ulong high, ulong low)
     {
         var id = new Guid(

@@ -169,7 +169,7 @@ sealed class ObjectSimulator(Workday workday)
         Source? source = null
     )
     {
-        // Rarely report an outlier duration, as if the page had been left open over lunch.
+        // Occasionally report an outlier duration, as if the page had been left open over lunch.
         var reportedMs = Rng.NextBool(0.0005) ? Rng.Between(31, 150) * 60_000 : durationMs;
         var writer = workday
             .Begin(EventType.Annotation, durationMs)

@@ -76,7 +76,6 @@ sealed class Project
     ];
     static readonly string[] Stages = ["pilot", "training", "validation", "relabel", "night", "rain", "edge-cases"];
 
-    /// <summary>The submitted tasks that are waiting for review.</summary>
     readonly List<SimulatedTask> _submitted = [];
 
     public Project(int seed, int number)
@@ -107,7 +106,7 @@ sealed class Project
 
     public AnnotationTool[] Tools { get; }
 
-    /// <summary>The kinds annotated here, for each of <see cref="Tools"/>.</summary>
+    /// <summary>The project's annotation kinds, indexed like <see cref="Tools"/>.</summary>
     public AnnotationKind[][] Kinds { get; }
 
     public double ObjectsPerTask { get; }

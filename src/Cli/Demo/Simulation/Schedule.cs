@@ -13,8 +13,8 @@ static class Schedule
         DayMs = 24 * 60 * MinuteMs;
 
     /// <summary>
-    /// Returns the range of days that can have work, with an exclusive end. It has extra days, because a local day
-    /// starts up to 12 hours before or after the UTC day.
+    /// Returns the range of days to simulate, with an exclusive end. The range is padded, because a local day starts up
+    /// to 12 hours before or after the UTC day.
     /// </summary>
     public static (int First, int End) GetDayRange(SimulationOptions options) => (-1, options.Days + 2);
 
@@ -71,7 +71,6 @@ static class Schedule
         }
     }
 
-    /// <summary>Returns the total working hours of all users.</summary>
     public static double SumWorkedHours(SimulationOptions options)
     {
         var periods = new List<WorkPeriod>();

@@ -17,8 +17,8 @@ enum RandomStream
 }
 
 /// <summary>
-/// The xoshiro256** generator (Blackman and Vigna, 2018), seeded by splitmix64. Unlike <see cref="Random"/>, its
-/// sequence is the same in every .NET version. It doesn't allocate, because one is created per user and day.
+/// The xoshiro256** generator (Blackman and Vigna, 2018), seeded by splitmix64. Unlike <see cref="Random"/>, it has the
+/// same sequence in every .NET version. It is a struct, to avoid an allocation per user and day.
 /// </summary>
 struct SeededRandom
 {

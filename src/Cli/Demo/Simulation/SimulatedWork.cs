@@ -22,10 +22,7 @@ sealed class SimulatedWork
 
     public static byte[] UserId(int user) => Annotator.IdOf(user);
 
-    /// <summary>
-    /// Returns all events, including duplicates. The buffer is reused for each day, so copy an event's bytes to keep
-    /// them.
-    /// </summary>
+    /// <summary>Returns all events, including duplicates. Each day overwrites the previous day's bytes.</summary>
     public IEnumerable<SimulatedEvent> Events()
     {
         var projects = Enumerable

@@ -11,7 +11,7 @@ sealed record SimulationOptions
 
     public int Users { get; init; } = 20;
 
-    /// <summary>The number of days to simulate before <see cref="Until"/>.</summary>
+    /// <summary>The number of days to simulate, ending at <see cref="Until"/>.</summary>
     public int Days { get; init; } = 14;
 
     /// <summary>The number of events per user and working hour. It doesn't affect the schedules.</summary>
@@ -57,7 +57,6 @@ sealed record SimulationOptions
             );
     }
 
-    /// <summary>The first validation error, or null if the options are valid.</summary>
     public string? ValidationError =>
         Users is < 1 or > MaxUsers ? $"--users must be from 1 to {MaxUsers}"
         : Days is < 1 or > MaxDays ? $"--days must be from 1 to {MaxDays}"

@@ -6,7 +6,7 @@ namespace Pipeline.Cli.Demo.Simulation;
 /// </summary>
 sealed class TaskSimulator(Workday workday)
 {
-    /// <summary>After this long, any other member of the project reviews a submitted task.</summary>
+    /// <summary>After a task has waited this long, project members who aren't reviewers may review it too.</summary>
     const long OverdueMs = 4 * 24 * 3_600_000L;
 
     readonly ObjectSimulator _objects = new(workday);

@@ -11,7 +11,7 @@ sealed class Workday(SimulationOptions options, DayBuffer buffer)
     /// <summary>The mean duration of an event before it is scaled down for a high event rate.</summary>
     const double UsualDurationMs = 4000;
 
-    /// <summary>A longer break ends the session.</summary>
+    /// <summary>The minimum length of a break that ends the session.</summary>
     const long SessionBreakMs = 30 * 60_000;
 
     /// <summary>Below this many events an hour, heartbeats would crowd out the work itself.</summary>
@@ -58,7 +58,7 @@ sealed class Workday(SimulationOptions options, DayBuffer buffer)
     /// <summary>About how many tasks a user finishes in a week at this rate.</summary>
     public int TasksPerWeek => (int)Math.Clamp(options.Rate / 2, 1, 1000);
 
-    /// <summary>One minute as in the tracker, or longer so that about one event in ten is a heartbeat.</summary>
+    /// <summary>The tracker's one minute, extended at low rates so that about 10% of events are heartbeats.</summary>
     double HeartbeatIntervalMs => Math.Clamp(10 * _meanGapMs, 60_000, 15 * 60_000);
 
     public static bool HasSlowServers(int seed, int day) =>
@@ -149,13 +149,11 @@ sealed class Workday(SimulationOptions options, DayBuffer buffer)
         _now += step;
         _workedMs += step;
         while (!IsOver && _now >= _periods[_periodIndex].EndMs)
-            // An action that would overlap the break is moved to after it.
+            // Postpone an action that would overlap the break.
             TakeBreak(Math.Max(_now - _periods[_periodIndex].EndMs, (long)durationMs + 1));
     }
 
-    /// <summary>
-    /// Reports the work since the last heartbeat or break. Without it, long gaps between events count as idle time.
-    /// </summary>
+    /// <summary>Reports the work since the last heartbeat or break, so that long gaps don't count as idle.</summary>
     void WriteHeartbeat()
     {
         var durationMs = Math.Min(_now - _reportedUntil, SessionBreakMs);

@@ -4,16 +4,14 @@ using static Pipeline.Cli.Deploy.Resources;
 
 namespace Pipeline.Cli.Deploy.Checks;
 
-/// <summary>Adds up connections, memory and cores. All sizes are in MiB.</summary>
+/// <summary>Checks that the deployment fits the available connections, memory and cores. Sizes are in MiB.</summary>
 static class CapacityChecks
 {
     const string WorkersSetting = "Pipeline:Analysis:PythonWorkersMax";
 
     const int HostMemory = 256;
 
-    /// <summary>
-    /// The memory for Python's libraries, the engine's cache and request bodies, as in the Helm chart.
-    /// </summary>
+    /// <summary>Memory for Python's libraries, the engine's cache and request bodies, as in the Helm chart.</summary>
     const int PythonBaseMemory = 512;
 
     /// <summary>Unpooled sessions for rollups, retention, erasures and the like (docs/servers.md).</summary>
@@ -41,7 +39,7 @@ static class CapacityChecks
                 $"The deployment needs {Format(memory)} of memory ({breakdown}), but the {target} has {Format(capacity.Memory.Value)}. Lower memory or replicas, or use a {target} with memory: {Format(memory)}."
             );
         }
-        // Kubernetes reserves the cores. On a machine they are only limits, and the processes share them.
+        // Kubernetes reserves cores, so use the sum. On a machine, processes share cores, so use the largest limit.
         var cores = deployment.IsCluster ? parts.Sum(p => p.Count * p.Cpu) : parts.Max(p => p.Cpu);
         if (cores > capacity.Cpu)
             problems.Add(
@@ -59,7 +57,7 @@ static class CapacityChecks
     /// Returns the number of Python workers that fit the service's limits. By default, a host would start one per core
     /// regardless of its memory limit.
     /// </summary>
-    /// <returns>Null if the service has no Python, no memory limit, or its own setting.</returns>
+    /// <returns>Null if the service runs no Python, has no memory limit, or sets the worker count itself.</returns>
     public static int? PythonWorkers(Deployment deployment, Service service)
     {
         if (
@@ -75,8 +73,8 @@ static class CapacityChecks
     }
 
     /// <summary>
-    /// Returns the memory limit to render, or null for the target's default. That default fits only the default number
-    /// of Python workers.
+    /// Returns the memory limit to render, or null for the target's default. If the service sets a Python worker count
+    /// but no limit, the limit is computed, because the default may be too low.
     /// </summary>
     public static long? MemoryLimit(Service service) =>
         service.Resources.Memory
@@ -159,9 +157,7 @@ static class CapacityChecks
 
     static long CountWorkers(Service service) => ReadNumber(service, WorkersSetting, 256) ?? 1;
 
-    /// <summary>
-    /// Returns a Python worker's memory limit plus the shared memory for its input and result arrays.
-    /// </summary>
+    /// <summary>Returns a Python worker's memory limit plus the shared memory for its input and result.</summary>
     /// <returns>Null if the service runs no Python.</returns>
     static long? WorkerMemory(Service service)
     {
@@ -181,9 +177,7 @@ static class CapacityChecks
         return (workerBytes + 2 * arrayBytes + (1 << 20) - 1) >> 20;
     }
 
-    /// <summary>
-    /// Returns null for a missing or invalid value. <see cref="SettingChecks"/> reports invalid ones.
-    /// </summary>
+    /// <summary>Returns null if the value is missing or invalid. <see cref="SettingChecks"/> reports errors.</summary>
     static long? ReadNumber(Service service, string setting, long max) =>
         long.TryParse(service.Find(setting)?.Value, out var number) && number > 0 && number <= max ? number : null;
 }

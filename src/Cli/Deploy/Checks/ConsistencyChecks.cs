@@ -21,7 +21,7 @@ static class ConsistencyChecks
             CheckReplication(deployment, problems);
     }
 
-    /// <param name="defaultMode">The mode of a service that sets none, which depends on the target.</param>
+    /// <param name="defaultMode">The target's default for services that don't set a mode.</param>
     static void CheckAuthMode(Deployment deployment, string defaultMode, Problems problems) =>
         RequireSame(
             deployment.Services,
@@ -49,7 +49,7 @@ static class ConsistencyChecks
                 );
     }
 
-    /// <summary>Compares only presence and ids, because a key file's path may differ between services.</summary>
+    /// <summary>Compares only whether keys are set, and their ids. Key file paths may differ by service.</summary>
     static void CheckKeys(IReadOnlyList<Service> services, Problems problems)
     {
         static string Presence(List<Setting> settings) => $"{settings.Exists(s => s.Value != "")}";
@@ -117,7 +117,7 @@ static class ConsistencyChecks
         );
     }
 
-    /// <param name="valueOf">Selects the value to compare from a service's settings that start with the name.</param>
+    /// <param name="valueOf">Computes the value to compare, given a service's settings with this name prefix.</param>
     static void RequireSame(
         IEnumerable<Service> services,
         string name,
@@ -174,7 +174,7 @@ static class ConsistencyChecks
             var message =
                 $"{ingest.Name} writes to the topic {Problems.Quote(topic)}, but the role {role} doesn't consume it. "
                 + $"Add it to {listSetting}, or change {topicSetting}.";
-            // An installation whose producers all write to Kafka doesn't need Ingest's default topic.
+            // Only warn about the default topic, which is unused if all producers write directly to Kafka.
             if (setting is null)
                 problems.Warn(consumers[0][0].Line, Code, message);
             else

@@ -4,7 +4,7 @@ namespace Pipeline.Cli.Deploy.Checks;
 /// <param name="Number">Starts at 1.</param>
 sealed record Replica(Service Service, int Number, int Port)
 {
-    /// <summary><c>pipeline all</c> has two ports, and Ingest gets the first.</summary>
+    /// <summary>The processors' port. With <c>pipeline all</c>, it follows Ingest's port.</summary>
     public int ProcessorsPort => Service.Host == HostKind.All ? Port + 1 : Port;
 }
 
@@ -52,7 +52,7 @@ sealed class PortPlan
 
     public IReadOnlyList<Replica> Replicas => _replicas;
 
-    /// <summary>Reserves this gRPC port, or the next one that is free.</summary>
+    /// <summary>Reserves the given port or, if it is taken, the next free port.</summary>
     public int ReserveNext(int port)
     {
         while (port < ushort.MaxValue && _owners.GetValueOrDefault(port, Grpc) != Grpc)

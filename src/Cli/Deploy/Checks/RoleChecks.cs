@@ -94,7 +94,7 @@ static class RoleChecks
         }
     }
 
-    /// <summary>Each of these roles is one consumer group, whichever services run it.</summary>
+    /// <summary>Finds consumer groups with more processes than partitions, counted across all services.</summary>
     static void CheckPartitions(Deployment deployment, Problems problems)
     {
         List<string> roles = [Roles.EventsPostgres, Roles.Analysis, Roles.ResultsPostgres];

@@ -43,7 +43,7 @@ static partial class SettingChecks
         builder.Configuration.AddInMemoryCollection(settings);
         host.Add(builder);
         using var services = builder.Services.BuildServiceProvider();
-        // Treat warnings as errors, because they report settings without effect and ambiguous durations.
+        // Treat warnings as errors, because they indicate an ambiguous duration or a setting that has no effect.
         return
         [
             .. PipelineConfiguration.Errors(services, builder.Configuration),
@@ -74,9 +74,7 @@ static partial class SettingChecks
         return settings;
     }
 
-    /// <summary>
-    /// Finds the line for an error message, which starts with the name of a setting, list or section.
-    /// </summary>
+    /// <summary>Finds an error's line from the setting, list or section name at the start of its message.</summary>
     static int FindLine(string error, Service service)
     {
         var subject = error.Split(' ', ',')[0].TrimEnd(':');

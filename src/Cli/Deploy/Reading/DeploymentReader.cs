@@ -31,7 +31,7 @@ sealed partial class DeploymentReader(Problems problems)
     /// <returns>Null if the <c>services</c> mapping is missing or invalid.</returns>
     public Deployment? Read(Node root)
     {
-        // As in Compose, fields that start with x- only hold anchors.
+        // Ignore x- fields. As in Compose, they only hold YAML anchors.
         if (root.Fields is { } all)
             root = root with { Fields = new(all.Where(f => !f.Key.StartsWith("x-", StringComparison.Ordinal))) };
         var file = new Fields("The file", root, ["services", "servers", "settings", "machine", "cluster"], problems);

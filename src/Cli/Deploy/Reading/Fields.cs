@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Pipeline.Cli.Deploy.Reading;
 
-/// <summary>A mapping with known fields. An invalid value is reported, and then treated as missing.</summary>
+/// <summary>Reads the known fields of a YAML mapping. Invalid values are reported and treated as missing.</summary>
 sealed partial class Fields
 {
     readonly Dictionary<string, Node> _values = [];
@@ -90,7 +90,7 @@ sealed partial class Fields
 
     static decimal? ParseCores(string? text) => text is [.. var number, 'm'] ? Parse(number) / 1000 : Parse(text);
 
-    /// <summary>Every unit is binary, as in Compose and systemd.</summary>
+    /// <summary>Parses a size. Units are powers of 1024, as in Compose and systemd.</summary>
     static long? ParseMiB(string? text) =>
         Size().Match(text ?? "") is { Success: true, Groups: var parts }
             ? (long?)(Parse(parts[1].Value) * (1 << (10 * "MGT".IndexOf(char.ToUpperInvariant(parts[2].Value[0])))))

@@ -11,7 +11,10 @@ static partial class SettingsReader
 
     const int MaxNameLength = 200;
 
-    /// <summary>Settings that are derived from fields. The checks would be wrong if a setting overrode one.</summary>
+    /// <summary>
+    /// Settings that are generated from the file's fields. They can't be set directly, because the deployment checks
+    /// read only the fields.
+    /// </summary>
     static readonly (string Setting, string Field)[] Derived =
     [
         ("Pipeline:Processors:Roles", "roles of the service"),
@@ -63,7 +66,10 @@ static partial class SettingsReader
                 ?? node.Items?.SelectMany((item, index) => Flatten($"{name}:{index}", item))
                 ?? [(name, node)];
 
-    /// <summary>Uses the documented spelling, because a variable overrides a default only if the case matches.</summary>
+    /// <summary>
+    /// Converts a setting's name to its documented spelling, because an environment variable overrides a default only
+    /// if the case matches.
+    /// </summary>
     static string Normalize(string rawName)
     {
         var parts = rawName.Replace("__", ":", StringComparison.Ordinal).Split(':');
@@ -123,7 +129,7 @@ static partial class SettingsReader
     [GeneratedRegex(@"^[A-Za-z][A-Za-z0-9_.-]*(:[A-Za-z0-9_.-]+)*\z")]
     private static partial Regex ValidName();
 
-    /// <summary>Settings of ASP.NET Core, and variables such as <c>OTEL_SERVICE_NAME</c> or <c>TZ</c>.</summary>
+    /// <summary>Matches ASP.NET Core settings, and variables such as <c>OTEL_SERVICE_NAME</c> or <c>TZ</c>.</summary>
     [GeneratedRegex("^(Logging:|Kestrel:|AllowedHosts$|urls$|DOTNET_|(?!PIPELINE)[A-Z][A-Z0-9_]+$)")]
     private static partial Regex OtherName();
 

@@ -4,7 +4,7 @@ using YamlDotNet.Core.Events;
 namespace Pipeline.Cli.Deploy.Reading;
 
 /// <summary>A YAML node: a scalar, a list, a mapping or an empty value.</summary>
-/// <param name="Line">For the value of a field, the line of the field's name.</param>
+/// <param name="Line">The node's line number. A field's value has the line number of its key.</param>
 /// <param name="Size">The approximate number of characters, with aliases expanded.</param>
 sealed record Node(
     int Line,
@@ -18,7 +18,8 @@ sealed record Node(
 }
 
 /// <summary>
-/// Loads a YAML file. YamlDotNet's own model stops at the first duplicate key and has no limit on depth or aliases.
+/// Loads a YAML file. YamlDotNet's node model isn't used, because it stops at the first duplicate key and doesn't limit
+/// nesting depth or alias expansion.
 /// </summary>
 sealed class YamlTree(Parser parser, Problems problems)
 {
@@ -42,7 +43,7 @@ sealed class YamlTree(Parser parser, Problems problems)
         {
             problems.Add(e.Line, "too_large", e.Message);
         }
-        // The parser throws the other types for some malformed input.
+        // The parser doesn't always throw YamlException for malformed input.
         catch (Exception e)
             when (e is YamlException or InvalidOperationException or ArgumentException or FormatException)
         {

@@ -11,7 +11,7 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
     const string Ingest = "ingest",
         Processors = "processors";
 
-    /// <summary>Like the replicas, these are reached without an HTTP proxy. See compose/pipeline.sh.</summary>
+    /// <summary>Hosts that bypass the HTTP proxy, in addition to the replicas. See compose/pipeline.sh.</summary>
     const string DirectServers = "localhost,127.0.0.1,influx,rabbitmq,alertmanager";
 
     /// <summary>Disables a service by assigning it to an inactive profile.</summary>
@@ -174,7 +174,7 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
             return;
         Write($"  {name}:");
         WriteLimits(server.Resources);
-        // Compose can't append to a command, so this repeats the one in compose.yaml.
+        // Compose can't append arguments, so repeat the whole command from compose.yaml.
         if (server.Connections is { } connections)
             Write(
                 "    command: >-",

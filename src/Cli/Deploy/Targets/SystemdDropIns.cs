@@ -3,7 +3,7 @@ using Pipeline.Cli.Deploy.Checks;
 
 namespace Pipeline.Cli.Deploy.Targets;
 
-/// <summary>Writes one drop-in for each instance of the units in deploy/systemd that should run.</summary>
+/// <summary>Renders one systemd drop-in per replica, for the units in deploy/systemd.</summary>
 sealed class SystemdDropIns(Deployment deployment, Problems problems)
 {
     const string FileName = "50-pipeline-yaml.conf",
@@ -29,7 +29,7 @@ sealed class SystemdDropIns(Deployment deployment, Problems problems)
             .ToDictionary(replica => $"{UnitName(replica)}.d/{FileName}", RenderDropIn);
     }
 
-    /// <summary>Writes the drop-ins and removes earlier ones, because each leftover would start a unit.</summary>
+    /// <summary>Replaces all existing drop-ins from this command, because a stale one would start a unit.</summary>
     public static void Save(Dictionary<string, string> files, string folder)
     {
         Directory.CreateDirectory(folder);
@@ -119,7 +119,7 @@ sealed class SystemdDropIns(Deployment deployment, Problems problems)
         return string.Join('\n', lines) + "\n";
     }
 
-    /// <summary>All engines of the machine would listen on the same gRPC port, so each takes the next free one.</summary>
+    /// <summary>Gives the engine the next free gRPC port, so that engines on one machine don't conflict.</summary>
     string AssignGrpcAddress(Replica replica)
     {
         var configured = replica.Service.Find(GrpcSetting)?.Value ?? $"127.0.0.1:{PortPlan.GrpcPort}";
