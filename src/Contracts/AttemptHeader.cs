@@ -3,9 +3,9 @@ using System.Buffers.Text;
 namespace Pipeline.Contracts;
 
 /// <summary>
-/// An optional Kafka header with the time at which the event's HTTP request was sent, in Unix milliseconds by the
-/// sender's clock. Each header costs the Kafka client up to 1 µs per event, so this one is written only if it gives a
-/// different clock skew than <see cref="IngestHeader.SentAtMs"/>.
+/// An optional Kafka header with the send time of the event's HTTP request, in Unix milliseconds on the sender's clock.
+/// Each header costs the Kafka client up to 1 µs per event, so this header is omitted if
+/// <see cref="IngestHeader.SentAtMs"/> gives the same clock skew.
 /// </summary>
 public static class AttemptHeader
 {
@@ -19,9 +19,7 @@ public static class AttemptHeader
     public static byte[] Encode(long sentAtMs) =>
         Encoding.ASCII.GetBytes(sentAtMs.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>
-    /// Parses a value written by <see cref="Encode"/>. A record with an invalid value is dead-lettered.
-    /// </summary>
+    /// <summary>Parses the header's value. A record with an invalid value is dead-lettered.</summary>
     public static bool TryParse(ReadOnlySpan<byte> value, out long sentAtMs) =>
         Utf8Parser.TryParse(value, out sentAtMs, out var bytesConsumed)
         && bytesConsumed == value.Length

@@ -3,8 +3,8 @@ using System.Net.Sockets;
 namespace Pipeline.Contracts;
 
 /// <summary>
-/// Wraps a <see cref="SocketException"/> in the <see cref="HttpRequestException"/> that callers expect.
-/// <see cref="SocketsHttpHandler"/> doesn't do so if the server resets a connection right after accepting it.
+/// An HTTP handler that wraps a <see cref="SocketException"/> in an <see cref="HttpRequestException"/>. .NET throws the
+/// unwrapped exception if the server resets a connection right after accepting it.
 /// </summary>
 public sealed class ConnectErrors(HttpMessageHandler inner) : DelegatingHandler(inner)
 {

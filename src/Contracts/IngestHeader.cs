@@ -24,9 +24,7 @@ public sealed record IngestHeader(
     /// <summary>128 code points of up to two UTF-16 code units each.</summary>
     const int MaxTextLength = Events.EventLimits.KeyCharactersMax * 2;
 
-    /// <summary>
-    /// Writes the headers of one batch. The fields before and after the position are encoded only once.
-    /// </summary>
+    /// <summary>Writes the headers of one batch, encoding their shared fields only once.</summary>
     public sealed class Template(
         long receivedAtMs,
         string tenant,
@@ -113,7 +111,7 @@ public sealed record IngestHeader(
         return bytes;
     }
 
-    /// <summary>Parses a header in this version's format. A record with an invalid header is dead-lettered.</summary>
+    /// <summary>Parses a version 1 header. A record with an invalid header is dead-lettered.</summary>
     public static bool TryParse(ReadOnlySpan<byte> value, out IngestHeader? header) =>
         TryParse(value, null, out header);
 
@@ -154,15 +152,12 @@ public sealed record IngestHeader(
     const long MaxReceivedAtMs = 221_845_392_000_000;
 
     /// <summary>
-    /// A limit above every RFC 3339 time, so a time that Ingest accepted is never rejected here. It doesn't overflow
-    /// when converted to microseconds.
+    /// Later than any RFC 3339 time, so a send time that Ingest accepted is never rejected here. The limit still fits
+    /// in a long when converted to microseconds.
     /// </summary>
     internal const long MaxSentAtMs = 1_000_000_000_000_000;
 
-    /// <summary>
-    /// Parses an integer, or an empty field as null. Rejects white space and a plus sign, which <see cref="Template"/>
-    /// never writes.
-    /// </summary>
+    /// <summary>Parses an integer without white space or a plus sign. An empty field is null.</summary>
     static bool TryParseNumber(ReadOnlySpan<char> text, long maxMagnitude, out long? value)
     {
         value = null;

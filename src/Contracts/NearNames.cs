@@ -18,9 +18,7 @@ public static class NearNames
     public static IEnumerable<string> Of(string name, IEnumerable<string> names) =>
         names.OrderBy(n => Distance(n, name)).Take(MaxSuggestions);
 
-    /// <summary>
-    /// Returns up to three names whose edit distance is at most 2, or at most a third of the name's length.
-    /// </summary>
+    /// <summary>Returns up to three names within an edit distance of max(2, name.Length / 3).</summary>
     public static List<string> Like(string name, IEnumerable<string> names) =>
         [
             .. names

@@ -18,7 +18,7 @@ public sealed record RedriveHeader(string TopicId, int Partition, long Offset, G
     /// <param name="value">
     /// The original record's bytes. They aren't parsed, because a poison record could crash the process.
     /// </param>
-    /// <param name="ingest">The original record's ingest header, or null if it had no usable one.</param>
+    /// <param name="ingest">The original record's ingest header, or null if it was missing or invalid.</param>
     public static RedriveHeader Of(
         string topicId,
         int partition,
@@ -45,7 +45,7 @@ public sealed record RedriveHeader(string TopicId, int Partition, long Offset, G
 
     /// <summary>
     /// Parses only the exact format that <see cref="Encode"/> writes. A record with an invalid header is dead-lettered,
-    /// because guessing its id could store the event twice.
+    /// because with a guessed id the event could be stored twice.
     /// </summary>
     public static bool TryParse(ReadOnlySpan<byte> value, [NotNullWhen(true)] out RedriveHeader? header)
     {

@@ -8,7 +8,7 @@ public static class Topics
     /// <summary>The topic of analysis requests, keyed by request id.</summary>
     public const string AnalysisRequests = "analysis.requests";
 
-    /// <summary>The prefix of scheduled requests' ids. Clients can't use it for their own jobs.</summary>
+    /// <summary>The request id prefix that is reserved for scheduled analysis jobs.</summary>
     public const string ScheduledRequests = "schedule/";
 
     /// <summary>

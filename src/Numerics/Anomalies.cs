@@ -3,8 +3,8 @@ using System.Numerics;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Outlier bounds. Values from <see cref="Low"/> to <see cref="High"/>, inclusive, are normal. <see cref="From"/> and
-/// <see cref="To"/> are the first and third quartiles, or both equal the mean or median.
+/// Outlier bounds. A value below <see cref="Low"/> or above <see cref="High"/> is an outlier. For Tukey's fences,
+/// <see cref="From"/> and <see cref="To"/> are Q1 and Q3. Otherwise, both are the center (mean or median).
 /// </summary>
 public readonly record struct Fences(double Low, double High, double From, double To, double Spread)
 {
@@ -24,14 +24,12 @@ public readonly record struct Fences(double Low, double High, double From, doubl
 /// </summary>
 public static unsafe class Anomalies
 {
-    /// <summary>
-    /// √(π/2), which converts a normal distribution's mean absolute deviation to its standard deviation.
-    /// </summary>
+    /// <summary>√(π/2), the ratio of standard deviation to mean absolute deviation for normal data.</summary>
     const double MeanDeviationScale = 1.2533141373155001;
 
     /// <summary>
-    /// Returns the z-score bounds, mean ± threshold · standard deviation. No score among n values can exceed (n −
-    /// 1)/√n, so the usual threshold of 3 finds no outliers in fewer than 11 values.
+    /// Returns the z-score bounds, mean ± threshold · standard deviation. With n values, the highest possible score is
+    /// (n − 1)/√n, so the usual threshold of 3 finds no outliers in fewer than 11 values.
     /// </summary>
     public static Outcome<Fences> ByScore(ReadOnlySpan<double> x, double threshold, int ddof, NanPolicy nan)
     {
@@ -88,9 +86,7 @@ public static unsafe class Anomalies
         return new Fences(q1 - (k * iqr), q3 + (k * iqr), q1, q3, iqr);
     }
 
-    /// <summary>
-    /// Writes the outliers' indexes in ascending order until the span is full. NaN is never an outlier.
-    /// </summary>
+    /// <summary>Writes as many outlier indexes as fit, in ascending order. NaN is never an outlier.</summary>
     /// <returns>The total number of outliers, including those that didn't fit.</returns>
     public static int Beyond(ReadOnlySpan<double> x, in Fences fences, Span<int> indexes) =>
         Simd.Width switch

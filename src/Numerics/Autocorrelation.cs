@@ -8,8 +8,8 @@ namespace Pipeline.Numerics;
 /// NIST). The result is NaN for a constant series.
 /// </summary>
 /// <remarks>
-/// The sums are computed directly, eight lags at a time, over blocks that fit in the L1 cache. This takes O(values ×
-/// lags) time and a pooled copy of the input. An FFT would be less accurate, and faster only for many hundreds of lags.
+/// The sums are computed directly, eight lags at a time, over blocks that fit in the L1 cache. This takes O(n × lags)
+/// time and uses a pooled copy of the input. An FFT would be less accurate, and faster only for many hundreds of lags.
 /// </remarks>
 public static unsafe class Autocorrelation
 {
@@ -44,7 +44,7 @@ public static unsafe class Autocorrelation
         rented.AsSpan(filtered.Values.Length, paddedLength - filtered.Values.Length).Clear();
         var sumOfSquares = Centered.Write(filtered.Values, rented.AsSpan(0, filtered.Values.Length));
         SumLaggedProducts(rented, filtered.Values.Length, firstLag, results, cancel);
-        // Make lag 0 exactly 1. The products are rounded differently from the sum of squares.
+        // Force lag 0 to exactly 1, because the products and the sum of squares are rounded differently.
         if (firstLag == 0 && !results.IsEmpty)
             results[0] = sumOfSquares;
         foreach (ref var r in results)
@@ -150,9 +150,7 @@ public static unsafe class Autocorrelation
             }
         }
 
-        /// <summary>
-        /// Sums the products for eight consecutive lags, loading each value once. The input must be zero-padded.
-        /// </summary>
+        /// <summary>Sums the products for eight lags in one pass. The input must be zero-padded.</summary>
         [MethodImpl(MethodImplOptions.AggressiveOptimization)]
         static void SumEightLags(double* values, int length, int lag, double* sums)
         {

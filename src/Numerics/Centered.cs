@@ -14,10 +14,9 @@ public static class Centered
     /// </summary>
     const double NoiseThreshold = 1.0 / (1L << 60) / (1L << 60);
 
+    /// <summary>Writes each value's deviation from the mean.</summary>
     /// <param name="deviations">Receives one deviation per value. It may be the same span as the input.</param>
-    /// <returns>
-    /// The sum of squared deviations. It is 0 for a constant series, and NaN if a value isn't finite.
-    /// </returns>
+    /// <returns>The sum of squared deviations: 0 for a constant series, and NaN if a value isn't finite.</returns>
     public static double Write(ReadOnlySpan<double> x, Span<double> deviations)
     {
         if (x.IsEmpty)

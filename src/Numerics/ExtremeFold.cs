@@ -3,9 +3,9 @@ using System.Runtime.CompilerServices;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Finds the minimum or maximum of a segment. Comparisons skip NaN and treat −0 and +0 as equal, so the loop also
-/// multiplies each value by zero and sums the products. That sum is NaN if any value isn't finite, and −0 only if every
-/// product is −0.
+/// Finds the minimum or maximum of a segment. Comparisons skip NaN and treat −0 and +0 as equal. To detect both cases,
+/// the loop also multiplies each value by zero and sums the products. That sum is NaN if any value isn't finite, and −0
+/// only if every product is −0.
 /// </summary>
 public readonly unsafe struct ExtremeFold<T, TSide> : IFold<Extreme>
     where T : struct, ILanes<T>

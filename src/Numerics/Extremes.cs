@@ -25,7 +25,7 @@ public static class Extremes
             using var filtered = Kept.Of(x, nan);
             return filtered.Error.Fault != KernelFault.None ? filtered.Error : TSide.WithNan(filtered.Values);
         }
-        // The comparisons may return either zero, so take the sign from Signs.
+        // The comparisons don't distinguish −0 from +0, so take a zero's sign from Signs.
         return extreme.Value != 0 ? extreme.Value
             : double.IsNegative(extreme.Signs) ? -TSide.OuterZero
             : TSide.OuterZero;

@@ -52,9 +52,6 @@ public static class Histogram
         edges[^1] = high;
     }
 
-    /// <summary>
-    /// Counts the values. Rounding can put a bin index off by one, so it is checked against the edges.
-    /// </summary>
     static void CountValues(ReadOnlySpan<double> x, ReadOnlySpan<double> edges, Span<long> counts)
     {
         counts.Clear();
@@ -62,7 +59,6 @@ public static class Histogram
             high = edges[^1],
             width = high - low,
             binsPerUnit = counts.Length / width;
-        // The factor overflows if the range is extremely narrow.
         var isTinyRange = double.IsInfinity(binsPerUnit);
         foreach (var value in x)
         {
@@ -72,6 +68,7 @@ public static class Histogram
                 (int)(isTinyRange ? (value - low) / width * counts.Length : (value - low) * binsPerUnit),
                 counts.Length - 1
             );
+            // Rounding can make the index off by one.
             if (value < edges[bin])
                 bin--;
             else if (value >= edges[bin + 1] && bin != counts.Length - 1)

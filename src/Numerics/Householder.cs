@@ -10,10 +10,7 @@ namespace Pipeline.Numerics;
 /// <param name="Factors">The scalar factor (tau) of each column's reflection.</param>
 public readonly record struct Householder(Memory<double> Packed, Memory<double> Factors, int Rows, int Columns)
 {
-    /// <summary>
-    /// A column is linearly dependent if at most this fraction of its norm remains after projecting out earlier
-    /// columns.
-    /// </summary>
+    /// <summary>A column is linearly dependent if orthogonalization leaves at most this fraction of its norm.</summary>
     const double RankTolerance = 1.0 / (1L << 46);
 
     /// <returns>The index of the first linearly dependent column, or −1 if there is none.</returns>

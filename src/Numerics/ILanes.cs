@@ -36,14 +36,10 @@ public unsafe interface ILanes<T>
     /// <summary>Computes a − b on the FMA units, like <see cref="SumFused"/>.</summary>
     static abstract T DifferenceFused(T a, T b);
 
-    /// <summary>
-    /// Returns the lane-wise minimum. Takes <paramref name="b"/> if the two are equal or either is NaN.
-    /// </summary>
+    /// <summary>Returns the lane-wise minimum, choosing b if a and b are equal or either is NaN.</summary>
     static abstract T Min(T a, T b);
 
-    /// <summary>
-    /// Returns the lane-wise maximum. Takes <paramref name="b"/> if the two are equal or either is NaN.
-    /// </summary>
+    /// <summary>Returns the lane-wise maximum, choosing b if a and b are equal or either is NaN.</summary>
     static abstract T Max(T a, T b);
 
     static abstract T Abs(T a);
@@ -54,11 +50,10 @@ public unsafe interface ILanes<T>
     /// <summary>Returns a bit mask of the lanes that are NaN.</summary>
     static abstract uint Nan(T a);
 
-    /// <summary>
-    /// Writes the lanes that are strictly between the bounds to <paramref name="to"/>, in order, and returns their
-    /// count. It may overwrite all eight elements. It also adds the number of lanes above <paramref name="low"/> and
-    /// below <paramref name="high"/> to the two counters.
-    /// </summary>
+    /// <summary>Stores the lanes that are strictly between the bounds, in order, and returns their count.</summary>
+    /// <param name="to">The destination. All eight elements can be overwritten.</param>
+    /// <param name="aboveLow">Incremented for each lane above <paramref name="low"/>.</param>
+    /// <param name="belowHigh">Incremented for each lane below <paramref name="high"/>.</param>
     static abstract int Keep(T value, T low, T high, double* to, ref long aboveLow, ref long belowHigh);
 }
 
@@ -119,9 +114,7 @@ public static unsafe class Lanes
         return T.SumFused(a - (sum - bVirtual), T.DifferenceFused(b, bVirtual));
     }
 
-    /// <summary>
-    /// Sums the lanes and their rounding errors (<paramref name="lost"/>) in double-double precision.
-    /// </summary>
+    /// <summary>Sums the lanes and their rounding errors in double-double precision.</summary>
     public static Twofold Total<T>(T lanes, T lost)
         where T : struct, ILanes<T>
     {

@@ -14,9 +14,7 @@ public ref struct Kept : IDisposable
 
     public KernelError Error { get; private init; }
 
-    /// <summary>
-    /// Whether <see cref="Values"/> contains a NaN, which requires <see cref="NanPolicy.Propagate"/>.
-    /// </summary>
+    /// <summary>Whether a NaN remains. Only possible with <see cref="NanPolicy.Propagate"/>.</summary>
     public bool HasNan { get; private init; }
 
     /// <param name="needed">The minimum number of values that must remain.</param>

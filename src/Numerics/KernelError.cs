@@ -15,8 +15,8 @@ public enum KernelFault
 }
 
 /// <summary>
-/// An error code with two numbers for its message, whose meaning depends on the code. The message is formatted on
-/// demand, so returning an error doesn't allocate.
+/// An error code and two code-specific numbers. The message is formatted on demand, so returning an error doesn't
+/// allocate.
 /// </summary>
 /// <param name="Parameter">The name of the invalid parameter, or null.</param>
 public readonly record struct KernelError(KernelFault Fault, long Needed = 0, long Got = 0, string? Parameter = null)

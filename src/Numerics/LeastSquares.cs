@@ -14,10 +14,7 @@ public static class LeastSquares
     const double MachineEpsilon = 1.0 / (1L << 52);
 
     /// <param name="residuals">Receives b − A x.</param>
-    /// <param name="roots">
-    /// Receives the square roots of the diagonal of (AᵀA)⁻¹, which are the standard errors for a residual variance of
-    /// 1.
-    /// </param>
+    /// <param name="roots">Receives √diag((AᵀA)⁻¹), the standard errors for a residual variance of 1.</param>
     /// <returns>The index of the first linearly dependent column, or −1 if there is none.</returns>
     public static int Solve(
         ReadOnlySpan<double> a,

@@ -10,12 +10,14 @@ public readonly record struct RegressionFigures(int Rows, int Parameters, double
 
 /// <summary>
 /// Computes ordinary least squares by Householder QR, with iterative refinement in double-double precision (Björck
-/// 1967). Each column is first scaled by a power of two. The coefficients are accurate to nearly all digits unless the
-/// columns are collinear to within about 10⁻¹³. It rents about (2 · parameters + 4) × rows doubles.
+/// 1967). Each column is first scaled by a power of two. The coefficients have nearly full precision unless the columns
+/// are collinear to within about 10⁻¹³. A fit uses about (2 · parameters + 4) × rows doubles of pooled memory.
 /// </summary>
 public static class LinearRegression
 {
-    /// <param name="columns">The predictors, each as long as y. With only an intercept, the fit is the mean.</param>
+    /// <param name="columns">
+    /// The predictors, each with y's length. If there are none, the intercept is y's mean.
+    /// </param>
     /// <param name="coefficients">Receives the coefficients, starting with the intercept if there is one.</param>
     /// <param name="errors">Receives the standard errors, in the same order.</param>
     public static Outcome<RegressionFigures> Of(
@@ -42,9 +44,7 @@ public static class LinearRegression
         return outcome;
     }
 
-    /// <summary>
-    /// Copies the intercept column, the predictors and y into one buffer, applies the NaN policy and fits the model.
-    /// </summary>
+    /// <summary>Fits the model on a matrix whose columns are the intercept, the predictors and y.</summary>
     static Outcome<RegressionFigures> BuildMatrixAndFit(
         ReadOnlySpan<ReadOnlyMemory<double>> columns,
         ReadOnlySpan<double> y,
@@ -69,7 +69,7 @@ public static class LinearRegression
             return error;
         if (rows < parameters)
             return KernelError.TooFew(parameters, rows);
-        // Pack the columns first: the space that omitted rows left behind may still hold their NaNs.
+        // Close the gaps between the columns before the check, because they may hold NaNs from omitted rows.
         for (var i = 1; i <= parameters; i++)
             rented.Slice(i * length, rows).CopyTo(rented[(i * rows)..]);
         if (!NotFinite.AllFinite(rented[..(rows * (parameters + 1))]))
@@ -126,9 +126,7 @@ public static class LinearRegression
         return outcome;
     }
 
-    /// <summary>
-    /// Scales a column by a power of two so that its largest magnitude is in [1, 2). Returns the exponent.
-    /// </summary>
+    /// <summary>Scales a column by 2^k so that its largest magnitude is in [1, 2), and returns k.</summary>
     static int Scale(Span<double> column)
     {
         var maxMagnitude = 0.0;

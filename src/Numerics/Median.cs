@@ -15,9 +15,8 @@ public static class Median
     }
 
     /// <summary>
-    /// Returns the median absolute deviation times <paramref name="scale"/>. With <see cref="NormalScale"/>, it
-    /// estimates the standard deviation of a normal distribution. Intermediate overflow is handled, so for finite
-    /// values only the scale can cause <see cref="KernelFault.Overflow"/>. It rents a buffer as large as the input.
+    /// Returns the median absolute deviation, multiplied by <paramref name="scale"/>. If all values are finite, only
+    /// that multiplication can cause <see cref="KernelFault.Overflow"/>. Uses a pooled buffer as large as the input.
     /// </summary>
     public static Outcome<double> AbsoluteDeviation(ReadOnlySpan<double> x, double scale, NanPolicy nan)
     {
@@ -32,7 +31,7 @@ public static class Median
             : deviation;
     }
 
-    /// <summary>1 / Φ⁻¹(¾).</summary>
+    /// <summary>1 / Φ⁻¹(¾), the ratio of standard deviation to median absolute deviation for normal data.</summary>
     public const double NormalScale = 1.482602218505602;
 
     /// <summary>Returns the median. The input must not be empty or contain NaN.</summary>

@@ -4,14 +4,12 @@ using System.Runtime.CompilerServices;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Computes the moments of a series. If powers of the values would overflow or underflow, the values are scaled to
-/// about 1 by a power of two.
+/// Computes the <see cref="Moments"/> of a series. If the computation would overflow or underflow, the values are first
+/// scaled by a power of two to a magnitude of about 1.
 /// </summary>
 public static class Moment
 {
-    /// <summary>
-    /// The variance ranges in which the fourth powers and the squares of deviations safely fit in a double.
-    /// </summary>
+    /// <summary>Within these limits, the fourth powers or squares of deviations safely fit in a double.</summary>
     const double MinFourthOrderVariance = 1e-130,
         MaxFourthOrderVariance = 1e130,
         MinSecondOrderVariance = 1e-260,

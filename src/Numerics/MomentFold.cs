@@ -8,6 +8,7 @@ public interface IOrder
     static abstract bool Fourth { get; }
 }
 
+/// <summary>Selects moments up to the second (the variance).</summary>
 public readonly struct ToSecond : IOrder
 {
     public static bool Fourth => false;
@@ -46,17 +47,15 @@ public readonly struct MeanBefore : IOrigin
 /// (Pébay 2008), so a block needs only one pass.
 /// </summary>
 /// <remarks>
-/// The correction would lose accuracy if the mean shifts by more than an eighth of the block's standard deviation. Such
-/// blocks, and the first block, use the two-pass algorithm. Deviations are rounded before they are summed, so the mean
-/// is accurate to 1 ulp times the condition number Σ|x| / |Σx|. <see cref="Sum"/> is accurate to the last bit.
+/// A block uses the two-pass algorithm if it is the first, or if the mean shifts by more than 1/8 of the block's
+/// standard deviation, which would make the correction inaccurate. Deviations are rounded before they are summed, so
+/// the mean's error is up to Σ|x| / |Σx| ulps. For last-bit accuracy, use the <see cref="Sum"/> class instead.
 /// </remarks>
 public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
     where T : struct, ILanes<T>
     where TOrder : struct, IOrder
 {
-    /// <summary>
-    /// 64 KB, which fits in the L2 cache. With L1-sized blocks, the per-block overhead would double the time.
-    /// </summary>
+    /// <summary>64 KB, to fit the L2 cache. The overhead of L1-sized blocks would double the run time.</summary>
     const int BlockLength = 8192;
 
     /// <summary>Enough to estimate the mean of unordered values to about 1/30 of their standard deviation.</summary>
@@ -89,8 +88,8 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
     public static Moments Merge(in Moments left, in Moments right) => Moments.Merge(left, right);
 
     /// <summary>
-    /// The number of values that are summed without compensation (four per lane) before a compensated addition to the
-    /// block's totals. In longer runs, too many small terms would be lost to rounding next to a large term.
+    /// The number of values (four per lane) that are summed before each compensated addition to the block's totals. In
+    /// longer chunks, rounding would lose too many small terms that are added to a large term.
     /// </summary>
     const int ChunkLength = 64;
 
@@ -280,10 +279,7 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
         AddCompensated(ref totals.S4, ref totals.E4, s4);
     }
 
-    /// <summary>
-    /// A block's sums of powers of deviations (S1 to S4), their rounding errors (E1 to E4), and its minimum and
-    /// maximum.
-    /// </summary>
+    /// <summary>A block's sums of powers of deviations (S1–S4), rounding errors (E1–E4) and extremes.</summary>
     struct Totals(T zero, T firstValue)
     {
         public T S1 = zero,
@@ -319,9 +315,6 @@ public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
         max = T.Max(value, max);
     }
 
-    /// <summary>
-    /// Adds a chunk's sum to the total, and accumulates the rounding error in <paramref name="error"/>.
-    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     static void AddCompensated(ref T sum, ref T error, T chunkSum)
     {

@@ -1,8 +1,8 @@
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// The count and sum of a series, and the sums of the second to fourth powers of its deviations from the mean. The sums
-/// are of values scaled by 2^<see cref="Exponent"/>.
+/// The count and sum of a series, and the sums of its deviations from the mean raised to the powers 2, 3 and 4. All
+/// sums use values scaled by 2^<see cref="Exponent"/>.
 /// </summary>
 /// <remarks>
 /// The moments of adjacent ranges can be merged (Chan, Golub and LeVeque 1983; Pébay 2008). Double-double precision
@@ -20,8 +20,8 @@ public readonly record struct Moments(
 )
 {
     /// <summary>
-    /// A relative difference between means below 2⁻⁹⁰ is rounding noise. Adjacent doubles differ by 2⁻⁵³, which changes
-    /// the mean of 2³⁰ values by 2⁻⁸³.
+    /// A relative difference between means below 2⁻⁹⁰ is rounding noise. A real difference is larger: changing the last
+    /// bit (2⁻⁵³) of one of 2³⁰ values moves their mean by 2⁻⁸³.
     /// </summary>
     const double MeanNoiseThreshold = 1.0 / (1L << 60) / (1L << 30);
 

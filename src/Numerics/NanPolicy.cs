@@ -6,13 +6,9 @@ public enum NanPolicy
     /// <summary>A NaN among the values makes the result NaN, as in numpy.</summary>
     Propagate,
 
-    /// <summary>
-    /// NaN values, or rows that contain a NaN, are skipped. The result is exactly the same as for input without them.
-    /// </summary>
+    /// <summary>NaN values, or rows with a NaN, are skipped exactly as if they weren't in the input.</summary>
     Omit,
 
-    /// <summary>
-    /// A NaN or an infinity causes a <see cref="KernelFault.NotFinite"/> error that reports its index.
-    /// </summary>
+    /// <summary>A NaN or infinity causes a <see cref="KernelFault.NotFinite"/> error with its index.</summary>
     Raise,
 }

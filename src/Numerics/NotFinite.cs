@@ -29,8 +29,6 @@ public readonly record struct NotFinite(int Nan, int Positive, int Negative)
 
     public static bool AnyNan(ReadOnlySpan<double> x) => TensorPrimitives.IsNaNAny(x);
 
-    /// <summary>
-    /// Returns whether all values are finite. Unlike TensorPrimitives, it returns true for empty input.
-    /// </summary>
+    /// <summary>Like <c>TensorPrimitives.IsFiniteAll</c>, but returns true for empty input.</summary>
     public static bool AllFinite(ReadOnlySpan<double> x) => x.IsEmpty || TensorPrimitives.IsFiniteAll(x);
 }

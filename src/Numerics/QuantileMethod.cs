@@ -1,8 +1,6 @@
 namespace Pipeline.Numerics;
 
-/// <summary>
-/// The nine sample quantile definitions (Hyndman and Fan 1996), numbered as in R. The summaries give NumPy's names.
-/// </summary>
+/// <summary>The sample quantile definitions (Hyndman and Fan 1996), with R's numbers and NumPy's names.</summary>
 public enum QuantileMethod
 {
     /// <summary>inverted_cdf</summary>
@@ -36,9 +34,7 @@ public enum QuantileMethod
 /// <summary>A quantile's position, as two zero-based ranks and the interpolation weight of the upper rank.</summary>
 public readonly record struct QuantilePlace(int Lower, int Upper, double Weight)
 {
-    /// <summary>
-    /// Computes the position with NumPy's order of operations, so that rounding selects the same ranks.
-    /// </summary>
+    /// <summary>Computes the position exactly as NumPy does, so that rounding selects the same ranks.</summary>
     public static QuantilePlace Of(double p, int count, QuantileMethod method)
     {
         double n = count;

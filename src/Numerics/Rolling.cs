@@ -55,9 +55,8 @@ public static class Rolling
     }
 
     /// <summary>
-    /// Computes the statistic, first scaling the values to about 1 if the largest could overflow or underflow when
-    /// raised to <paramref name="power"/>. After scaling, terms below about 10⁻³⁰⁰ of the largest term underflow to
-    /// zero.
+    /// Computes the statistic. If the largest value raised to <paramref name="power"/> could overflow or underflow, the
+    /// values are first scaled to about 1. Terms below about 10⁻³⁰⁰ of the largest term then become zero.
     /// </summary>
     static Outcome<int> ComputeWithScaling<TPart>(
         ReadOnlySpan<double> x,

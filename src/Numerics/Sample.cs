@@ -1,8 +1,8 @@
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Estimates a <see cref="Bracket"/> for each rank from a sorted sample. The sample takes one value from each of up to
-/// 4,096 equal ranges. The positions are pseudorandom, so periodic patterns in the input don't bias it.
+/// Estimates a <see cref="Bracket"/> for each rank from a sorted sample. The sample has one value from each of up to
+/// 4,096 equal slices of the input. The positions are pseudorandom, so periodic input causes no bias.
 /// </summary>
 public static class Sample
 {

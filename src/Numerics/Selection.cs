@@ -13,9 +13,7 @@ public static class Selection
     /// <summary>Shorter inputs use quickselect, because the sample would be a large part of the input.</summary>
     const int MinLengthForBrackets = 8192;
 
-    /// <summary>
-    /// Each bracket is compared with every value, so quickselect is used if more brackets are needed.
-    /// </summary>
+    /// <summary>Above this limit, quickselect is used, because each bracket adds a scan of all values.</summary>
     const int MaxBrackets = 16;
 
     /// <param name="x">The input, which must not be empty or contain NaN.</param>
@@ -116,9 +114,7 @@ public struct Bracket
     public int Start,
         Room;
 
-    /// <summary>
-    /// The number of values strictly inside the bracket. If it exceeds the capacity, some weren't stored.
-    /// </summary>
+    /// <summary>The number of values strictly inside the bracket, including any beyond its capacity.</summary>
     public int Inside;
 
     public long AboveLow,

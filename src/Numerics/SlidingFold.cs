@@ -4,9 +4,8 @@ namespace Pipeline.Numerics;
 
 /// <summary>
 /// Computes sliding-window aggregates without subtraction (van Herk 1992; Gil and Werman 1993). The input is split into
-/// window-sized blocks, so each window is a suffix of one block plus a prefix of the next. Suffixes are precomputed,
-/// and prefixes are accumulated as the window moves. This takes three merges per value and a window-sized pooled
-/// buffer.
+/// window-sized blocks, so each window is a precomputed suffix of one block plus a running prefix of the next. This
+/// needs three merges per value and a window-sized pooled buffer.
 /// </summary>
 public static class SlidingFold
 {

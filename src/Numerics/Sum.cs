@@ -19,9 +19,7 @@ public static class Sum
         return double.IsFinite(value) ? value : ComputeSlowPath(x, nan, divisor);
     }
 
-    /// <summary>
-    /// Returns the double-double sum. It isn't finite if any value isn't finite or an intermediate sum overflows.
-    /// </summary>
+    /// <summary>Returns the double-double sum, without handling NaN, infinities or overflow.</summary>
     internal static Twofold ComputeUnchecked(ReadOnlySpan<double> x) =>
         Simd.Width switch
         {

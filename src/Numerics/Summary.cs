@@ -15,8 +15,8 @@ public readonly record struct SummaryFigures(
 );
 
 /// <summary>
-/// Computes summary statistics in one pass. If the minimum or maximum is zero, its sign is unspecified, because finding
-/// it would take a second pass. Use <see cref="Extremes"/> if the sign matters.
+/// Computes summary statistics in one pass. A minimum or maximum of zero can be either −0 or +0, because finding the
+/// sign would take a second pass. Use <see cref="Extremes"/> if the sign matters.
 /// </summary>
 public static class Summary
 {

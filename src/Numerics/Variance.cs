@@ -2,8 +2,8 @@ namespace Pipeline.Numerics;
 
 /// <summary>
 /// Computes the variance, Σ(x − mean)² / (n − ddof), and the standard deviation. <c>ddof</c> is 0 for a population and
-/// 1 for a sample, and n must exceed it. Both can overflow, but the standard deviation does so only if max − min does.
-/// Both are NaN if the input contains an infinity.
+/// 1 for a sample, and must be less than n. Both results are NaN if the input contains an infinity. The variance can
+/// overflow, but the standard deviation overflows only if max − min overflows.
 /// </summary>
 public static class Variance
 {

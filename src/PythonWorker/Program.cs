@@ -13,7 +13,7 @@ input.ReadExactly(token);
 // Standard input closes when the host exits. This thread then kills the process, even if Python is in an infinite loop.
 new Thread(ExitWithHost) { IsBackground = true }.Start();
 
-// Open the stream explicitly to match the host's sharing mode. The host also writes the file, and finally deletes it.
+// Open the stream explicitly to set the sharing mode, because the host also writes the file and later deletes it.
 using var file = new FileStream(
     options["--memory"],
     FileMode.Open,

@@ -1,8 +1,6 @@
 namespace Pipeline.Contracts.Analysis;
 
-/// <summary>
-/// The reason that an analysis failed. The codes appear in responses, dead letters and metric labels.
-/// </summary>
+/// <summary>The error code of a failed analysis, used in responses, dead letters and metric labels.</summary>
 public enum AnalysisFaultCode : byte
 {
     None = 0,

@@ -1,8 +1,8 @@
 namespace Pipeline.Contracts.Analysis;
 
 /// <summary>
-/// The priority queue of a long job. High, normal and low priority share the workers in the ratio 8:3:1. The numeric
-/// values are stored and must not change.
+/// The priority of a long job. The high, normal and low queues share the workers in the ratio 8:3:1. The numeric values
+/// are stored and must not change.
 /// </summary>
 public enum AnalysisPriority : byte
 {
@@ -33,9 +33,7 @@ public static class AnalysisPriorities
     }
 }
 
-/// <summary>
-/// A request to run an algorithm on numbers, texts or stored events. <see cref="AnalysisRequestReader"/> parses it.
-/// </summary>
+/// <summary>A request to run an algorithm on numbers, texts, labels or stored events.</summary>
 /// <param name="RequestId">An id of 1 to 128 characters, or null if the sender specified none.</param>
 /// <param name="Algorithm">A name from <c>GET algorithms</c>. The engine checks that it exists.</param>
 /// <param name="Parameters">A JSON object, or null. The engine validates it against the algorithm's schema.</param>
@@ -55,7 +53,7 @@ public sealed record AnalysisRequest(
     public string Tenant { get; init; } = Topics.DefaultTenant;
 }
 
-/// <param name="PreferNative">Whether to prefer the native implementation if there is also one in Python.</param>
+/// <param name="PreferNative">Whether to prefer an algorithm's native implementation to its Python version.</param>
 /// <param name="AllowPython">Whether a Python worker may run the request.</param>
 /// <param name="TimeoutMs">The timeout of each attempt, from 1 ms to 24 h. The default is 30 s.</param>
 /// <param name="IncludeMetadata">Whether the result includes details of how it was computed.</param>
@@ -75,17 +73,13 @@ public abstract record AnalysisInput;
 /// <summary>A one-dimensional series of numbers.</summary>
 public sealed record ValuesInput(ReadOnlyMemory<double> Values) : AnalysisInput;
 
-/// <summary>
-/// Named columns in the order they were sent. Each algorithm decides whether their lengths may differ.
-/// </summary>
+/// <summary>Named columns in request order. Each algorithm decides whether their lengths may differ.</summary>
 public sealed record ColumnsInput(IReadOnlyList<string> Names, IReadOnlyList<ReadOnlyMemory<double>> Columns)
     : AnalysisInput;
 
 public sealed record TextsInput(IReadOnlyList<string> Texts) : AnalysisInput;
 
-/// <summary>
-/// Selects a metric of stored events as a series or as columns, so that it can be analyzed without an export.
-/// </summary>
+/// <summary>A query that reads a metric of stored events as a series or columns, without an export.</summary>
 /// <param name="From">The start of the time window, or null if it isn't specified.</param>
 public sealed record EventsInput(
     string Metric,
@@ -105,9 +99,7 @@ public sealed record EventsInput(
     /// <summary>The last day of the window, inclusive. An alternative to <see cref="To"/>.</summary>
     public DateOnly? ToDate { get; init; }
 
-    /// <summary>
-    /// Whether the window ends now and includes the unfinished bucket. An alternative to <see cref="To"/>.
-    /// </summary>
+    /// <summary>Whether the window ends now, including the current bucket. Replaces <see cref="To"/>.</summary>
     public bool EndsNow { get; init; }
 
     /// <summary>The length of the window in days. An alternative to a start and an end.</summary>

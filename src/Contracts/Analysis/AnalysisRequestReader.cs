@@ -4,8 +4,8 @@ namespace Pipeline.Contracts.Analysis;
 
 /// <summary>
 /// Parses and validates an analysis request. Ingest, the engine and the processors share this code, so an accepted
-/// request is never rejected as malformed later. The engine checks the algorithm's name, its parameters and the number
-/// of values that it needs.
+/// request is never rejected as malformed later. Only the engine checks the algorithm's name, parameters and minimum
+/// input size.
 /// </summary>
 public static class AnalysisRequestReader
 {

@@ -3,7 +3,7 @@ namespace Pipeline.Contracts.Analysis;
 /// <summary>A record in the <c>analysis.results</c> topic.</summary>
 /// <param name="State">Completed or abandoned. A cancelled job needs no result record.</param>
 /// <param name="Result">A serialized JSON object, or null if the job failed.</param>
-/// <param name="ErrorCode">The code of an <see cref="AnalysisFaultCode"/>, or a code from a newer version.</param>
+/// <param name="ErrorCode">An <see cref="AnalysisFault.Code"/>. A newer version may write unknown codes.</param>
 /// <param name="Metadata">A serialized JSON object that describes how the result was computed.</param>
 public sealed record AnalysisResult(
     string RequestId,
@@ -69,8 +69,8 @@ public static class AnalysisResultReader
     }
 
     /// <summary>
-    /// Returns the metadata, or null if the queries for statistics and erasures couldn't read it. Invalid metadata is
-    /// dropped so that the result can still be stored.
+    /// Returns the metadata, or null if it would make statistics or erasure queries fail. The result is then stored
+    /// without metadata.
     /// </summary>
     static string? ReadMetadata(JsonElement root) =>
         GetObjectJson(root, "metadata") is { } text
@@ -83,9 +83,7 @@ public static class AnalysisResultReader
             ? text
             : null;
 
-    /// <summary>
-    /// Checks every number, because PostgreSQL's jsonb rejects numbers with more than 131,072 digits, such as 1e999999.
-    /// </summary>
+    /// <summary>PostgreSQL's jsonb rejects numbers with more than 131,072 digits, such as 1e999999.</summary>
     static bool HasFiniteNumbers(JsonElement json) =>
         json.ValueKind switch
         {

@@ -1,8 +1,6 @@
 namespace Pipeline.Contracts.Analysis;
 
-/// <summary>
-/// Reads the fields of one JSON object and rejects duplicates. Errors include the field's JSON Pointer.
-/// </summary>
+/// <summary>Reads a JSON object's fields and rejects duplicates. Errors include the JSON Pointer.</summary>
 sealed class JsonFields(string path)
 {
     readonly HashSet<string> _seen = new(StringComparer.Ordinal);
@@ -112,7 +110,7 @@ sealed class JsonFields(string path)
             );
     }
 
-    /// <returns>Null if the value is anything other than a date without a time.</returns>
+    /// <returns>Null unless the value has the format yyyy-MM-dd.</returns>
     public static DateOnly? ReadDateOrNull(ref Utf8JsonReader reader) =>
         reader.TokenType == JsonTokenType.String
         && DateOnly.TryParseExact(reader.GetString(), "yyyy-MM-dd", CultureInfo.InvariantCulture, default, out var date)

@@ -5,10 +5,10 @@ namespace Pipeline.Contracts.Analysis;
 /// <summary>One label, as indexes into the lists of its <see cref="LabelsInput"/>.</summary>
 public readonly record struct LabelRow(int Task, int Worker, int Answer);
 
-/// <summary>The labels that a request lists.</summary>
-/// <param name="Kind"><see cref="AnswerKind.Other"/> if all labels are empty lists, which fit every kind.</param>
+/// <summary>Labels that are sent inline in an analysis request.</summary>
+/// <param name="Kind">The kind of all answers, or <see cref="AnswerKind.Other"/> if they are all empty.</param>
 /// <param name="Rows">The rows in the order they were sent. Rows without a label are omitted.</param>
-/// <param name="Digest">The SHA-256 hash of the list's JSON.</param>
+/// <param name="Digest">The SHA-256 hash of the JSON in <c>input.labels</c>.</param>
 public sealed record LabelsInput(
     AnswerKind Kind,
     ReadOnlyMemory<LabelRow> Rows,
@@ -23,5 +23,5 @@ public sealed record LabelsInput(
 }
 
 /// <summary>The stored labels of a project and its linked projects.</summary>
-/// <param name="Question">The question to analyze, or null to use the only one that fits the algorithm.</param>
+/// <param name="Question">The question to analyze. Optional if the algorithm applies to only one question.</param>
 public sealed record ProjectLabelsInput(string ProjectId, string? Question) : AnalysisInput;

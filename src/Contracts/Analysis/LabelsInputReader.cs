@@ -4,7 +4,7 @@ using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Contracts.Analysis;
 
-/// <summary>Reads <c>input.labels</c>: a list of <c>[task, worker, label]</c>, or a stored project.</summary>
+/// <summary>Reads <c>input.labels</c>: a list of <c>[task, worker, label]</c>, or a project reference.</summary>
 sealed class LabelsInputReader
 {
     const string Path = LabelsInput.Path;
@@ -12,7 +12,7 @@ sealed class LabelsInputReader
     const int MaxRows = 2_000_000,
         MaxDistinctLabels = 100_000;
 
-    /// <summary>The limit on the total number of spans and boxes, or of choices in distinct labels.</summary>
+    /// <summary>The maximum total of spans, boxes or choices. A repeated label's choices count once.</summary>
     const int MaxItems = 2_000_000;
 
     const int MaxLabelBytes = 1024 * 1024,
@@ -26,9 +26,7 @@ sealed class LabelsInputReader
         _classes = new(),
         _choiceJson = new();
 
-    /// <summary>
-    /// The answer index for each entry of <see cref="_choiceJson"/>, so that repeated labels are parsed only once.
-    /// </summary>
+    /// <summary>Caches the answer index for each entry of <see cref="_choiceJson"/>.</summary>
     readonly List<int> _choiceAnswers = [];
     readonly List<LabelAnswer> _answers = [];
     readonly List<LabelRow> _rows = [];
@@ -196,7 +194,6 @@ sealed class LabelsInputReader
         return characters[..Encoding.UTF8.GetChars(utf8, characters)];
     }
 
-    /// <returns>False at the end of the list.</returns>
     static bool MoveNext(ref Utf8JsonReader reader) => reader.Read() && reader.TokenType != JsonTokenType.EndArray;
 
     void RequireRow(bool isValid)

@@ -55,9 +55,9 @@ public static class TaskStates
         state is TaskState.Completed or TaskState.Abandoned or TaskState.Cancelled;
 
     /// <summary>
-    /// Returns whether a state transition is allowed. A request is consumed again after a crash, so a job can return to
-    /// queued, or receive its result, in any state that isn't final. A running job is scheduled again if its message is
-    /// redelivered or another process takes over.
+    /// Returns whether a state transition is allowed. A request is consumed again after a crash, so any unfinished job
+    /// can be queued again or receive its result. A running job is scheduled again if its message is redelivered or
+    /// another process takes over.
     /// </summary>
     public static bool MayBecome(this TaskState from, TaskState to) =>
         !from.IsFinal()

@@ -7,7 +7,7 @@ sealed record BatchResponse(int Status, string Message)
 {
     public TimeSpan RetryAfter { get; init; }
 
-    /// <summary>The events that weren't accepted, by index. Null unless Ingest has checked each event.</summary>
+    /// <summary>The unaccepted events by index, or null if the response has no per-event results.</summary>
     public Dictionary<int, (bool IsRejected, string Reason, string Detail)>? Results { get; init; }
 
     public bool IsTransient => Results is not null || Status is 0 or 408 or 425 or 429 or >= 500;

@@ -10,8 +10,8 @@ public sealed class PipelineEvent
     static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>
-    /// Events with the same id are stored once, so it is safe to send this object again. By default, each object gets a
-    /// new id. Set it if you may create the same event twice, for example after a restart.
+    /// The event's id, which defaults to a new UUID. Events with the same id are stored once, so resending this object
+    /// is safe. Set the id yourself if you might create the same event twice, for example after a restart.
     /// </summary>
     public Guid EventId { get; init; } = Guid.CreateVersion7();
 

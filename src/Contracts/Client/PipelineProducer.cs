@@ -13,9 +13,7 @@ public sealed class PipelineProducer
     static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(200),
         MaxRetryDelay = TimeSpan.FromSeconds(10);
 
-    /// <summary>
-    /// The default client. Redirects are disabled because they could leak the API key to another server.
-    /// </summary>
+    /// <summary>The default client. It doesn't follow redirects, which could leak the API key.</summary>
     static readonly HttpClient SharedClient = new(
         new SocketsHttpHandler
         {
@@ -62,8 +60,8 @@ public sealed class PipelineProducer
     }
 
     /// <summary>
-    /// How long to retry while the server acknowledges nothing. The default is two minutes, and zero turns retries off. A
-    /// request in progress isn't interrupted.
+    /// How long to keep retrying without progress. The default is two minutes, and zero disables retries. The timeout
+    /// doesn't interrupt a running request.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative.</exception>
     public TimeSpan RetryTimeout
@@ -104,7 +102,7 @@ public sealed class PipelineProducer
                 continue;
             if (response.Status == 413)
             {
-                // Ingest or a proxy has a lower limit.
+                // Ingest or a proxy has a lower size limit, so halve the batch.
                 maxBytes = batch.Sum(e => e.Line.Length) / 2;
                 continue;
             }
@@ -130,7 +128,7 @@ public sealed class PipelineProducer
             try
             {
                 var line = e.ToLine();
-                // Ingest may close the connection during a huge body, which would look like an outage.
+                // Check the size here. Ingest may disconnect during a huge upload, which would look like an outage.
                 if (line.Length - 1 > EventLimits.EventBytesMax)
                     result.RejectedList.Add(
                         new(e, "too_large", $"The event is larger than {EventLimits.EventBytesMax} bytes.")

@@ -12,8 +12,8 @@ public sealed class SendResult
     public IReadOnlyList<RejectedEvent> Rejected => RejectedList;
 
     /// <summary>
-    /// The events that the server had not acknowledged when the producer gave up. Send them again later. Some may have
-    /// arrived, but they still count once.
+    /// The events that the server had not acknowledged when the producer gave up. Send them again later. An event that
+    /// did arrive isn't stored twice.
     /// </summary>
     public IReadOnlyList<PipelineEvent> Unsent { get; internal set; } = [];
 

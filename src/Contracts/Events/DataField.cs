@@ -33,28 +33,25 @@ public enum DataField : sbyte
     /// <summary>The idle time during an annotation. The event's duration excludes it.</summary>
     IdleMs,
 
-    /// <summary>
-    /// The running total of time spent on the object. It applies only to imported events (see
-    /// <see cref="EventIdentity.IsOfSource"/>).
-    /// </summary>
+    /// <summary>The running total of time spent on the object. It applies only to imported events.</summary>
     TotalMs,
 
-    /// <summary>True if the sender didn't measure the duration, and sends one only because it is required.</summary>
+    /// <summary>True if the duration wasn't measured and is only a placeholder for the required field.</summary>
     DurationUnknown,
 
     /// <summary>Identifies one person's work on a task that several people annotate.</summary>
     SubmissionId,
 
-    /// <summary>True if a created task is new even though its id is known.</summary>
+    /// <summary>True if a <c>create</c> event starts a new task even though the task id already exists.</summary>
     Reset,
 
-    /// <summary>The event's share of the time that a table row states. Only imported events can have one.</summary>
+    /// <summary>The event's share of the working time in a spreadsheet row. For imported events only.</summary>
     StatedMs,
 
-    /// <summary>True if the table row had only a date. It applies only together with <see cref="StatedMs"/>.</summary>
+    /// <summary>True if the spreadsheet row had no time of day. Requires <see cref="StatedMs"/>.</summary>
     TimeUnknown,
 
-    /// <summary>The part of a row's duration that exceeds the time from its start to its end.</summary>
+    /// <summary>The part of a spreadsheet row's duration that doesn't fit between its start and end.</summary>
     StatedExtraMs,
 }
 
@@ -116,8 +113,8 @@ public static class DataFields
     public static string Path(this DataField field) => Paths[(int)field];
 
     /// <summary>
-    /// Returns whether an invalid value of the field is ignored instead of rejected. Earlier releases didn't validate
-    /// these fields, and an event that they accepted must stay valid.
+    /// Returns whether an invalid value of the field is ignored instead of rejected. This keeps events valid that were
+    /// accepted by earlier releases, which didn't validate these fields.
     /// </summary>
     public static bool IsLenient(this DataField field) =>
         field

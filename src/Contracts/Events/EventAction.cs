@@ -91,7 +91,7 @@ public static class EventActions
             6 when name.SequenceEqual("reopen"u8) || name.SequenceEqual("delete"u8) => EventAction.Prepare,
             7 when name.SequenceEqual("prefill"u8) => EventAction.Prepare,
             8 when name.SequenceEqual("complete"u8) => EventAction.Complete,
-            // Like a modification, a resubmission ends the first pass and doesn't count as an item.
+            // Like a modification, a resubmission lowers first_pass_rate and doesn't add to the items metric.
             8 when name.SequenceEqual("resubmit"u8) => EventAction.Modify,
             _ => EventAction.Other,
         };

@@ -1,8 +1,6 @@
 namespace Pipeline.Contracts.Events;
 
-/// <summary>
-/// The reason that a record wasn't processed. The codes appear in responses, dead letters and metric labels.
-/// </summary>
+/// <summary>The error code of an unprocessed record, used in responses, dead letters and metric labels.</summary>
 public enum FaultReason : byte
 {
     None = 0,

@@ -12,7 +12,7 @@ public static class EventIdentity
 {
     public const int DigestBytes = 16;
 
-    /// <summary>A reused hasher. Initializing OpenSSL's state takes longer than hashing an event.</summary>
+    /// <summary>Reused because initializing OpenSSL's state takes longer than hashing an event.</summary>
     [ThreadStatic]
     static IncrementalHash? _sha256;
 
@@ -44,9 +44,9 @@ public static class EventIdentity
     public static Guid FromCloudEvent(string source, string id) => Derive(4, source, 0, Encoding.UTF8.GetBytes(id));
 
     /// <summary>
-    /// Derives the id of an event imported from another tool. The id doesn't depend on the import method. Its first
-    /// bytes are "src", which marks an id that never expires from the ledger. A second event with this id is a
-    /// duplicate even if its content differs.
+    /// Derives the id of an event imported from another tool, regardless of the import method. The id starts with the
+    /// bytes "src", and such ids never expire from the ledger. A second event with the same id is a duplicate even if
+    /// its content differs.
     /// </summary>
     /// <param name="ownId">The event's id in the other tool.</param>
     public static Guid OfSource(string source, string ownId)

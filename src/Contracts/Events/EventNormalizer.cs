@@ -15,7 +15,7 @@ static class EventNormalizer
                 or FaultReason.ControlCharacter
                 or FaultReason.InvalidTimestamp
                 or FaultReason.InvalidEventId
-                // These can occur in descriptive fields such as metadata, which are then ignored.
+                // These are fixable in descriptive fields such as metadata, because those fields can be ignored.
                 or FaultReason.InvalidString
                 or FaultReason.NumberOutOfRange
                 or FaultReason.TooDeep;
@@ -86,9 +86,7 @@ static class EventNormalizer
             NormalizeEnumValue(ref edits, rule.AllowedValues, token, name, value);
     }
 
-    /// <summary>
-    /// Warns about a number in an enum field. C# serializes enums as numbers, whose meaning is unknown here.
-    /// </summary>
+    /// <summary>Warns about an enum sent as a number (the C# default), whose meaning is unknown.</summary>
     static void WarnIfNumericEnum(ref Edits edits, FieldRule rule, Token token, string name)
     {
         if (rule.AllowedValues is null || token.Kind != JsonTokenType.Number)
@@ -217,7 +215,7 @@ static class EventNormalizer
 
         public readonly ReadOnlySpan<byte> GetRawBytes(Token token) => token.Raw(_body);
 
-        /// <returns>The unescaped string, or null if the token isn't a valid string or is too long for a key.</returns>
+        /// <returns>The unescaped string, or null if the token isn't a valid string or is too long for an id.</returns>
         public readonly string? GetString(Token token)
         {
             Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
@@ -236,9 +234,7 @@ static class EventNormalizer
             token.Kind == JsonTokenType.StartObject
             && EventParser.IsValidFieldValue(_body[token.Start..FindEnd(token)]);
 
-        /// <summary>
-        /// Checks the escapes before decoding, because the JSON reader throws on an unpaired surrogate.
-        /// </summary>
+        /// <summary>Call this before decoding, because the JSON reader throws on an unpaired surrogate.</summary>
         readonly bool HasValidEscapes(Token token) => JsonStrings.HasOnlyScalarEscapes(GetRawBytes(token));
 
         public readonly void AddWarning(string code, string field, string sent, string? readAs) =>
@@ -266,9 +262,7 @@ static class EventNormalizer
             );
         }
 
-        /// <summary>
-        /// Returns the offset after a value. The token of an object or array covers only its first byte.
-        /// </summary>
+        /// <summary>Returns a value's end offset. An object or array token covers only its first byte.</summary>
         readonly int FindEnd(Token token)
         {
             if (token.Kind is not (JsonTokenType.StartObject or JsonTokenType.StartArray))

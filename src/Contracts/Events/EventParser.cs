@@ -67,8 +67,8 @@ public static class EventParser
     }
 
     /// <summary>
-    /// Parses the event that starts at the reader's current token. The reader ends on the event's last token even if
-    /// the event is invalid, so the caller can continue with the batch. The caller must have validated the UTF-8.
+    /// Parses the event that starts at the reader's current token. Leaves the reader on the event's last token even if
+    /// the event is invalid, so the caller can continue with the batch. The input must be valid UTF-8.
     /// </summary>
     /// <exception cref="JsonException">The input is not valid JSON.</exception>
     public static EventFault ReadEvent(ref Utf8JsonReader reader, ReadOnlySpan<byte> body, ref ParsedEvent parsed)
@@ -229,9 +229,7 @@ public static class EventParser
     }
 
     /// <summary>Skips a value, validating its numbers and depth, and leaves the reader on its last token.</summary>
-    /// <param name="maxDepth">
-    /// The highest reader depth allowed for an object or array, adjusted for the levels that enclose the event.
-    /// </param>
+    /// <param name="maxDepth">The depth limit for objects and arrays, counted from the reader's root.</param>
     static EventFault SkipAndValidate(ref Utf8JsonReader reader, int maxDepth)
     {
         if (reader.TokenType == JsonTokenType.Number)

@@ -2,7 +2,7 @@ namespace Pipeline.Contracts.Events;
 
 public enum FieldKind : byte
 {
-    /// <summary>A string of 1 to 128 characters that becomes part of a key or a label.</summary>
+    /// <summary>An identifier of 1 to 128 characters, such as a user id, tool name or enum value.</summary>
     Key,
 
     /// <summary>A string of any length.</summary>
@@ -78,9 +78,7 @@ sealed record FieldRule(DataField Field, FieldKind Kind, bool Required, WordList
 
     public static IReadOnlyList<FieldRule> GetRules(EventType type) => ByType[(int)type];
 
-    /// <param name="allowUnknownValues">
-    /// Whether enum fields accept unknown values. True after the known aliases have been normalized.
-    /// </param>
+    /// <param name="allowUnknownValues">Whether enum fields accept unknown values. True after normalization.</param>
     public static EventFault Check(EventType type, in DataTokens data, ReadOnlySpan<byte> body, bool allowUnknownValues)
     {
         foreach (var rule in ByType[(int)type])

@@ -65,7 +65,7 @@ public static class FaultDetail
         return current;
     }
 
-    /// <summary>Describes the valid values of a field. Enum values that resemble the sent value come first.</summary>
+    /// <summary>Describes a field's valid values. Enum values similar to the input are listed first.</summary>
     static string DescribeExpected(JsonElement root, string field, string sent)
     {
         if (field is "timestamp")

@@ -1,6 +1,6 @@
 namespace Pipeline.Contracts.Events;
 
-/// <summary>Builds error messages that locate invalid JSON, or a value that can't be stored, in an event.</summary>
+/// <summary>Builds error messages that show where an event has invalid JSON or an unsupported value.</summary>
 static class JsonErrorDetail
 {
     const int MaxDisplayBytes = 256;

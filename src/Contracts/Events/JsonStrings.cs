@@ -1,19 +1,15 @@
 namespace Pipeline.Contracts.Events;
 
-/// <summary>Validates and unescapes strings in UTF-8 JSON.</summary>
+/// <summary>Validates and unescapes strings in UTF-8 JSON. Here, a key is an identifier such as a user id.</summary>
 public static class JsonStrings
 {
     /// <summary>The size of the longest valid key, which has 128 code points of four bytes each.</summary>
     public const int DecodedKeyBytesMax = EventLimits.KeyCharactersMax * 4;
 
-    /// <summary>
-    /// The size of a fully escaped key. A surrogate pair (\uXXXX\uXXXX) takes 12 bytes per code point.
-    /// </summary>
+    /// <summary>The size of a fully escaped key, at 12 bytes (\uXXXX\uXXXX) per code point.</summary>
     const int MaxEscapedKeyBytes = EventLimits.KeyCharactersMax * 12;
 
-    /// <summary>
-    /// Validates a string that is part of a key. It must have 1 to 128 code points and no control characters.
-    /// </summary>
+    /// <summary>Checks that an identifier has 1 to 128 code points and no control characters.</summary>
     public static EventFault CheckKey(Token token, ReadOnlySpan<byte> body, string field) =>
         token is { Escaped: false, Length: > 0 and <= EventLimits.KeyCharactersMax }
         && !token.Raw(body).ContainsAnyExceptInRange((byte)' ', (byte)'~')
@@ -34,10 +30,7 @@ public static class JsonStrings
             : EventFault.None;
     }
 
-    /// <summary>
-    /// Gets the unescaped UTF-8 text of a string token. Only tokens with escapes are copied to
-    /// <paramref name="scratch"/>.
-    /// </summary>
+    /// <summary>Gets a string token's unescaped UTF-8 text. Copies the text only if it has escapes.</summary>
     /// <returns>False if the text is too long for a key.</returns>
     public static bool TryDecodeKey(
         Token token,

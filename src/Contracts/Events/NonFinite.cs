@@ -3,9 +3,7 @@ namespace Pipeline.Contracts.Events;
 /// <summary>The byte range of a NaN or Infinity literal, excluding its sign.</summary>
 public readonly record struct NonFinitePlace(int Start, int Length);
 
-/// <summary>
-/// Handles NaN and Infinity literals. They aren't valid JSON, but serializers such as Python's emit them.
-/// </summary>
+/// <summary>Handles the NaN and Infinity literals (invalid JSON) that serializers such as Python's emit.</summary>
 public static class NonFinite
 {
     /// <summary>Replaces each literal with a number of the same length, so that the JSON can be parsed.</summary>

@@ -3,14 +3,10 @@ namespace Pipeline.Contracts.Events;
 /// <summary>Corrects an event's timestamp for the sender's clock skew. All times are Unix microseconds.</summary>
 public static class OccurredAt
 {
-    /// <summary>
-    /// This tolerance is small because an accurate clock never reports a send time after the arrival.
-    /// </summary>
+    /// <summary>Small, because an accurate clock never reports a send time after the arrival time.</summary>
     const long ClockAheadToleranceUs = 5 * Rfc3339.MicrosecondsPerSecond;
 
-    /// <summary>
-    /// This tolerance is large because a proxy that buffers a slow upload makes the sender's clock appear to be behind.
-    /// </summary>
+    /// <summary>Large, because a proxy that buffers a slow upload makes the sender's clock seem behind.</summary>
     const long ClockBehindToleranceUs = 5 * 60 * Rfc3339.MicrosecondsPerSecond;
 
     const long MaxFutureUs = 24 * 3600 * Rfc3339.MicrosecondsPerSecond;
@@ -21,12 +17,10 @@ public static class OccurredAt
     /// within the tolerance.
     /// </summary>
     /// <param name="sentAtUs">
-    /// The batch's send time. It can't prove that a clock is behind, because a batch may be resent hours later or read
-    /// from an archive.
+    /// The batch's send time. An old value doesn't mean that the clock is behind, because a batch may be resent hours
+    /// later or read from an archive.
     /// </param>
-    /// <param name="attemptSentAtUs">
-    /// The send time of this HTTP request. It takes precedence over the batch's send time.
-    /// </param>
+    /// <param name="attemptSentAtUs">The HTTP request's send time, which overrides the batch's send time.</param>
     /// <param name="receivedAtUs">The arrival time of the request's first byte.</param>
     public static long SkewUs(long? sentAtUs, long? attemptSentAtUs, long receivedAtUs)
     {

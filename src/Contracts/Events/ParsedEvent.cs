@@ -18,9 +18,7 @@ public struct ParsedEvent
     /// <summary>The timestamp that was sent, in Unix microseconds.</summary>
     public long TimestampUs;
 
-    /// <summary>
-    /// The normalized copy of the event, or null if the original was already in the canonical format.
-    /// </summary>
+    /// <summary>The normalized copy of the event, or null if no normalization was needed.</summary>
     public byte[]? Rewritten;
 
     /// <summary>Warnings about values that were normalized or ignored, or null if there are none.</summary>

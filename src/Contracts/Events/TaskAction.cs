@@ -17,17 +17,17 @@ public enum TaskAction : byte
     MarkValid,
     MarkInvalid,
 
-    /// <summary>A submission that is known not to be the first.</summary>
+    /// <summary>A second or later submission of the task.</summary>
     Resubmit,
 
-    /// <summary>The task received labels that no person created, such as imported labels.</summary>
+    /// <summary>The task received labels without an annotator, for example from an import.</summary>
     Prefill,
 
     /// <summary>The task must be done again, regardless of its current state.</summary>
     Reopen,
     Delete,
 
-    /// <summary>A reviewer corrected the submission, so accepting it counts as a fix.</summary>
+    /// <summary>A reviewer corrected the submission. If it is then accepted, it counts as fixed.</summary>
     ReviewFix,
 }
 

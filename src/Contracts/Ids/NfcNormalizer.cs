@@ -71,9 +71,7 @@ static class NfcNormalizer
         }
     }
 
-    /// <summary>
-    /// Combines each unblocked character with the preceding starter, if they have a precomposed form.
-    /// </summary>
+    /// <summary>Applies the Canonical Composition Algorithm of the Unicode Standard, in place.</summary>
     static void Compose(List<int> characters)
     {
         var (starter, outputLength, lastClass) = (-1, 0, -1);

@@ -7,8 +7,8 @@ public static class SourceIds
     public const string Nobody = "nobody";
 
     /// <summary>
-    /// Returns whether the id is the placeholder for an import, or for a change whose author the tool doesn't report.
-    /// The placeholder has no working time and doesn't appear in lists of people.
+    /// Returns whether the id is the placeholder user, which represents an import or an unknown author. This user has
+    /// no working time and doesn't appear in lists of people.
     /// </summary>
     public static bool IsNobody(string userId) =>
         userId.EndsWith(Nobody, StringComparison.Ordinal)

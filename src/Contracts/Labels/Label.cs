@@ -9,7 +9,8 @@ public enum LabelRole : byte
     Gold = 1,
 
     /// <summary>
-    /// Counts as gold only after a lead confirms it, because the tool may have set the flag by default.
+    /// An imported label that is marked as ground truth. The annotation tool may set that mark by default, so the label
+    /// counts as gold only after a team lead confirms it.
     /// </summary>
     ImportedGold = 2,
 
@@ -29,19 +30,19 @@ public sealed record Label(string TaskId, IReadOnlyList<LabelAnswer> Answers)
 
     public LabelRole Role { get; init; }
 
-    /// <summary>Labels with the same id are versions of one submission.</summary>
+    /// <summary>The submission's id. Labels that share it are versions of one submission.</summary>
     public string? SubmissionId { get; init; }
 
     /// <summary>A hash of the task's data, used to match tasks across linked projects.</summary>
     public string? TaskHash { get; init; }
 
-    /// <summary>Whether the label covers only the questions that it names.</summary>
+    /// <summary>Whether the label covers only the questions in <see cref="Answers"/>.</summary>
     public bool IsPartial { get; init; }
 }
 
 public enum AnswerKind : byte
 {
-    /// <summary>The answer has nothing that can be compared.</summary>
+    /// <summary>The answer has no choices, spans or boxes to compare.</summary>
     Other,
     Choices,
     Spans,
@@ -60,7 +61,7 @@ public sealed record LabelAnswer(string Question, AnswerKind Kind)
     public int NotCompared { get; init; }
 }
 
-/// <summary>A box in any unit, or a text span, which is a box of height 1.</summary>
+/// <summary>A bounding box in any unit, or a text span represented as a box of height 1.</summary>
 /// <param name="Class">Empty if the region has no class.</param>
 public readonly record struct LabelRegion(double X, double Y, double Width, double Height, string Class)
 {
@@ -69,7 +70,7 @@ public readonly record struct LabelRegion(double X, double Y, double Width, doub
         new(start, 0, end - start, 1, className);
 }
 
-/// <summary>The limits of one label. Its ids and question names have the same length limit as other ids.</summary>
+/// <summary>The size limits of a label. For ids and question names, see <see cref="EventLimits"/>.</summary>
 public static class LabelLimits
 {
     public const int AnswersMax = 100;

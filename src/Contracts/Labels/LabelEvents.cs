@@ -3,7 +3,7 @@ namespace Pipeline.Contracts.Labels;
 /// <summary>Recognizes label events without validating them.</summary>
 public static class LabelEvents
 {
-    /// <summary>Reads only up to <c>event_type</c>, so the event may be oversized or invalid.</summary>
+    /// <summary>Checks only <c>event_type</c>, so it also works for oversized or invalid events.</summary>
     public static bool IsLabel(ReadOnlySpan<byte> json)
     {
         try

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Pipeline.Contracts.Labels;
 
-/// <summary>Reads and validates labels. Errors are a <see cref="FormatException"/> with a message for users.</summary>
+/// <summary>Reads labels. Invalid labels cause a <see cref="FormatException"/> with a user-facing message.</summary>
 public static class LabelReader
 {
     internal static readonly string[] Roles = ["annotation", "gold", "imported_gold", "model", "withdrawal"];
@@ -117,7 +117,7 @@ public static class LabelReader
         if (kind != AnswerKind.Spans)
             return new LabelRegion(ReadCoordinate(0), ReadCoordinate(1), ReadCoordinate(2), ReadCoordinate(3), name);
         var span = LabelRegion.Span(ReadCoordinate(0), ReadCoordinate(1), name);
-        // This rounded sum is stored as the span's end, so it must also be in range.
+        // The span's end is stored as X + Width, which rounding can push out of range.
         EnsureInRange(span.X + span.Width);
         return span;
     }

@@ -1,6 +1,6 @@
 namespace Pipeline.Contracts.Labels;
 
-/// <summary>Describes what <see cref="LabelReader"/> checks, for the JSON Schema and the events reference.</summary>
+/// <summary>Describes the fields of a label event for docs/events.md and the JSON Schema.</summary>
 static class LabelSchema
 {
     public static readonly EventField Answers = new(

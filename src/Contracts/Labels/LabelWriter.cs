@@ -1,6 +1,6 @@
 namespace Pipeline.Contracts.Labels;
 
-/// <summary>Writes labels as <see cref="LabelReader"/> reads them.</summary>
+/// <summary>Serializes labels in the JSON format that <see cref="LabelReader"/> parses.</summary>
 public static class LabelWriter
 {
     /// <summary>Returns the <c>data</c> of a label event.</summary>

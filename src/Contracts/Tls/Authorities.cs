@@ -36,9 +36,7 @@ public sealed class Authorities
             : throw new InvalidOperationException($"{setting}: {file} contains no PEM certificate.");
     }
 
-    /// <summary>
-    /// Validates a CA file. Returns an error message, or null if the file is valid or the path is empty.
-    /// </summary>
+    /// <summary>Returns an error message for a CA file, or null if it is valid or the path is empty.</summary>
     public static string? Error(string file, string setting)
     {
         try

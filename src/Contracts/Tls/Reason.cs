@@ -8,9 +8,7 @@ namespace Pipeline.Contracts.Tls;
 /// </summary>
 public static class Reason
 {
-    /// <summary>
-    /// Appears in .NET's message if a library such as Npgsql rejects the certificate in its own callback.
-    /// </summary>
+    /// <summary>Appears in .NET's error message if a library such as Npgsql rejects the certificate.</summary>
     const string CallbackRejectionMarker = "RemoteCertificateValidationCallback";
 
     public static string Of(Exception failure)
