@@ -30,9 +30,7 @@ static class ConnectionUri
         ["load_balance_hosts"] = "Load Balance Hosts",
     };
 
-    /// <summary>
-    /// The libpq keywords that Npgsql doesn't need. Any other unsupported keyword causes an error that names it.
-    /// </summary>
+    /// <summary>The libpq keywords that Npgsql doesn't need. Other unsupported keywords cause an error.</summary>
     static readonly HashSet<string> IgnoredKeywords =
     [
         "fallback_application_name",
@@ -57,7 +55,7 @@ static class ConnectionUri
         }
         catch (ArgumentException) when (rest.IndexOfAny(['/', '?']) is >= 0 and var end && end < rest.LastIndexOf('@'))
         {
-            // The original error may quote a part of the password as a port or a parameter.
+            // Replace the original error, which may quote part of the password as a port or a parameter.
             throw new ArgumentException(
                 "it has / or ? before @. In a password or a parameter, write / as %2F, ? as %3F and @ as %40"
             );
@@ -78,7 +76,7 @@ static class ConnectionUri
         Set(builder, "password", userInfo.ElementAtOrDefault(1) ?? "");
         Set(builder, "dbname", database.TrimStart('/'));
         var servers = authority[(atSign + 1)..].Split(',').Select(SplitHostAndPort).ToList();
-        // If the host was left out, the password is where the port should be.
+        // Without a host, the password is parsed as the port, so the error must not quote the port.
         if (atSign < 0 && !servers.TrueForAll(s => s.Port.All(char.IsAsciiDigit)))
             throw new ArgumentException("its port is not a number, or @ and the host are missing after the password");
         var (hosts, ports) = (servers.Select(s => s.Host).ToArray(), servers.Select(s => s.Port).ToArray());

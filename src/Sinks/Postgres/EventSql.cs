@@ -4,9 +4,9 @@ namespace Pipeline.Sinks.Postgres;
 static class EventSql
 {
     /// <summary>
-    /// How far an event's time can be after its Kafka timestamp: a day for the sender's clock and an hour for the
-    /// servers'. Table <c>events</c> is partitioned by Kafka timestamp, so a query by event time uses this to skip
-    /// earlier weeks.
+    /// How much later than its Kafka timestamp an event's time can be: a day of clock skew for the sender, plus an hour
+    /// for the servers. Table <c>events</c> is partitioned by Kafka timestamp, so queries by event time use this limit
+    /// to skip earlier weeks.
     /// </summary>
     public const string MaxSkew = "interval '25 hours'";
 

@@ -10,7 +10,7 @@ static class Lease
     /// <summary>SET clauses that free the row at once.</summary>
     public const string Release = "owner = NULL, lease_until = NULL";
 
-    /// <summary>A condition: the row has no lease, or its lease has run out.</summary>
+    /// <summary>The condition that the row has no lease, or that its lease has expired.</summary>
     public const string IsExpired = "(lease_until IS NULL OR lease_until <= clock_timestamp())";
 
     static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(2);
@@ -25,15 +25,13 @@ static class Lease
     /// <summary>SET clauses that free the row, which no process may take until the delay has passed.</summary>
     public static string ReleaseAfter(string delay) => Acquire("NULL", delay);
 
-    /// <summary>
-    /// Returns a SET clause that stores the start time of a lease that has no owner and is never renewed.
-    /// </summary>
+    /// <summary>Returns a SET clause for the start time of a lease without an owner or renewals.</summary>
     public static string Start(string column) => $"{column} = clock_timestamp()";
 
-    /// <summary>The condition that a lease from <see cref="Start"/> has run out.</summary>
+    /// <summary>Returns the condition that a lease from <see cref="Start"/> has expired.</summary>
     public static string IsExpiredSince(string column, string duration) => $"{column} < clock_timestamp() - {duration}";
 
-    /// <summary>Releases a lease after a failure or a stop. If the release fails too, the lease just expires.</summary>
+    /// <summary>Releases a lease after a failure or at shutdown. If the release fails, the lease expires.</summary>
     public static async Task TryReleaseAsync(Func<CancellationToken, Task> release, TimeProvider clock)
     {
         using var timeout = new CancellationTokenSource(ReleaseTimeout, clock);

@@ -4,8 +4,8 @@ using Pipeline.Hosting.Workers;
 namespace Pipeline.Sinks.Postgres;
 
 /// <summary>
-/// Renews the leases of the work that runs in this process once a second, and cancels work whose lease is lost. A
-/// process that hangs or crashes stops renewing, so another process takes its work over.
+/// Renews this process's leases once a second, and cancels work whose lease is lost. A process that hangs or crashes
+/// stops renewing, so another process takes over its work.
 /// </summary>
 abstract class LeaseRenewer<TKey>(TimeProvider clock, ILogger log) : PeriodicWorker(clock, log)
     where TKey : notnull
@@ -38,7 +38,7 @@ abstract class LeaseRenewer<TKey>(TimeProvider clock, ILogger log) : PeriodicWor
         }
     }
 
-    /// <returns>The keys whose rows are finished, or belong to another process now.</returns>
+    /// <returns>The keys whose work has finished or has been taken over by another process.</returns>
     protected abstract Task<IReadOnlyList<TKey>> RenewAsync(
         IReadOnlyCollection<TKey> keys,
         CancellationToken cancellationToken

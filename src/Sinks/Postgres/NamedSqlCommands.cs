@@ -5,10 +5,10 @@ namespace Pipeline.Sinks.Postgres;
 
 /// <summary>
 /// Creates commands whose parameters are an object's properties: <c>new { tenant, job.RequestId }</c> fills
-/// <c>@tenant</c> and <c>@requestId</c>. Npgsql infers the type of a value, and PostgreSQL that of a null. To set the
-/// type, pass a pair such as <c>(name, NpgsqlDbType.Text)</c>. A statement can't also use <c>$1</c>.
+/// <c>@tenant</c> and <c>@requestId</c>. Types are inferred by Npgsql, or by PostgreSQL for nulls. To set a type, pass
+/// a pair such as <c>(name, NpgsqlDbType.Text)</c>. Named and positional parameters can't be mixed.
 /// </summary>
-/// <remarks>Npgsql rewrites the SQL on each run, so statements in every batch use <see cref="SqlCommands"/>.</remarks>
+/// <remarks>Npgsql rewrites the SQL on each run, so use <see cref="SqlCommands"/> on the hot path.</remarks>
 static partial class NamedSqlCommands
 {
     [GeneratedRegex(@"\B@\w+")]
@@ -46,7 +46,7 @@ static partial class NamedSqlCommands
                 parameters.AddWithValue(property.Name, value ?? DBNull.Value);
         }
 
-        // Npgsql leaves an unknown name in the SQL, and PostgreSQL reads @id as the absolute value of the column id.
+        // Reject unknown names. Npgsql ignores them, and PostgreSQL would read @id as the absolute value of id.
         foreach (var match in Placeholder.EnumerateMatches(sql))
         {
             var name = sql.Substring(match.Index + 1, match.Length - 1);

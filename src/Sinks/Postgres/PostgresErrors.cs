@@ -16,9 +16,7 @@ static class PostgresErrors
             _ => null,
         };
 
-    /// <summary>
-    /// Returns whether a prepared statement already exists or is missing, which means that a pooler switched sessions.
-    /// </summary>
+    /// <summary>Detects a duplicate or missing prepared statement, caused by a pooler switching sessions.</summary>
     internal static bool IsFromPooler(PostgresException e) =>
         e.SqlState is PostgresErrorCodes.DuplicatePreparedStatement or PostgresErrorCodes.InvalidSqlStatementName;
 

@@ -15,7 +15,6 @@ sealed class FencedException(string message, Exception? inner = null) : Exceptio
 /// </summary>
 sealed class PartitionMismatchException(ConsumerPartition partition, string code, string message) : Exception(message)
 {
-    /// <summary>The partition that stops.</summary>
     public ConsumerPartition Partition { get; } = partition;
 
     /// <summary>
@@ -57,8 +56,8 @@ static class PostgresFaults
     public static bool IsRejection(Exception exception) => Classify(exception) == StoreFault.Rejected;
 
     /// <summary>
-    /// If a value is rejected just when Npgsql prepares its query automatically, the query's next use breaks the
-    /// connection (https://github.com/npgsql/npgsql/issues/6391). Preparing it explicitly avoids that.
+    /// Detects https://github.com/npgsql/npgsql/issues/6391: if PostgreSQL rejects a value while Npgsql auto-prepares
+    /// the query, the query's next use breaks the connection. Preparing the query explicitly avoids the bug.
     /// </summary>
     public static bool IsBrokenStatement(Exception exception) =>
         exception.Message.StartsWith("Received unexpected backend message DataRow", StringComparison.Ordinal);
@@ -72,8 +71,8 @@ static class PostgresFaults
             PostgresException p
                 when p.SqlState.StartsWith("22", StringComparison.Ordinal)
                     || p.SqlState.StartsWith("54", StringComparison.Ordinal) => StoreFault.Rejected,
-            // 23: constraint violations, which event data can't cause. The exception is 23514, a missing weekly table,
-            // which is created after the partition is acquired again.
+            // 23: constraint violations are fatal, because event data can't cause them. Only 23514 is transient: a
+            // weekly table is missing, and will be created when the partition is acquired again.
             PostgresException p when p.SqlState == PostgresErrorCodes.CheckViolation => StoreFault.Transient,
             PostgresException p when p.SqlState.StartsWith("23", StringComparison.Ordinal) => StoreFault.Fatal,
             // The TEMPORARY privilege is missing. The host keeps running, so that pipeline doctor can report it.

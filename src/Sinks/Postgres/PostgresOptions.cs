@@ -18,9 +18,7 @@ sealed class PostgresOptions : IValidatableObject
     /// </summary>
     const int DefaultMaxPoolSize = 20;
 
-    /// <summary>
-    /// How long a connection may be idle before it is closed, and how often the pool checks for that.
-    /// </summary>
+    /// <summary>How long a connection may be idle before it is closed, and how often the pool checks.</summary>
     const int IdleLifetimeSeconds = 30,
         PruningIntervalSeconds = 5;
 
@@ -50,10 +48,7 @@ sealed class PostgresOptions : IValidatableObject
     /// <summary>Whether the host updates the schema at startup. If false, run <c>--migrate</c>. Default true.</summary>
     public bool MigrateAtStart { get; set; } = true;
 
-    /// <summary>
-    /// Builds Npgsql's settings from the connection string, with defaults for keepalives and timeouts that it doesn't
-    /// set.
-    /// </summary>
+    /// <summary>Parses the connection string, and adds defaults for keepalives and timeouts.</summary>
     /// <exception cref="ArgumentException">The connection string is invalid.</exception>
     /// <exception cref="FormatException">A port isn't a number.</exception>
     public NpgsqlConnectionStringBuilder Build(string applicationName) => Build(ConnectionString, applicationName);
@@ -62,7 +57,7 @@ sealed class PostgresOptions : IValidatableObject
     public NpgsqlConnectionStringBuilder BuildReplica(string applicationName)
     {
         var builder = Build(ReplicaConnectionString, applicationName);
-        // A request checks the replica's position on one connection, and reads on others.
+        // A request checks the WAL position on one connection and reads on others, so all must reach the same server.
         if (builder.Host!.Contains(',', StringComparison.Ordinal))
             throw new ArgumentException("it has several hosts. Give each Ingest exactly one replica");
         builder.TargetSessionAttributes = null;
@@ -74,7 +69,7 @@ sealed class PostgresOptions : IValidatableObject
         var builder = ConnectionUri.IsUri(text) ? ConnectionUri.Parse(text) : ParseKeywords(text);
         if (string.IsNullOrEmpty(builder.Host))
             throw new ArgumentException("it has no host");
-        // Connection errors quote these three values.
+        // Connection errors quote these three values, so they must not contain the password.
         if (
             $"{builder.Host} {builder.Username} {builder.Database}".Contains(
                 "password=",
@@ -104,9 +99,8 @@ sealed class PostgresOptions : IValidatableObject
         else if (builder.TargetSessionAttributes is "read-write" or "primary" or "prefer-primary")
             builder.TargetSessionAttributes = null;
         SetPoolDefaults(builder);
-        // Npgsql 10 tries Kerberos encryption first. If the server disconnects, the retry without it leaves a socket
-        // open until garbage collection, so each attempt during an outage would leak a file descriptor. Disable it by
-        // default.
+        // Disable Kerberos encryption by default. Npgsql 10 tries it first, and if the server disconnects, the retry
+        // leaves a socket open until garbage collection. Each attempt during an outage would leak a file descriptor.
         if (
             !builder.ShouldSerialize(GssModeKeyword)
             && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("PGGSSENCMODE"))
@@ -128,7 +122,7 @@ sealed class PostgresOptions : IValidatableObject
         }
         catch (ArgumentException e) when (e.ParamName?.All(c => char.IsAsciiLetter(c) || c is ' ' or '_') == false)
         {
-            // Npgsql quotes everything before an equals sign as a keyword, such as a URI with a misspelled scheme.
+            // Replace Npgsql's error, which quotes all text before an equals sign, such as a URI with its password.
             throw new ArgumentException(
                 "it must start with postgres://, or be Keyword=value pairs with quotes around a value that has a semicolon"
             );

@@ -10,9 +10,7 @@ static class PostgresServices
     /// register <see cref="PostgresOptions"/>.
     /// </summary>
     /// <param name="application">The application name that <c>pg_stat_activity</c> shows.</param>
-    /// <param name="needsSessions">
-    /// Whether this host keeps locks, settings and temporary tables in its sessions.
-    /// </param>
+    /// <param name="needsSessions">Whether the host uses session locks, settings or temporary tables.</param>
     public static void AddPostgres(this IServiceCollection services, string application, bool needsSessions)
     {
         services.AddSingleton(p =>
@@ -30,9 +28,7 @@ static class PostgresServices
     /// Registers <see cref="WorkSessions"/> and their unpooled data source, with <paramref name="purpose"/> as the
     /// service key.
     /// </summary>
-    /// <param name="commandTimeout">
-    /// The timeout in seconds. Null uses the configured timeout, and 0 disables it.
-    /// </param>
+    /// <param name="commandTimeout">In seconds. Null uses the configured timeout, and 0 means no timeout.</param>
     public static void AddSessions(this IServiceCollection services, string purpose, int? commandTimeout = null)
     {
         services.AddKeyedSingleton(purpose, (p, _) =>

@@ -1,9 +1,6 @@
 namespace Pipeline.Sinks.Postgres;
 
-/// <summary>
-/// A second connection pool for queries that can take seconds, so that health checks and analysis jobs don't wait behind
-/// them.
-/// </summary>
+/// <summary>A separate connection pool, so that slow queries don't block health checks and analysis jobs.</summary>
 static class QueryPool
 {
     public const string Key = "statistics";

@@ -4,9 +4,9 @@ using Pipeline.Contracts.Tls;
 namespace Pipeline.Sinks.Postgres;
 
 /// <summary>
-/// A streaming standby that serves statistics. A request uses it only after it has replayed everything that the primary
-/// had committed when the request began. So it never returns an erased person, an older schema or a replaced revision,
-/// and a caller always sees its own writes.
+/// A streaming standby that serves statistics. A request waits until the standby has replayed everything that the
+/// primary had committed when the request began. So responses never reflect an erased person, an older schema or a
+/// replaced revision, and callers always see their own writes.
 /// </summary>
 /// <param name="primary">The pool for quick queries.</param>
 sealed class ReadReplica(
@@ -27,8 +27,8 @@ sealed class ReadReplica(
         """;
 
     /// <summary>
-    /// Taking a transaction id writes a commit record. That reveals a disconnected replica while the primary is idle. It
-    /// also flushes a half-written record, which the replica could otherwise not replay up to the primary's position.
+    /// Requests a transaction id to force a commit record into the WAL. That reveals a disconnected replica even if the
+    /// primary is idle. It also flushes any half-written WAL record, which would keep the replica from catching up.
     /// </summary>
     const string PrimarySql = $"""
         SELECT {Identity} AS identity, pg_current_wal_flush_lsn() AS position, pg_current_xact_id()::text AS heartbeat,
@@ -65,14 +65,14 @@ sealed class ReadReplica(
         }
     }
 
-    /// <summary>Sends requests to the primary until a probe has reported this failure and a later one succeeds.</summary>
+    /// <summary>Routes requests to the primary until one probe reports this failure and another succeeds.</summary>
     public void Suspend(Exception failure)
     {
         _unreportedFailure = Reason.Of(failure);
         _isUsable = false;
     }
 
-    /// <summary>The health probe. It throws an exception that says why statistics can't use the replica.</summary>
+    /// <summary>Checks the replica's health, and throws with the reason if the replica is unusable.</summary>
     public async Task ProbeAsync(CancellationToken cancellationToken)
     {
         try
@@ -85,7 +85,7 @@ sealed class ReadReplica(
         catch
         {
             _isUsable = false;
-            // After a failover, the host name may lead to another server.
+            // Clear the pool, because the host name may resolve to another server after a failover.
             replica.Clear();
             throw;
         }

@@ -25,7 +25,7 @@ static class RowMapping
 
     /// <summary>
     /// Prepares and runs a query whose values PostgreSQL may reject (see
-    /// <see cref="PostgresFaults.IsBrokenStatement"/>). The command needs an open connection that keeps its session.
+    /// <see cref="PostgresFaults.IsBrokenStatement"/>). Requires an open connection without transaction pooling.
     /// </summary>
     public static async Task<List<T>> PrepareAndListAsync<T>(
         this NpgsqlCommand command,
@@ -96,7 +96,7 @@ static class RowMapping
     static ConstructorInfo? GetLongestConstructor(Type type) =>
         type.GetConstructors().MaxBy(c => c.GetParameters().Length);
 
-    /// <summary>Dapper's default passes columns to a constructor only if they have its order and its exact types.</summary>
+    /// <summary>Maps by name. Dapper's default needs columns in constructor order, with exact types.</summary>
     sealed class ByNameTypeMap(Type type) : SqlMapper.ITypeMap
     {
         readonly DefaultTypeMap _members = new(type);

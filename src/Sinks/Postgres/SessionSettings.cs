@@ -9,8 +9,8 @@ namespace Pipeline.Sinks.Postgres;
 static class SessionSettings
 {
     /// <summary>
-    /// Also clears <c>default_tablespace</c> if it is the database's default, which PostgreSQL rejects for partitioned
-    /// tables.
+    /// The settings that can't be overridden. <c>default_tablespace</c> is cleared if it names the database's default
+    /// tablespace, because PostgreSQL rejects that value for partitioned tables.
     /// </summary>
     const string Required = """
         SET DateStyle = 'ISO, MDY'; SET TimeZone = 'UTC'; SET IntervalStyle = postgres; SET extra_float_digits = 1;
@@ -23,8 +23,9 @@ static class SessionSettings
         """;
 
     /// <summary>
-    /// The settings that connection options can override. Pipeline sets its own deadlines. Server timeouts would cancel
-    /// every attempt of a long migration or erasure, and terminate the idle sessions that hold partitions and locks.
+    /// The settings that connection options can override. Server timeouts are off, because Pipeline has its own
+    /// deadlines. The timeouts would cancel every long migration or erasure, and end idle sessions that hold partitions
+    /// and locks.
     /// </summary>
     static readonly (string Name, string Sql)[] Overridable =
     [
@@ -33,19 +34,19 @@ static class SessionSettings
         Disable("idle_in_transaction_session_timeout"),
         Replace("idle_session_timeout", "<> '0'", "0"),
         Replace("transaction_timeout", "<> '0'", "0"),
-        // Offsets are committed to Kafka after rows, so the rows must survive a crash. "on" could wait for a standby.
+        // Rows must be durable before their offsets are committed to Kafka. Unlike "on", "local" ignores standbys.
         Replace("synchronous_commit", "= 'off'", "local"),
         // PostgreSQL would spend longer compiling the statements of a large report than running them.
         Disable("jit"),
     ];
 
     /// <summary>
-    /// A pooled connection is not reset when it is returned, because that would undo these settings. Work that keeps
-    /// other state in its session must use <see cref="WorkSessions"/>.
+    /// Creates a data source that doesn't reset pooled connections, because a reset would undo these settings. Work
+    /// that keeps other session state must use <see cref="WorkSessions"/>.
     /// </summary>
     /// <param name="isStandby">
-    /// A standby rejects queries if the default isolation level is serializable. So Npgsql must not query the
-    /// database's custom types, which it does before the settings apply.
+    /// Disables Npgsql's query for custom types. That query runs before these settings apply, so a standby rejects it
+    /// if the default isolation level is serializable.
     /// </param>
     public static NpgsqlDataSource CreateDataSource(NpgsqlConnectionStringBuilder settings, bool isStandby = false)
     {
@@ -79,7 +80,7 @@ static class SessionSettings
 
     static (string, string) Disable(string name) => (name, $"SET {name} = 0");
 
-    /// <summary>Does nothing on a server that is too old to have the setting.</summary>
+    /// <summary>Builds SQL that changes a setting if the server has it and its value meets the condition.</summary>
     static (string, string) Replace(string name, string condition, string value) =>
         (name, $"SELECT set_config('{name}', '{value}', false) WHERE current_setting('{name}', true) {condition}");
 }

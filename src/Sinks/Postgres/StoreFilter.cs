@@ -3,9 +3,7 @@ using Pipeline.Hosting.Http;
 
 namespace Pipeline.Sinks.Postgres;
 
-/// <summary>
-/// Responds with 503 and <c>Retry-After</c> when an endpoint fails because PostgreSQL is unavailable.
-/// </summary>
+/// <summary>Returns 503 with <c>Retry-After</c> if an endpoint fails because PostgreSQL is unavailable.</summary>
 sealed class StoreFilter(IOptions<IngestOptions> options) : IEndpointFilter
 {
     public const string UnavailableMessage = "PostgreSQL is unavailable. Try again later.";

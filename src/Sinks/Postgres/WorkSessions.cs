@@ -20,8 +20,8 @@ sealed class WorkSessions(NpgsqlDataSource dataSource, SchemaReady schema)
     /// </summary>
     /// <param name="lockName">The lock's name, which must be the same in every process.</param>
     /// <param name="settings">
-    /// SET statements for the session, such as a timeout after which a frozen process loses the lock. They are
-    /// statements because poolers reject startup options.
+    /// SET statements for the session, such as a timeout after which a frozen process loses the lock. Startup options
+    /// can't be used, because poolers reject them.
     /// </param>
     /// <returns>The session, or null if another process holds the lock.</returns>
     public Task<NpgsqlConnection?> TryLockExclusiveAsync(

@@ -1,8 +1,6 @@
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 
-/// <summary>
-/// A chain of submissions and verdicts in one task that share a submission id, or that all have none.
-/// </summary>
+/// <summary>The submissions and verdicts of one task that have the same submission id, or no id.</summary>
 sealed class SubmissionChain
 {
     /// <summary>The state that the task would have if this were its only chain.</summary>
@@ -15,7 +13,9 @@ sealed class SubmissionChain
     /// <summary>Takes over a submission that was stored without an id, such as one from an earlier release.</summary>
     public void Adopt(TaskAttempt submission) => Latest = submission;
 
-    /// <summary>Returns whether a submit follows the same person's complete, so that both are one submission.</summary>
+    /// <summary>
+    /// Returns whether the step follows the same person's <c>complete</c> action. The two count as one submission.
+    /// </summary>
     public bool FollowsOwnComplete(TaskStep step) =>
         State == TaskPhase.Submitted
         && Latest is { Step: { Action: TaskAction.Complete } complete, Verdict: null }
@@ -28,9 +28,7 @@ sealed class SubmissionChain
         return Latest = new TaskAttempt(step, byOtherPerson?.Verdict is null ? byOtherPerson : null);
     }
 
-    /// <summary>
-    /// Marks the latest submission as fixed by a reviewer, unless the person corrected their own work.
-    /// </summary>
+    /// <summary>Marks the latest submission as fixed by a reviewer, unless its author made the fix.</summary>
     public void MarkFixed(TaskStep step)
     {
         if (Latest is { } last && last.Step.Person.Key != step.Person.Key)

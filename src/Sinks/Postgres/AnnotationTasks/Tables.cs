@@ -5,8 +5,8 @@ namespace Pipeline.Sinks;
 static partial class SinkTables
 {
     /// <summary>
-    /// Steps that assign a task to an erased user, except those whose event was received after the tombstone.
-    /// <c>{0}</c> is a schema with its dot, or nothing.
+    /// An SQL condition for steps that assign a task to an erased user, except those received after the erasure
+    /// request. <c>{0}</c> is an optional schema prefix, such as <c>rev_1.</c>
     /// </summary>
     public const string StepAssignsErasedUser = """
         assignee = $2 AND occurred_at >= $4 AND occurred_at < $5 AND NOT EXISTS (
@@ -18,7 +18,7 @@ static partial class SinkTables
         new("revision.task_steps", TableKind.Derived, "The contents of each `task_status` event")
         {
             Users = ["user_id", new("assignee", "assignee", StepAssignsErasedUser)],
-            // It distinguishes erased people within one task, and its salt is not stored.
+            // This pseudonym only distinguishes erased people within one task, and its salt isn't stored.
             NotPersonal = ["who"],
             Erasure = ErasureRule.InCode("Anonymized"),
             Replay = ReplayRule.CopyWithTask,
@@ -36,7 +36,7 @@ static partial class SinkTables
         new("revision.task_states", TableKind.Derived, "The current state of each annotation task")
         {
             Users = ["user_id", "submitted_by"],
-            // A copy from task_steps, where it is verified. An assignment after the erasure may stay.
+            // The erasure verifies this column's source, task_steps. Assignments made after the erasure may remain.
             PersonalData = ["assignee"],
             Erasure = ErasureRule.InCode("Recomputed"),
             Replay = ReplayRule.CopyWithTask,

@@ -16,7 +16,7 @@ sealed class TaskHistory
     /// <summary>The number of chains in each state, so that a step doesn't have to scan all chains.</summary>
     readonly int[] _chainCountByState = new int[(int)TaskPhase.Deleted];
 
-    /// <summary>The people who have a submission id of their own. They annotate the task and don't review it.</summary>
+    /// <summary>The people with their own submission id. They count as annotators, never as reviewers.</summary>
     readonly HashSet<string> _annotators = [];
 
     /// <summary>
@@ -55,9 +55,7 @@ sealed class TaskHistory
 
     TaskPhase? State => Transitions.Count > 0 ? Transitions[^1].State : null;
 
-    /// <summary>
-    /// The state derived from the submissions. Null if there are none, or none since the task was reopened.
-    /// </summary>
+    /// <summary>The state derived from submissions. Null if there are none, or none since a reopen.</summary>
     TaskPhase? SubmissionState
     {
         get
@@ -188,8 +186,8 @@ sealed class TaskHistory
     }
 
     /// <summary>
-    /// Returns whether a complete isn't a new submission. Tools also send a complete along with a submit, and when a
-    /// reviewer finishes after a verdict.
+    /// Returns true if a <c>complete</c> action adds no new submission. Tools also send that action along with
+    /// <c>submit</c>, and when a reviewer finishes after a verdict.
     /// </summary>
     bool IsRedundant(TaskStep complete, SubmissionChain chain) =>
         (!_isReopened && IsSubmittedOrAccepted(chain.State))

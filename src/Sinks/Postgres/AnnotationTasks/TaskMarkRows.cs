@@ -3,8 +3,8 @@ using Pipeline.Sinks.Postgres.Events.Aggregates;
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 
 /// <summary>
-/// Writes table <c>task_marks</c>. A mark is the time at which an event of a task started, or changed an object. Adding
-/// an event twice has no effect.
+/// Writes table <c>task_marks</c>. A mark is a timestamp of work on a task: either the start of an event or a change to
+/// an object. Adding an event twice has no effect.
 /// </summary>
 sealed class TaskMarkRows
 {

@@ -8,7 +8,7 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 /// </summary>
 static class TaskStateRows
 {
-    /// <summary>Rebuilding a task and recomputing its times both write its totals, so they claim the same lock.</summary>
+    /// <summary>The lock for rebuilding tasks and for recomputing their times. Both write the totals.</summary>
     public const string ClaimName = "followed_project";
 
     const string UpsertStatesSql = """

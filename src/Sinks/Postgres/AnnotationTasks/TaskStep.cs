@@ -19,12 +19,10 @@ sealed record TaskStep(long AtUs, Guid EventId, TaskAction Action, TaskPerson Pe
     /// <summary>Whether the step creates a new task even if the id is already in use.</summary>
     public bool Resets { get; init; }
 
-    /// <summary>Set only for a delete or a reset.</summary>
+    /// <summary>When the event was received. Set only for a delete or a reset.</summary>
     public long? ReceivedAtUs { get; init; }
 
-    /// <summary>
-    /// Orders steps that have the same time. Verdicts, reopens and deletes come after the steps that they apply to.
-    /// </summary>
+    /// <summary>Breaks ties in time, so that verdicts, reopens and deletes follow the steps they affect.</summary>
     int Rank =>
         Action switch
         {

@@ -6,8 +6,8 @@ using Pipeline.Sinks.Postgres.Queues;
 namespace Pipeline.Sinks.Postgres.Days;
 
 /// <summary>
-/// Records that a transaction changed days that are already rolled up. Readers take these days from table
-/// <c>activity</c> until they are rolled up again. The record commits together with the change.
+/// Queues the rolled-up days that a transaction changes, in that same transaction. Queries read these days from table
+/// <c>activity</c> until the days are rolled up again.
 /// </summary>
 static class ChangedDays
 {

@@ -4,9 +4,7 @@ using Pipeline.Sinks.Postgres.Queues;
 
 namespace Pipeline.Sinks.Postgres.Days;
 
-/// <summary>
-/// The points in a pass at which a test can crash or pause the process. Each is just before a commit.
-/// </summary>
+/// <summary>The points at which a test can crash or pause a pass. Each is just before a commit.</summary>
 enum RollupFailpoint
 {
     InsideMove,
@@ -21,34 +19,31 @@ enum RollupFailpoint
 readonly record struct RollupPass(string Revision, DateTime? ClosedBefore, int Days);
 
 /// <summary>
-/// Rolls up finished days from table <c>activity</c> into <c>activity_days</c>. It blocks batches only when it closes a
-/// day, and only until the running ones commit. Each step is a transaction, so a crash leaves only days that readers
-/// don't use yet or that are recorded as changed, and the next pass continues from there.
+/// Rolls up finished days from table <c>activity</c> into <c>activity_days</c>. A day is first closed, which means that
+/// batches must record any further changes to it. Only closing blocks new batches, until the running ones commit. Each
+/// step is a transaction: after a crash, queries ignore the incomplete rollups, and the next pass finishes them.
 /// </summary>
 /// <param name="session">An unpooled connection. Any number of processes can run passes at the same time.</param>
 /// <param name="onFailpoint">Called at each failpoint. Null in production.</param>
-/// <param name="keysPerTransaction">Pairs of user and project per transaction. The first pass covers all their days.</param>
+/// <param name="keysPerTransaction">A key is a user and a project. The first pass covers all days of each key.</param>
 sealed class DailyRollup(
     NpgsqlConnection session,
     Action<RollupFailpoint>? onFailpoint = null,
     int keysPerTransaction = 50
 )
 {
-    /// <summary>The most <see cref="ObjectRecounter"/> transactions in one pass.</summary>
     const int MaxRecountsPerPass = 100;
 
     /// <summary>How long closing a day waits for running batches. New batches are blocked during that time.</summary>
     const int LockTimeoutMs = 1000;
 
-    /// <summary>
-    /// A day is closed some hours after midnight UTC, because events for it keep arriving until then.
-    /// </summary>
+    /// <summary>How long a day stays open after midnight UTC, because late events keep arriving.</summary>
     static readonly TimeSpan GracePeriod = TimeSpan.FromHours(6);
 
     /// <summary>Held by the one process that closes days and recounts objects.</summary>
     const string ClosingLock = "hashtextextended('pipeline.closing_days', 0)";
 
-    /// <summary>Skips from key to key in the index, which has many entries per key.</summary>
+    /// <summary>Lists the next distinct keys with a skip scan, because each key has many index entries.</summary>
     const string NextKeys = """
         WITH RECURSIVE keys AS (
             (SELECT tenant, user_id, project_id FROM activity WHERE (tenant, user_id, project_id) > ($1, $2, $3)
@@ -61,7 +56,7 @@ sealed class DailyRollup(
         ) SELECT tenant, user_id, project_id FROM keys LIMIT $4
         """;
 
-    /// <summary>Also queues days that only have a rollup, so that no stale rollup remains after a replay.</summary>
+    /// <summary>Also queues days with a rollup but no activity, so that a replay leaves no stale rollup.</summary>
     const string EnqueueDays = """
         INSERT INTO changed_days (tenant, user_id, project_id, day)
         SELECT * FROM unnest($1::text[], $2::text[], $3::text[]) AS k (tenant, user_id, project_id) CROSS JOIN LATERAL (
@@ -89,7 +84,7 @@ sealed class DailyRollup(
     /// <param name="AddedUpBefore">Earlier days are rolled up, so queries can use their rollups.</param>
     sealed record State(DateTime NotedBefore, DateTime AddedUpBefore, DateTime Now);
 
-    /// <summary>Opens the session for a pass. Returns null while a process of an earlier release runs one.</summary>
+    /// <summary>Opens a session, or returns null while an earlier release is running a pass.</summary>
     public static Task<NpgsqlConnection?> TryOpenSessionAsync(
         WorkSessions sessions,
         CancellationToken cancellationToken
@@ -112,17 +107,17 @@ sealed class DailyRollup(
         {
             // 1. Close the finished days and queue them. After a crash, readers don't use them yet.
             closedBefore = await CloseAsync(now, cancellationToken);
-            // 2. Recount objects that were counted by earlier rules. After a crash, the same pages are repeated.
+            // 2. Recount objects that were counted by the legacy rules. After a crash, the same pages are repeated.
             for (var i = 0; i < MaxRecountsPerPass && await RecountAsync(cancellationToken); i++)
             {
                 // Each call is its own transaction.
             }
         }
-        // 3. Roll up the queued days. After a crash, they are still queued, and readers use their buckets.
+        // 3. Roll up the queued days. After a crash, they are still queued, so queries use table activity.
         var rolledUp = 0;
         await foreach (var page in ChangedDays.Queue.SweepAsync(session, RollUpAsync, cancellationToken))
             rolledUp += page.Distinct().Count();
-        // 4. Let readers use the days of step 1. After a crash before this, those days are queued again.
+        // 4. Let queries use the rollups of step 1's days. After a crash, those days are queued again.
         if (closedBefore is not null)
             await session.Command("UPDATE days_state SET added_up_before = noted_before").RunAsync(cancellationToken);
         if (hasClosingLock)

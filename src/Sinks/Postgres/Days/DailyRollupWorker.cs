@@ -26,9 +26,7 @@ sealed partial class DailyRollupWorker(
     /// </summary>
     const int PauseFactor = 9;
 
-    /// <summary>
-    /// Replays that lag by more offsets than this are skipped, because their days would be rolled up many times.
-    /// </summary>
+    /// <summary>The lag in offsets above which a replay is skipped, to avoid repeating its rollups.</summary>
     const int MaxReplayLag = 20_000;
 
     TimeSpan _lastPassDuration;

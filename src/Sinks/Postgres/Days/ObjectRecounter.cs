@@ -5,9 +5,9 @@ using Pipeline.Sinks.Postgres.Events.Subjects;
 namespace Pipeline.Sinks.Postgres.Days;
 
 /// <summary>
-/// Recounts, once, each object that an earlier release counted in <c>net_annotations</c> by different rules. A
-/// transaction covers only a few pages of the table, so a writer waits a few milliseconds at most. A batch that changes
-/// such an object recounts it itself. The progress is stored in <c>days_state</c>.
+/// Corrects <c>net_annotations</c> once for each object that was counted by the legacy rules. A transaction covers only
+/// a few table pages, so writers wait a few milliseconds at most. Batches also recount any object that they change. The
+/// progress is stored in <c>days_state</c>.
 /// </summary>
 sealed class ObjectRecounter(NpgsqlConnection session)
 {

@@ -28,7 +28,7 @@ static class RollupRows
             HAVING count(*) > 0) AS sums
         """;
 
-    /// <summary>The caller must have claimed the users.</summary>
+    /// <summary>Recomputes the rollups of these days. The caller must hold the users' locks.</summary>
     public static async Task ReplaceAsync(
         NpgsqlConnection session,
         HashSet<PersonDay> days,

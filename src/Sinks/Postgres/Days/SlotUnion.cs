@@ -82,9 +82,7 @@ sealed class SlotUnion
                 Add(first + (i * 8), bits);
     }
 
-    /// <param name="entries">
-    /// The slots of a rolled-up day. Each entry is the number of a bucket, followed by its bits.
-    /// </param>
+    /// <param name="entries">A rolled-up day's slots. Each entry is a bucket's index and its bitmap.</param>
     public void AddDay(DateTime day, ReadOnlySpan<byte> entries)
     {
         for (; entries.Length >= EntryBytes; entries = entries[EntryBytes..])

@@ -62,13 +62,11 @@ readonly ref struct ToolSums
     public ReadOnlySpan<byte> SaveTimes { get; }
     public ReadOnlySpan<byte> FrameSwitchTimes { get; }
 
-    /// <summary>A subquery that computes the entries of one user and project. It is null without rows.</summary>
+    /// <summary>Builds a subquery that yields the entries of one user and project, or NULL if none exist.</summary>
     /// <param name="activity">The table or view, which gets the alias <c>a</c>.</param>
     /// <param name="member">The alias of a row with the tenant, user and project.</param>
     /// <param name="range">A condition on <c>a.bucket</c>.</param>
-    /// <param name="period">
-    /// An expression to group buckets by. Each group is one entry, with its earliest bucket.
-    /// </param>
+    /// <param name="period">The expression to group buckets by. An entry is dated by its earliest bucket.</param>
     public static string Sql(string activity, string member, string range, string period = "a.bucket") =>
         $"""
             (SELECT string_agg(entry, '') FROM (

@@ -99,9 +99,7 @@ sealed class CopyBuffer
         value.Write(Allocate(Pipeline.Metrics.SlotBits.Bytes));
     }
 
-    /// <summary>
-    /// Begins a value of a composite type. Call <see cref="BeginField"/> before writing each of its fields.
-    /// </summary>
+    /// <summary>Begins a composite value. Call <see cref="BeginField"/> before writing each field.</summary>
     /// <returns>The start position to pass to <see cref="EndComposite"/>.</returns>
     public int BeginComposite(int fields)
     {

@@ -23,9 +23,7 @@ readonly record struct CountingRules(double MaxDurationMs, bool TasksOccupyDurat
     /// <summary>The rules that apply to offsets for which no rules were recorded.</summary>
     public static readonly CountingRules Legacy = new(DefaultLimitMs, TasksOccupyDuration: true);
 
-    /// <summary>
-    /// Converts a duration to microseconds, rounding half up. Returns false if it is NaN or out of range.
-    /// </summary>
+    /// <summary>Converts to microseconds, rounding half up. Returns false for NaN or an outlier.</summary>
     public bool TryConvertDuration(double ms, out long us)
     {
         var isInRange = ms >= 0 && ms <= MaxDurationMs;

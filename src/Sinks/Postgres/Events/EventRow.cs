@@ -29,9 +29,7 @@ sealed class EventRow
     /// <summary>The duration as sent or as derived from a running total, or NaN if the event has none.</summary>
     public double DurationMs { get; set; } = double.NaN;
 
-    /// <summary>
-    /// The total time spent on the object so far, if the event reports a running total instead of a duration.
-    /// </summary>
+    /// <summary>The total time spent on the object so far, if the event reports it instead of a duration.</summary>
     public long? TotalUs { get; init; }
 
     /// <summary>The increase of <see cref="TotalUs"/> over the previous total. It is used as the duration.</summary>
@@ -97,9 +95,7 @@ sealed class EventRow
 
     public bool HasHeader => Header.Array is not null;
 
-    /// <summary>
-    /// The Kafka key. It is kept with <see cref="OtherHeaders"/> in case the event becomes a dead letter.
-    /// </summary>
+    /// <summary>The Kafka key, which is kept with the headers in case the event becomes a dead letter.</summary>
     public ArraySegment<byte> RecordKey { get; set; }
 
     public IReadOnlyList<KeyValuePair<string, byte[]?>> OtherHeaders { get; set; } = [];
@@ -120,14 +116,10 @@ sealed class EventRow
     /// <summary>The hash of the event's original bytes.</summary>
     public ReadOnlySpan<byte> Digest => _digest;
 
-    /// <summary>
-    /// The record's value if the event came in an envelope, otherwise null. Only a dead letter keeps the envelope.
-    /// </summary>
+    /// <summary>The record's value with its envelope, or null if it had none. Only dead letters store it.</summary>
     public byte[]? WrappedValue { get; set; }
 
-    /// <summary>
-    /// Whether the event counts as active time. Creating or assigning a task doesn't, nor do events of system users.
-    /// </summary>
+    /// <summary>False for creating or assigning a task, and for events of system users.</summary>
     public bool CountsAsActiveTime => Action != EventAction.Prepare && !SourceIds.IsNobody(UserId);
 
     /// <summary>Whether the event added, changed or deleted an object.</summary>
@@ -140,9 +132,7 @@ sealed class EventRow
                 or EventAction.Modify
                 or EventAction.Delete;
 
-    /// <summary>
-    /// Uses the increase of the running total as the duration. Zero means that the duration is unknown.
-    /// </summary>
+    /// <summary>Uses the running total's increase as the duration. Zero means an unknown duration.</summary>
     public void SetIncrease(long us) => (IncreaseUs, DurationMs) = (us, us > 0 ? us / 1000.0 : double.NaN);
 
     /// <summary>Restores the increase that was computed when the event was first stored.</summary>
@@ -158,19 +148,15 @@ sealed class EventRow
     /// <summary>Whether an undo covers the event. If so, it is dropped, and its id isn't added to the ledger.</summary>
     public bool IsUndone { get; set; }
 
-    /// <summary>
-    /// Whether an erased assignee was removed from <see cref="Value"/>. If so, the ledger gets an empty digest.
-    /// </summary>
+    /// <summary>Whether an erased assignee was removed. If so, the ledger gets an empty digest.</summary>
     public bool IsRedacted { get; private set; }
 
     public void Redact(ArraySegment<byte> value) => (_value, IsRedacted) = (value, true);
 
-    /// <summary>Releases the event's bytes, for callers that hold many events and don't need them.</summary>
+    /// <summary>Releases the event's bytes and label, to save memory when many rows are held.</summary>
     public void DropValue() => (_value, Label) = (ArraySegment<byte>.Empty, null);
 
-    /// <summary>
-    /// In a replay, whether this is a duplicate because the live revision stored another copy of the event.
-    /// </summary>
+    /// <summary>Whether a replay treats this as a duplicate because the live revision kept another copy.</summary>
     public bool IsLaterCopy { get; set; }
 
     internal LedgerKey Key => new(EventId, Tenant);
@@ -203,9 +189,7 @@ sealed class EventRow
 
 readonly record struct LedgerKey(Guid EventId, string Tenant)
 {
-    /// <summary>
-    /// Hashes only the id, which is well distributed. Hashing the tenant too costs 5% of the consumer's CPU time.
-    /// </summary>
+    /// <summary>Hashes only the well-distributed id. Adding the tenant costs 5% of the consumer's CPU.</summary>
     public override int GetHashCode() => EventId.GetHashCode();
 }
 
@@ -238,9 +222,7 @@ sealed class EventBatch(long firstOffset, string topicTenant)
     /// </summary>
     public IReadOnlyList<EventRow> Conflicting { get; internal set; } = [];
 
-    /// <summary>
-    /// The number of offsets without a visible record: transaction markers, and aborted or compacted records.
-    /// </summary>
+    /// <summary>The number of offsets that hold transaction markers, or aborted or compacted records.</summary>
     public long Absent => NextOffset - FirstOffset - Events.Count - DeadLetters.Count - Dropped.Count;
 
     /// <summary>Splits the batch at its middle offset. Returns false if it has only one offset.</summary>

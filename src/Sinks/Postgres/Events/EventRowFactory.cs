@@ -37,18 +37,16 @@ readonly record struct EventContext(
 /// </summary>
 delegate string Utf8Decoder(ReadOnlySpan<byte> utf8);
 
-/// <summary>
-/// Creates rows from parsed events, both when they are first stored and when aggregates are recomputed.
-/// </summary>
+/// <summary>Creates rows from parsed events, to store the events or to recompute aggregates.</summary>
 static class EventRowFactory
 {
     /// <summary>100 years. A larger running total is ignored as implausible.</summary>
     const double MaxTotalMs = 100.0 * 365 * 24 * 3600 * 1000;
 
-    /// <summary>15 minutes and room for rounding, so that readers find the time in a nearby bucket.</summary>
+    /// <summary>15 minutes plus 1 ms for rounding, so that queries only need to search nearby buckets.</summary>
     const double MaxStatedMs = (15 * 60 * 1000) + 1;
 
-    /// <summary>The most time that one row of an imported table can state.</summary>
+    /// <summary>The maximum time that one row of an imported table can specify.</summary>
     const double MaxStatedExtraMs = 16 * 3600 * 1000;
 
     static readonly Utf8Decoder DecodeUncached = Encoding.UTF8.GetString;
@@ -120,7 +118,7 @@ static class EventRowFactory
         if (context.IncreaseUs is { } increaseUs)
             row.SetIncrease(increaseUs);
         else if (row.DurationMs == 0 && EventIdentity.IsOfSource(context.EventId))
-            // Tools that don't measure durations must still send one, so treat 0 as unknown.
+            // Tools that don't measure durations must still send a value, so treat 0 as unknown.
             row.SetIncrease(0);
         return row;
     }

@@ -63,10 +63,7 @@ static class EventStatements
         return (reader.GetInt64(0), daysClosedBefore, rules, mayPack);
     }
 
-    /// <summary>
-    /// Sends the batch's remaining statements in one round trip: pending updates and inserts, dead letters and outcome
-    /// counts.
-    /// </summary>
+    /// <summary>Sends the pending updates and inserts, dead letters and outcome counts in one round trip.</summary>
     /// <exception cref="FencedException">A row that should be updated no longer exists.</exception>
     public static async Task FinishBatchAsync(
         NpgsqlConnection session,

@@ -12,17 +12,13 @@ interface IEventStore
     Task<IEventSession> OpenAsync(CancellationToken cancellationToken);
 }
 
-/// <summary>
-/// A database session that can own one partition. Closing the session rolls back its open transaction.
-/// </summary>
+/// <summary>A database session that can own one partition. Closing it rolls back any open transaction.</summary>
 interface IEventSession : IAsyncDisposable
 {
     /// <summary>False once the session is known to be lost.</summary>
     bool IsOpen { get; }
 
-    /// <summary>
-    /// Increments the partition's epoch so that previous owners can no longer write, and returns its stored position.
-    /// </summary>
+    /// <summary>Increments the epoch to fence out previous owners, and returns the stored position.</summary>
     /// <inheritdoc cref="PartitionOwnership.AcquireAsync"/>
     Task<Fence> AcquireAsync(ConsumerPartition partition, PartitionExtent extent, CancellationToken cancellationToken);
 
@@ -54,18 +50,14 @@ interface IEventSession : IAsyncDisposable
     /// <inheritdoc cref="PartitionOwnership.CheckAsync"/>
     Task CheckAsync(Fence fence, CancellationToken cancellationToken);
 
-    /// <summary>
-    /// Releases the partition, so that the next owner doesn't assume a crash. Does nothing if the epoch is stale.
-    /// </summary>
+    /// <summary>Releases the partition, if still owned, so that the next owner doesn't assume a crash.</summary>
     Task ReleaseAsync(Fence fence, CancellationToken cancellationToken);
 }
 
 /// <summary>The transaction of one batch. Disposing it without a commit rolls it back.</summary>
 interface IEventTransaction : IAsyncDisposable
 {
-    /// <summary>
-    /// Advances the stored offset. Throws if the stored epoch or offset differs from <paramref name="fence"/>.
-    /// </summary>
+    /// <summary>Advances the stored offset. Throws if the fence's epoch or offset is stale.</summary>
     Task AdvanceOffsetAsync(Fence fence, long nextOffset, CancellationToken cancellationToken);
 
     /// <summary>Marks the events and dead letters that a tombstone covers, and removes erased assignees.</summary>

@@ -173,9 +173,7 @@ sealed class PostgresEventStore(
 
         readonly List<PendingUpdate> _pendingUpdates = [];
 
-        /// <summary>
-        /// Inserts that are sent together with the outcome counts, such as new members and changed days.
-        /// </summary>
+        /// <summary>Inserts to send with the outcome counts, such as new members and changed days.</summary>
         readonly List<NpgsqlBatchCommand> _pendingInserts = [];
 
         long _tombstoneVersion;
@@ -253,9 +251,7 @@ sealed class PostgresEventStore(
             onFailpoint?.Invoke(WriteFailpoint.AfterCopy);
         }
 
-        /// <summary>
-        /// Updates objects and tasks before table <c>activity</c>, because their states affect its sums.
-        /// </summary>
+        /// <summary>Updates objects and tasks first, because their states affect the activity sums.</summary>
         public async Task UpdateAggregatesAsync(Fence fence, List<EventRow> rows, CancellationToken cancellationToken)
         {
             _pendingInserts.AddRange(ParserNoteStatements.Upsert(fence, rows));

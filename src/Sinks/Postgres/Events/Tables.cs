@@ -45,7 +45,7 @@ static partial class SinkTables
         {
             Users = ["user_id"],
             Erasure = ErasureRule.InCode("Recomputed"),
-            // The column since marks a row that the partition's owner may add to.
+            // Column "since" marks the rows that a partition's owner may update, so it isn't copied.
             Replay = ReplayRule.CopyBefore("bucket") with { Except = ["since"] },
         };
 
@@ -88,7 +88,7 @@ static partial class SinkTables
     static TableDeclaration Quality =>
         new("revision.quality", TableKind.Derived, "Data quality counts per 15-minute bucket")
         {
-            // Duplicates have no row, so a replay doesn't see those that Kafka no longer has.
+            // Duplicates aren't stored as events, so a replay can't recount them after Kafka has deleted them.
             Replay = ReplayRule.Copy(
                 "Earlier days and duplicates are copied",
                 "bucket < {cutoff} OR outcome IN ('duplicate', 'conflicting_duplicate')"

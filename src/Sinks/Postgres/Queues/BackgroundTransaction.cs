@@ -3,24 +3,24 @@ namespace Pipeline.Sinks.Postgres.Queues;
 /// <summary>A short transaction of the task follower or the daily rollup.</summary>
 static class BackgroundTransaction
 {
-    /// <summary>A frozen process loses its claims after this timeout.</summary>
+    /// <summary>Sets the timeout after which a frozen process loses its locks.</summary>
     public const string SessionSettings = "SET idle_in_transaction_session_timeout = '5s'; ";
 
     /// <summary>
-    /// Forces index scans whatever the table statistics say. A plan that still needs a full scan then looks so
-    /// expensive that PostgreSQL would spend longer on JIT compilation than on running it.
+    /// Forces index scans regardless of table statistics. JIT is off because any remaining full scan gets such a high
+    /// cost estimate that PostgreSQL would spend longer compiling the query than running it.
     /// </summary>
     public const string UseIndexes = """
         SET LOCAL jit = off; SET LOCAL enable_seqscan = off; SET LOCAL enable_hashjoin = off;
         SET LOCAL enable_mergejoin = off
         """;
 
-    /// <summary>The lock blocks erasures and undos, which lock this table exclusively, but not batches.</summary>
+    /// <summary>This lock mode allows batches, but blocks the exclusive lock of an erasure or undo.</summary>
     const string Begin = $"{UseIndexes}; LOCK TABLE offsets IN ROW EXCLUSIVE MODE";
 
     /// <summary>
-    /// An SQL condition that claims a piece of work in the current revision until the transaction ends. It is false if
-    /// another transaction has the claim. Only later statements are sure to see what the previous holder wrote.
+    /// Returns an SQL condition that claims work in the current revision with a transaction-level advisory lock. It is
+    /// false if another transaction holds the lock. Only later statements are sure to see the previous holder's writes.
     /// </summary>
     /// <param name="workKey">SQL expressions that identify the work, separated by commas.</param>
     public static string TryClaim(string workKey) => $"pg_try_advisory_xact_lock({LockIdSql(workKey)})";

@@ -3,9 +3,7 @@ namespace Pipeline.Sinks.Postgres.Queues;
 /// <summary>Tracks the load of live events in this process, so that background work can yield to them.</summary>
 sealed class LiveLoad(TimeProvider clock)
 {
-    /// <summary>
-    /// The timeout is long enough that a slow commit doesn't look idle. Background work would slow that commit further.
-    /// </summary>
+    /// <summary>The idle timeout outlasts a slow commit, which background work would slow down further.</summary>
     static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(1),
         Window = TimeSpan.FromSeconds(1);
 
@@ -20,7 +18,7 @@ sealed class LiveLoad(TimeProvider clock)
 
     public bool IsActive => IsRecent(ref _lastBatchAt);
 
-    /// <summary>Whether events are waiting to be stored, so that they need all the capacity.</summary>
+    /// <summary>Whether a recent batch was full, which suggests that more events are waiting.</summary>
     public bool HasBacklog => IsRecent(ref _lastFullBatchAt);
 
     /// <summary>The records per second in the last complete window.</summary>

@@ -2,11 +2,11 @@ namespace Pipeline.Sinks.Postgres.Queues;
 
 /// <summary>A table of pending work that any number of processes share. See docs/background-work.md.</summary>
 /// <param name="KeyColumns">
-/// The columns of an index. The first two, such as tenant and project, identify the rows' owner. A process claims an
-/// owner before it works on the rows.
+/// The columns of an index. The first two, such as tenant and project, identify a group of rows. A process claims a
+/// group with an advisory lock before it works on the rows.
 /// </param>
-/// <param name="ClaimName">The name of the lock. Queues that share it never process the same owner concurrently.</param>
-/// <param name="PageRows">Rows per transaction. Rows with the same key are never split.</param>
+/// <param name="ClaimName">The lock's name. Queues that share it never process the same group concurrently.</param>
+/// <param name="PageRows">Rows per transaction. Rows with the same key are always on the same page.</param>
 /// <param name="Read">Reads the key's columns, followed by <see cref="ValueColumns"/>.</param>
 sealed record WorkQueue<T>(
     string Table,
@@ -16,7 +16,7 @@ sealed record WorkQueue<T>(
     Func<NpgsqlDataReader, T> Read
 )
 {
-    /// <summary>Owners per transaction. Each takes an entry in PostgreSQL's lock table, which has a fixed size.</summary>
+    /// <summary>Each group takes an entry in PostgreSQL's lock table, which has a fixed size.</summary>
     const int MaxOwnersPerPage = 32;
 
     public string[] ValueColumns { get; init; } = [];
@@ -24,7 +24,7 @@ sealed record WorkQueue<T>(
     /// <summary>An SQL condition for the rows that are due.</summary>
     public string Filter { get; init; } = "true";
 
-    /// <summary>Whether a sweep waits for the owners that other processes are working on, instead of skipping them.</summary>
+    /// <summary>If true, a sweep waits for groups that other processes hold. Otherwise it skips them.</summary>
     public bool WaitsForClaims { get; init; }
 
     /// <summary>Goes through the queue once, in key order.</summary>
@@ -47,7 +47,7 @@ sealed record WorkQueue<T>(
 
     /// <summary>Processes one page of the queue in one transaction.</summary>
     /// <param name="afterKey">Empty for the first page.</param>
-    /// <returns>The processed rows, and the key after which to continue. That is empty at the end of the queue.</returns>
+    /// <returns>The processed rows, and the key to continue after, which is empty at the end of the queue.</returns>
     public Task<(List<T> Rows, object[] LastKey)> ProcessPageAsync(
         NpgsqlConnection session,
         object[] afterKey,
@@ -83,7 +83,7 @@ sealed record WorkQueue<T>(
             if (reader.GetBoolean(reader.FieldCount - 1))
                 rows.Add(Read(reader));
         }
-        // Skip all the rows of an owner that another process has claimed.
+        // Skip the rest of a group that another process has claimed.
         return (rows, isClaimed ? lastKey : lastKey[..2]);
     }
 

@@ -9,7 +9,7 @@ namespace Pipeline.Sinks.Postgres.Schema;
 /// </summary>
 /// <param name="onBlocked">Called with a description of the blocking session each time an attempt times out.</param>
 /// <param name="lockTimeout">
-/// How long the first attempt waits for a lock, which also delays the queries behind it. Default 1 s.
+/// How long the first attempt waits for a lock. Other queries queue behind the attempt meanwhile. Default 1 s.
 /// </param>
 sealed partial class Migrations(
     NpgsqlDataSource database,
@@ -23,8 +23,8 @@ sealed partial class Migrations(
     const string SelectRevisions = @"SELECT nspname::text FROM pg_namespace WHERE nspname ~ '^rev_\d+$' ORDER BY 1";
 
     /// <summary>
-    /// Later attempts wait up to three times as long, so they succeed between slow queries. Each attempt is followed by
-    /// a pause of nine times its timeout.
+    /// Later attempts wait up to three times as long, to outlast slow queries. Each attempt is followed by a pause of
+    /// nine times its timeout.
     /// </summary>
     const int MaxTimeoutFactor = 3,
         PauseFactor = 9;
@@ -40,9 +40,7 @@ sealed partial class Migrations(
         ORDER BY a.xact_start LIMIT 1
         """;
 
-    /// <summary>
-    /// Makes the first revision live. It is skipped during a restore, which makes its own revision live at the end.
-    /// </summary>
+    /// <summary>Makes the first revision live, except during a restore, which activates its own revision.</summary>
     const string InsertFirstRevision = $"""
         INSERT INTO control.live (revision) SELECT '{FirstRevision}'
         WHERE NOT EXISTS (SELECT FROM control.migrations WHERE schema ~ '^rev_') ON CONFLICT DO NOTHING
@@ -61,8 +59,9 @@ sealed partial class Migrations(
     }
 
     /// <summary>
-    /// A schema change waits for a table's readers, and all other queries queue behind it. So an attempt times out
-    /// early and retries, and a long report or backup blocks other queries for at most a tenth of the time.
+    /// Applies the pending migrations. While a schema change waits for a long report or backup, all other queries on
+    /// the table queue behind it. Attempts therefore time out early and retry, blocking queries at most 10% of the
+    /// time.
     /// </summary>
     /// <returns>The names of the applied files. Empty if the schema was up to date.</returns>
     /// <exception cref="InvalidOperationException">
@@ -118,8 +117,8 @@ sealed partial class Migrations(
                 .FirstOrDefaultAsync<string>(cancellationToken)
             ?? throw new UnfinishedRestoreException();
         await RunAsync(connection, $"CREATE SCHEMA IF NOT EXISTS {live}", cancellationToken);
-        // Queries lock a view before its table. If the views were locked last, a query that waits for an altered table
-        // would cause a deadlock, and the migration would have to build its indexes again.
+        // Drop the views first, because queries lock a view before its table. Otherwise, a query that waits for an
+        // altered table would cause a deadlock, and the migration would have to build its indexes again.
         var versions = await ReadAppliedAsync(connection, live, cancellationToken);
         if (ReadFiles("Revision").Any(file => !versions.ContainsKey(file.Version)))
             await RevisionViews.DropAsync(connection, live, cancellationToken);
@@ -162,7 +161,7 @@ sealed partial class Migrations(
         await transaction.CommitAsync(cancellationToken);
     }
 
-    /// <summary>Waits without a timeout. Only starting hosts and promotions queue behind this lock.</summary>
+    /// <summary>Takes the migration lock without a timeout. Only host startup and promotions wait for it.</summary>
     internal static Task LockAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
         RunAsync(
             connection,

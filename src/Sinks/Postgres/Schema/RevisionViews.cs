@@ -5,9 +5,7 @@ namespace Pipeline.Sinks.Postgres.Schema;
 /// <summary>Schema <c>pipeline</c>: the views and functions through which readers see the live revision.</summary>
 static partial class RevisionViews
 {
-    /// <summary>
-    /// Recreates the views if the revision or their definition has changed. Only their privileges are lost.
-    /// </summary>
+    /// <summary>Recreates the views if the revision or their SQL has changed, which drops their grants.</summary>
     /// <returns>Whether the views were recreated.</returns>
     public static async Task<bool> RecreateAsync(
         NpgsqlConnection connection,
@@ -54,7 +52,7 @@ static partial class RevisionViews
         var sql =
             RenderTemplate("Views.sql", revision)
             + panels[panels.IndexOf("CREATE FUNCTION", StringComparison.Ordinal)..];
-        // These functions were already checked against the other revision, and live writes are waiting.
+        // Skip validating the functions, because live writes are waiting. They were valid for the previous revision.
         await Migrations.RunAsync(
             connection,
             $"SET LOCAL search_path = pipeline, pg_catalog; SET LOCAL check_function_bodies = off; {CreateStatement().Replace(sql, "CREATE OR REPLACE $1 ")}",

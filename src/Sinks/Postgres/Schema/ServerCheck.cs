@@ -1,15 +1,12 @@
 namespace Pipeline.Sinks.Postgres.Schema;
 
-/// <summary>Checks the server and any pooler in front of it at startup, so that the error can name the cause.</summary>
+/// <summary>Checks the server and any connection pooler at startup, to fail early with a clear error.</summary>
 static class ServerCheck
 {
     /// <summary>The first version with <c>date_bin</c>, <c>SEARCH</c> and <c>idle_session_timeout</c>.</summary>
     public static readonly Version MinVersion = new(14, 0);
 
-    /// <summary>
-    /// The most extra connections that the check opens. A pooler hands out the most recently used session, so the first
-    /// one is nearly always enough.
-    /// </summary>
+    /// <summary>One extra connection is nearly always enough, as poolers reuse the last-used session.</summary>
     const int MaxExtraConnections = 3;
 
     const string TransactionPoolingError =
@@ -26,8 +23,8 @@ static class ServerCheck
     }
 
     /// <summary>
-    /// Locks, settings and temporary tables belong to a server session. A pooler in transaction mode hands the session
-    /// to other clients between transactions, so tables go missing and locks are never released.
+    /// Rejects a pooler in transaction mode. Such a pooler gives the server session to other clients between
+    /// transactions, so settings and temporary tables go missing, and session locks are never released.
     /// </summary>
     /// <exception cref="InvalidOperationException">
     /// A connection doesn't keep its session, or the server is too old.
@@ -37,7 +34,7 @@ static class ServerCheck
         await using var first = await database.OpenConnectionAsync(cancellationToken);
         AssertVersion(first.PostgreSqlVersion);
         var backendPid = await GetBackendPidAsync(first, cancellationToken);
-        // On connect, PostgreSQL reports the session's process id, but a pooler reports one of its own.
+        // The ids match on a direct connection. A pooler reports a process id of its own on connect.
         if (backendPid == first.ProcessID)
             return;
         var others = new List<NpgsqlConnection>();
@@ -64,7 +61,7 @@ static class ServerCheck
         }
     }
 
-    /// <returns>Null if the pool or the server has no connection left. The checks so far then suffice.</returns>
+    /// <returns>Null if the pool or the server has no connection left, in which case the check passes.</returns>
     static async Task<NpgsqlConnection?> TryOpenAsync(NpgsqlDataSource database, CancellationToken cancellationToken)
     {
         try

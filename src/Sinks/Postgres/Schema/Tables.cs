@@ -14,7 +14,7 @@ static partial class SinkTables
     static TableDeclaration Live =>
         new("control.live", TableKind.State, "The revision that is read and written")
         {
-            // Without this row, no host uses a partly restored database.
+            // Hosts wait for this row, so omitting it keeps them from using a partly restored database.
             IsBackedUp = false,
             InUseFilter = null,
         };

@@ -1,8 +1,6 @@
 namespace Pipeline.Sinks.Postgres.Schema;
 
-/// <summary>
-/// Saves the privileges on the views and restores them, because recreating a view drops its privileges.
-/// </summary>
+/// <summary>Saves and restores the views' privileges, which are lost when a view is recreated.</summary>
 sealed class ViewPrivileges(HashSet<string> views, List<ViewPrivileges.Grant> grants)
 {
     const string FromViews = "FROM pg_class c WHERE c.relnamespace = to_regnamespace('pipeline') AND c.relkind = 'v'";
@@ -36,7 +34,7 @@ sealed class ViewPrivileges(HashSet<string> views, List<ViewPrivileges.Grant> gr
             await connection.Command(SelectGrants).ToListAsync<Grant>(cancellationToken)
         );
 
-    /// <summary>A view that didn't exist before keeps the schema's default privileges.</summary>
+    /// <summary>Restores the saved privileges. New views keep the schema's default privileges.</summary>
     public async Task RestoreAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         var current = await ReadAsync(connection, cancellationToken);

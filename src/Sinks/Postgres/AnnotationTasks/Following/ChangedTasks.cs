@@ -35,7 +35,8 @@ sealed class ChangedTasks
     }
 
     /// <summary>
-    /// Queues the tasks. The partition's progress stays at <paramref name="firstOffset"/> until they are rebuilt.
+    /// Queues the tasks. The follower's published offset can't pass <paramref name="firstOffset"/> until they are
+    /// rebuilt.
     /// </summary>
     public Task EnqueueAsync(
         NpgsqlConnection session,
@@ -57,8 +58,7 @@ sealed class ChangedTasks
             .RunAsync(cancellationToken);
 
     /// <summary>
-    /// Rebuilds the tasks, and queues the days whose task times are affected. The caller must have claimed the
-    /// projects.
+    /// Rebuilds the tasks, and queues the days whose task times are affected. The caller must hold the projects' locks.
     /// </summary>
     public async Task RebuildAsync(NpgsqlConnection session, CancellationToken cancellationToken)
     {

@@ -19,9 +19,7 @@ sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
         GROUP BY task_id, user_id, project_id, tenant, date_bin('24 hours', occurred_at, 'epoch')
         """;
 
-    /// <summary>
-    /// Selects the events that must be parsed: task_status events, and unpacked rows that may have a task id.
-    /// </summary>
+    /// <summary>Selects task_status events, and unpacked rows that may have a task id.</summary>
     const string UnparsedSql = $"""
         SELECT {StoredEvents.MetadataColumns}, value FROM unpacked_events e
         WHERE {InRange} AND CASE WHEN event_type = 2 THEN true WHEN is_packed THEN false
@@ -50,7 +48,7 @@ sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
         await using var row = await command.ExecuteReaderAsync(cancellationToken);
         while (await row.ReadAsync(cancellationToken))
         {
-            // Events without a task also add to the time of the current task.
+            // An event without a task id still adds time to the person's current task, so queue its days too.
             var person = new PersonKey(row.GetString(0), row.GetString(3), row.GetString(1));
             foreach (var day in ChangedTaskDays.GetAffectedDays(row.GetDateTime(4), row.GetDateTime(5)))
                 _days.Add(new PersonDay(person, day));
@@ -67,7 +65,7 @@ sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
             row.IsDBNull(column) ? [] : Array.ConvertAll(row.GetFieldValue<DateTime[]>(column), TaskStepRows.ToUnixUs);
     }
 
-    /// <summary>Skips the events that this version can't parse.</summary>
+    /// <summary>Extracts steps and marks from the events' JSON. Skips events that it can't parse.</summary>
     async Task ParseAsync(Tombstones tombstones, CancellationToken cancellationToken)
     {
         var version = await session.Command(Tombstones.ReadVersion).SingleAsync<long>(cancellationToken);

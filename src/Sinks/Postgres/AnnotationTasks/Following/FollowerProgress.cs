@@ -39,9 +39,7 @@ sealed class FollowerProgress(NpgsqlConnection session)
         WHERE f.log_id = ANY ($1) AND f.log_id = p.log_id AND f.next_offset < p.next_offset
         """;
 
-    /// <summary>
-    /// Selects the Kafka timestamp of the oldest event between the published progress and the given offsets.
-    /// </summary>
+    /// <summary>Selects the Kafka timestamp of the oldest event between the published offsets and $2.</summary>
     const string OldestUnpublished = $"""
         SELECT min(e.logged_at) FROM {Partitions}
             JOIN unnest($1::int[], $2::bigint[]) AS p (log_id, end_offset) USING (log_id)
@@ -50,7 +48,7 @@ sealed class FollowerProgress(NpgsqlConnection session)
                 ORDER BY "offset" LIMIT 1) AS e
         """;
 
-    /// <summary>The margin avoids a write in every pass.</summary>
+    /// <summary>Advances the time only if it is over 20 s behind, which avoids a write in every pass.</summary>
     const string AdvanceTime = """
         UPDATE followed SET read_until = coalesce($1, now())
         WHERE read_until IS NULL OR read_until < coalesce($1, now()) - interval '20 seconds'
@@ -77,13 +75,13 @@ sealed class FollowerProgress(NpgsqlConnection session)
     public Task RecordReadAsync(int logId, long from, long to, CancellationToken cancellationToken) =>
         session.Command(SetReadOffset, logId, from, to).RunAsync(cancellationToken);
 
-    /// <summary>Advances each partition to its first offset that is unread or still has a queued task.</summary>
+    /// <summary>Publishes each partition's first offset that is unread or still has a queued task.</summary>
     public Task PublishOffsetsAsync(CancellationToken cancellationToken) =>
         BackgroundTransaction.RunAsync(
             session,
             async () =>
             {
-                // The rows are locked first, so that the update sees all tasks that were queued up to their offsets.
+                // Lock the rows first, so that the update sees every task that was queued up to the read offsets.
                 var logIds = await session.Command(LockUnpublished).ToListAsync<int>(cancellationToken);
                 return await session.Command(PublishOffsets, logIds.ToArray()).RunAsync(cancellationToken);
             },

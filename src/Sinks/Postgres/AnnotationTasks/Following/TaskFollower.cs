@@ -28,12 +28,12 @@ readonly record struct FollowPass(long Offsets, int Tasks, int Days, bool IsCaug
 sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? onFailpoint = null, int offsetsPerRange = 5000)
 {
     /// <summary>
-    /// The most full event ranges, and the most pages of task times, in one pass. A longer pass rebuilds a task less
-    /// often, but publishes its progress later.
+    /// The maximum number of full offset ranges per pass, and also of pages of task times. With longer passes, tasks
+    /// are rebuilt less often, but progress is published later.
     /// </summary>
     const int PassLimit = 100;
 
-    /// <summary>A pass doesn't wait long for a replay that is locked, because live events come first.</summary>
+    /// <summary>Selects the revision. A replay gets a lock timeout, because live events have priority.</summary>
     const string UseRevision = """
         SELECT set_config('search_path', coalesce($1, revision) || ', pg_catalog', false),
             set_config('lock_timeout', CASE WHEN $1 IS NULL THEN '0' ELSE '2s' END, false) FROM control.live
@@ -43,12 +43,8 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? onFailp
     readonly TaskTimeSweep _liveTimes = new(session, onFailpoint);
     readonly Tombstones _tombstones = new();
 
-    /// <summary>
-    /// Opens a session for the follower. Returns null while a follower of an earlier release is running.
-    /// </summary>
-    /// <remarks>
-    /// Plans aren't cached, because a plan made for empty tables would scan them during a large import.
-    /// </remarks>
+    /// <summary>Opens a session, or returns null while a follower of an earlier release is running.</summary>
+    /// <remarks>Query plans aren't cached: a plan for empty tables would scan them during a large import.</remarks>
     public static Task<NpgsqlConnection?> TryOpenSessionAsync(
         WorkSessions sessions,
         CancellationToken cancellationToken
@@ -77,7 +73,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? onFailp
         var (offsets, isBehind) = await ReadAsync(pending, limit, cancellationToken);
         // 2. Rebuild each queued task once. After a crash, the tasks are still queued.
         var tasks = pending.Count > 0 ? await RebuildTasksAsync(cancellationToken) : 0;
-        // 3. Publish the progress. After a crash, readers consider the tasks behind until the next pass.
+        // 3. Publish the progress. After a crash, the tasks are reported as lagging until the next pass.
         if (pending.Count > 0)
             await _progress.PublishOffsetsAsync(cancellationToken);
         await _progress.PublishTimeAsync(pending, isBehind, cancellationToken);

@@ -5,9 +5,9 @@ using Pipeline.Sinks.Postgres.Queues;
 namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 
 /// <summary>
-/// Runs the <see cref="TaskFollower"/> in every process that stores events, usually a second or two behind them.
+/// Runs the <see cref="TaskFollower"/> in every process that stores events. Task states usually lag by 1 to 2 seconds.
 /// </summary>
-/// <param name="timesInterval">How far the time spent on tasks may lag behind.</param>
+/// <param name="timesInterval">How long to defer recomputing the time spent on tasks.</param>
 sealed partial class TaskFollowerWorker(
     TimeSpan timesInterval,
     [FromKeyedServices(TaskFollowerWorker.SessionsKey)] WorkSessions sessions,
@@ -98,7 +98,7 @@ sealed partial class TaskFollowerWorker(
             : await new TaskFollower(session).RunPassAsync(timesInterval, cancellationToken);
     }
 
-    /// <summary>Closing the session releases the lock.</summary>
+    /// <summary>Closes the session, which releases its advisory lock.</summary>
     protected override async Task FinishAsync()
     {
         await using var session = _session;

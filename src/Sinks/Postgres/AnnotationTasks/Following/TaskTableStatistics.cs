@@ -3,8 +3,8 @@ using Pipeline.Sinks.Postgres.Schema.Declarations;
 namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 
 /// <summary>
-/// Analyzes the task tables while a backlog fills them faster than autovacuum notices. Without statistics, PostgreSQL may
-/// look a task up in an index by project, and then reads the whole project for each task.
+/// Runs ANALYZE on the task tables when they grow too fast for autovacuum. Without statistics, PostgreSQL may choose an
+/// index on the project, and scan the whole project to find each task.
 /// </summary>
 static class TaskTableStatistics
 {

@@ -7,9 +7,7 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 /// </summary>
 sealed class TaskTimeSweep(NpgsqlConnection session, Action<FollowPoint>? onFailpoint)
 {
-    /// <summary>
-    /// The number of days per page adapts to reach about this many tasks, which keeps transactions short.
-    /// </summary>
+    /// <summary>The page size adapts to cover about this many tasks, which keeps transactions short.</summary>
     const int TasksPerPage = 2000;
 
     const string StoredOffsets = "SELECT coalesce(sum(next_offset), 0)::bigint FROM offsets";
@@ -18,9 +16,7 @@ sealed class TaskTimeSweep(NpgsqlConnection session, Action<FollowPoint>? onFail
     int _daysPerPage = 4;
     long _storedOffsets;
 
-    /// <param name="delay">
-    /// How long a day stays queued. It is ignored if no event was stored since the last run.
-    /// </param>
+    /// <param name="delay">How long a day stays queued. Ignored if no event was stored since the last run.</param>
     public async Task<(int Days, bool HasMore)> RunAsync(
         TimeSpan delay,
         int maxPages,

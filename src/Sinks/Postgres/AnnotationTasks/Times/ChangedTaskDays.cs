@@ -10,7 +10,7 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 /// </summary>
 static class ChangedTaskDays
 {
-    /// <summary>A day without marks has no task times.</summary>
+    /// <summary>Queues the given days, except those with no work on tasks in <c>task_marks</c>.</summary>
     static readonly string AddDays = BuildInsertSql(
         """
         SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::timestamptz[]) AS k (tenant, user_id, project_id, day)
@@ -31,7 +31,10 @@ static class ChangedTaskDays
         """
     );
 
-    /// <summary>The order by day keeps a task's annotator and reviewer on one page, so its history is read once.</summary>
+    /// <summary>
+    /// Returns the queue. Sorting by day before user puts a task's annotator and reviewer on the same page, so the
+    /// task's history is read only once.
+    /// </summary>
     /// <param name="delay">How long a day waits, so that current work isn't recomputed after each event.</param>
     public static WorkQueue<PersonDay> Queue(TimeSpan delay, int pageDays) =>
         new("changed_task_days", ["tenant", "project_id", "day", "user_id"], TaskStateRows.ClaimName, pageDays, row =>
@@ -42,8 +45,8 @@ static class ChangedTaskDays
         };
 
     /// <summary>
-    /// Returns the days that one day's events can affect: the day on which they may have started, their own day, and
-    /// the next day if the person may continue the same task then.
+    /// Returns the days that can be affected by events from <paramref name="first"/> to <paramref name="last"/>, which
+    /// must be on the same day. The work may have started the day before, and the task may continue the day after.
     /// </summary>
     public static DateTime[] GetAffectedDays(DateTime first, DateTime last) =>
         [first.AddMicroseconds(-CountingRules.MaxLookbackUs).Date, first.Date, (last + TaskTimeline.Lookback).Date];
@@ -54,7 +57,7 @@ static class ChangedTaskDays
         CancellationToken cancellationToken
     ) => session.Command(AddDays, [.. PersonDay.ToArrays(days), TaskTimeline.Lookback]).RunAsync(cancellationToken);
 
-    /// <summary>Adds the days on which anyone worked on these tasks, from the given times on.</summary>
+    /// <summary>Queues the days on which anyone worked on each task after the given time.</summary>
     public static Task AddTasksAsync(
         NpgsqlConnection session,
         Dictionary<AnnotationTaskKey, long> fromUs,

@@ -18,8 +18,8 @@ sealed class TaskTime(PersonDay day, string taskId, int generation)
     public int ReviewedSeconds { get; private set; }
 
     /// <summary>
-    /// Two bytes for each 15-minute bucket with reviewing time: its number in the day, and its count of slots. Lists of
-    /// the same day can be concatenated.
+    /// Two bytes for each 15-minute bucket with review time: the bucket's index in the day, and the number of slots.
+    /// Arrays for the same day can be concatenated.
     /// </summary>
     public byte[]? ReviewedBuckets => _reviewedBuckets?.ToArray();
 

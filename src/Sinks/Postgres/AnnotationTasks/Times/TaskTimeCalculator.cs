@@ -5,7 +5,7 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks.Times;
 /// <summary>Computes the time that people spent on each annotation task, from their marks and active slots.</summary>
 static class TaskTimeCalculator
 {
-    /// <summary>The most days per call, because their marks and task histories are all held in memory.</summary>
+    /// <summary>Limits the days per call, because their marks and task histories are held in memory.</summary>
     public const int MaxDays = 32;
 
     const long SlotUs = ActiveTime.SlotSeconds * 1_000_000L;
@@ -23,7 +23,7 @@ static class TaskTimeCalculator
             SELECT bucket, task_id, begun FROM task_marks WHERE {InRange} AND bucket < range_to OFFSET 0) AS m
         """;
 
-    /// <summary>A row holds slots from before its bucket, and a pause can span midnight, so this reads an hour more.</summary>
+    /// <summary>Reads an extra hour, because rows also hold earlier slots and a pause can span midnight.</summary>
     const string SlotsSql = $"""
         SELECT n::int - 1, a.* FROM {Ranges} CROSS JOIN LATERAL (
             SELECT bucket, substring(bit_send(bit_or(slots)) FROM 5) FROM activity

@@ -20,9 +20,9 @@ static class TaskTimeRows
 
     /// <summary>
     /// Writes only the rows that differ, because a day is recomputed many times while the person works. The caller must
-    /// have claimed the projects.
+    /// hold the projects' locks.
     /// </summary>
-    /// <returns>The number of rows that these days have now.</returns>
+    /// <returns>The resulting number of rows for these days.</returns>
     public static async Task<int> ReplaceAsync(
         NpgsqlConnection session,
         List<PersonDay> days,

@@ -31,15 +31,10 @@ sealed class ActivityBuckets
         string AnnotationType
     )
     {
-        /// <summary>
-        /// Counts that come from object and task states always use the default kind, regardless of their events.
-        /// </summary>
+        /// <summary>Always the default kind for counts that are derived from object and task states.</summary>
         public TimeKind TimeKind { get; init; }
 
-        /// <summary>
-        /// Hashes only the user, time and type. Hashing four more strings per event would cost more than the
-        /// aggregation.
-        /// </summary>
+        /// <summary>Omits four strings, because hashing them would cost more than the aggregation.</summary>
         public override int GetHashCode() => HashCode.Combine(UserId, BucketUs, Type);
     }
 
@@ -58,14 +53,10 @@ sealed class ActivityBuckets
         public long FirstUs = long.MaxValue,
             LastUs = long.MinValue;
 
-        /// <summary>
-        /// The occupied 10-second slots. Every event that counts as active time occupies at least one.
-        /// </summary>
+        /// <summary>The occupied 10-second slots, at least one per event that counts as active time.</summary>
         public SlotBits Slots;
 
-        /// <summary>
-        /// The payable intervals that events state explicitly, or null. The outlier limit doesn't apply to them.
-        /// </summary>
+        /// <summary>The payable intervals that events specify, or null. The outlier limit doesn't apply.</summary>
         public List<StatedInterval>? StatedTimes;
 
         /// <summary>Whether the row counts an event or holds some of an event's slots.</summary>
@@ -125,8 +116,8 @@ sealed class ActivityBuckets
     }
 
     /// <summary>
-    /// Adds only an event's slots, in the same rows as <see cref="Add(EventRow, CountingRules)"/>, but skips the rows
-    /// of buckets from <paramref name="untilUs"/> on.
+    /// Adds only an event's slots, to the same rows as <see cref="Add(EventRow, CountingRules)"/>. Skips buckets that
+    /// start at or after <paramref name="untilUs"/>.
     /// </summary>
     public void AddSlots(EventRow row, CountingRules rules, long untilUs)
     {
@@ -254,7 +245,6 @@ sealed class ActivityBuckets
         return sums;
     }
 
-    /// <summary>Returns the start of the bucket that contains the time.</summary>
     public static long GetBucketStart(long us) => FloorTo(us, BucketUs);
 
     static Key GetKey(EventRow row) =>
@@ -277,9 +267,7 @@ sealed class ActivityBuckets
         return sums ??= new Sums();
     }
 
-    /// <summary>
-    /// Returns the nonempty rows in the order of the table's index, so that adjacent rows are written together.
-    /// </summary>
+    /// <summary>Returns the nonempty rows in index order, so that adjacent rows are written together.</summary>
     public List<KeyValuePair<Key, Sums>> ToSortedList()
     {
         var list = _buckets.ToList();

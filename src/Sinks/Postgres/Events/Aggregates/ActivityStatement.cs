@@ -10,8 +10,8 @@ namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 static class ActivityStatement
 {
     /// <summary>
-    /// A row is cached only if it is at most this much older than the batch's newest row for the same user and project.
-    /// A backlog has many older rows, which rarely get more events and would evict the rows that do.
+    /// The maximum age of a row to cache, relative to the batch's newest row for the same user and project. A backlog
+    /// has many older rows, which rarely get more events and would evict useful entries.
     /// </summary>
     const long MaxCachedAgeUs = 4 * ActivityBuckets.BucketUs;
 

@@ -3,15 +3,13 @@ namespace Pipeline.Sinks.Postgres.Events.Ledger;
 /// <summary>The ledger entry of an id from an earlier batch: the event's digest and the position of its row.</summary>
 sealed record KnownEvent(byte[] Digest, int LogId, long Offset, DateTime LoggedAt)
 {
-    /// <summary>
-    /// The stored event, which is read only if the digests differ. Null if retention or an erasure removed the row.
-    /// </summary>
+    /// <summary>The stored event, read only if the digests differ. Null if its row expired or was erased.</summary>
     public byte[]? Value { get; set; }
 }
 
 /// <summary>
-/// Classifies the events of one batch as new, duplicate or conflicting. The first committed event with an id is the
-/// original. Within a batch, the event with the lowest offset is.
+/// Classifies the events of one batch as new, duplicate or conflicting. Among events with the same id, the original is
+/// the first to be committed or, within a batch, the one with the lowest offset.
 /// </summary>
 sealed class DuplicateDetector
 {
@@ -78,7 +76,7 @@ sealed class DuplicateDetector
                 : IsDuplicate(row, first.Digest, first.IsErased || first.IsRedacted ? default : first.Value);
             (isDuplicate ? duplicates : conflicting).Add(row);
         }
-        // A replay knows the ids of erased events from the start. That doesn't make their records duplicates.
+        // A replay's ledger starts with the ids of erased events. Count those events as dropped, not as duplicates.
         dropped.AddRange(duplicates.Where(r => r.IsErased));
         duplicates.RemoveAll(r => r.IsErased);
         return new ResolvedEvents(newEvents, duplicates, conflicting) { Dropped = dropped };

@@ -2,9 +2,7 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Sinks.Postgres.Events.Ledger;
 
-/// <summary>
-/// Inserts a batch's ids into the ledger, the table of event ids, and finds the ids that were already there.
-/// </summary>
+/// <summary>Inserts a batch's ids into the ledger (the table of event ids), and finds the known ids.</summary>
 /// <remarks>
 /// Most batches have only new ids, so a plain COPY is tried first. It looks up each id once, whereas <c>ON CONFLICT</c>
 /// looks it up twice and needs a temporary table. A known id makes the COPY fail and roll back to a savepoint. Batches

@@ -40,9 +40,7 @@ static class JsonContent
         }
     }
 
-    /// <summary>
-    /// Removes the timestamp and the id, which are compared separately, and optional fields that are null.
-    /// </summary>
+    /// <summary>Removes null optional fields, and the timestamp and id, which are compared separately.</summary>
     static ReadOnlyMemory<byte> Normalize(in ParsedEvent parsed, byte[] value)
     {
         using var json = JsonDocument.Parse(parsed.Rewritten ?? value, Options);

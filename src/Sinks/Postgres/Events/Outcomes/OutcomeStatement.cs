@@ -2,9 +2,7 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 
-/// <summary>
-/// Counts the outcome of every offset in a batch. The counts always add up to the batch's number of offsets.
-/// </summary>
+/// <summary>Counts exactly one outcome for every offset in a batch.</summary>
 static class OutcomeStatement
 {
     const string Sql = """

@@ -10,8 +10,8 @@ namespace Pipeline.Sinks.Postgres.Events.Outcomes;
 static class ParserNoteStatements
 {
     /// <summary>
-    /// The most unknown words that are stored per project, day and partition. Queries apply the same limit per project
-    /// and day.
+    /// The maximum number of unknown enum values to store per project, day and partition. Queries apply the same limit
+    /// per project and day.
     /// </summary>
     internal const string MaxWordsSql = "50";
 

@@ -5,16 +5,16 @@ using Pipeline.Sinks.Redaction;
 namespace Pipeline.Sinks.Postgres.Events.Packing;
 
 /// <summary>
-/// Shortens an event's JSON to a format string for PostgreSQL's <c>format()</c>. Parts that the row has as columns, and
-/// the most common field names, become placeholders. The view <c>unpacked_events</c> fills them in again.
+/// Compresses an event's JSON into a format string for PostgreSQL's <c>format()</c>. Placeholders replace common field
+/// names and the values that are also stored in columns. The view <c>unpacked_events</c> restores the JSON.
 /// </summary>
 /// <remarks>
-/// The parts and their order are a stored format: they must stay equal to the arguments in that view. A part is replaced
-/// only where the bytes match exactly, so JSON in another layout is packed less, but always restored exactly.
+/// The replaced parts and their order are a storage format, and must match the arguments in that view. A part is
+/// replaced only if its bytes match exactly, so JSON with another layout shrinks less but is still restored exactly.
 /// </remarks>
 ref struct EventPacker
 {
-    /// <summary>Packing saves about 250 bytes, whatever the size. Larger events are stored as they are.</summary>
+    /// <summary>Larger events aren't packed, because packing saves only about 250 bytes at any size.</summary>
     const int MaxValueBytes = 2000;
 
     /// <summary>Enough for an event that consists of percent signs, which are doubled.</summary>

@@ -100,7 +100,7 @@ sealed class TaskSubjectState
 {
     public FirstEvent? Submitted { get; set; }
 
-    /// <summary>The first submit or complete, at which the task counts as a finished item.</summary>
+    /// <summary>The first submit or complete event, which makes the task count as a finished item.</summary>
     public FirstEvent? Finished { get; set; }
 
     public int SubmitCount { get; set; }

@@ -3,19 +3,16 @@ using Pipeline.Sinks.Postgres.Events.Aggregates;
 namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>
-/// Maps <see cref="ObjectState"/> to table <c>objects</c>. Each first event is one column of the composite type
-/// <c>control.first_event</c>, because most are null, and one null column is cheaper than six.
+/// Maps <see cref="ObjectState"/> to table <c>objects</c>. Each <see cref="FirstEvent"/> is stored as a single
+/// composite value (<c>control.first_event</c>), because most are null, and one null column is cheaper than six.
 /// </summary>
 sealed class ObjectTable : SubjectTable<ObjectState>
 {
     const string StateColumns = "created, completed, deleted, saved, changed_at, rules";
 
-    /// <summary>
-    /// The value of column <c>rules</c>. It is null for objects that are counted by the legacy rules.
-    /// </summary>
+    /// <summary>The value of column <c>rules</c>. Objects counted by the legacy rules have NULL instead.</summary>
     const short CurrentRulesVersion = 2;
 
-    /// <summary>The OIDs of PostgreSQL's built-in types.</summary>
     const int TimestamptzOid = 1184,
         TextOid = 25,
         UuidOid = 2950,

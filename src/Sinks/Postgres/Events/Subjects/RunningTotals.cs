@@ -4,8 +4,8 @@ namespace Pipeline.Sinks.Postgres.Events.Subjects;
 
 /// <summary>
 /// Converts running totals to durations. Some tools report the total time spent on an object instead of the time for
-/// one change. An event's duration is the increase of that total, so in any order the durations add up to the highest
-/// total.
+/// one change. An event's duration is the increase of that total, so the durations add up to the highest total
+/// regardless of the events' order.
 /// </summary>
 /// <remarks>
 /// A system user's total is the time that an object already had when it was imported. It isn't credited to anyone. It

@@ -43,7 +43,6 @@ static class SubjectStatements
         return states;
     }
 
-    /// <summary>Returns the keys' hashes as an array parameter.</summary>
     public static Guid[] GetHashes(ICollection<SubjectKey> keys) => [.. keys.Select(k => k.Hash)];
 
     public static async Task CopyAsync<TState>(
@@ -75,9 +74,7 @@ static class SubjectStatements
 abstract class SubjectTable<TState>
     where TState : class
 {
-    /// <summary>
-    /// SQL that selects the states with the keys in $1. The first columns are the tenant, project and id.
-    /// </summary>
+    /// <summary>SQL that selects the tenant, project, id and state for the keys in $1.</summary>
     public abstract string Select { get; }
 
     /// <summary>Like <see cref="Select"/>, but also locks the rows in key order.</summary>
@@ -92,9 +89,7 @@ abstract class SubjectTable<TState>
     public abstract TState Read(NpgsqlDataReader reader);
     public abstract void Write(TState state, CopyBuffer buffer);
 
-    /// <summary>
-    /// Returns whether the event affects a state in this table. Call <see cref="GetKey"/> only if it does.
-    /// </summary>
+    /// <summary>Returns whether the event affects this table. Call <see cref="GetKey"/> only if it does.</summary>
     public abstract bool IsAffectedBy(EventRow row);
     public abstract SubjectKey GetKey(EventRow row);
     public abstract void Add(TState state, EventRow row);

@@ -8,16 +8,16 @@ namespace Pipeline.Sinks.Postgres.Events.Subjects;
 /// </summary>
 /// <remarks>
 /// A large batch first tries a plain COPY, as the ledger does. An existing key makes the COPY fail and roll back to a
-/// savepoint. Batches then look up their keys first, until a large batch has only new keys again.
-/// To avoid deadlocks, writers start without locks in the table, and lock and insert in key order. Writing the states
-/// back needs no further locks.
+/// savepoint. Batches then look up their keys first, until a large batch has only new keys again. To avoid deadlocks, a
+/// writer holds no row locks in this table when it starts, and it locks and inserts rows in key order. Writing the
+/// states back needs no further locks.
 /// </remarks>
 sealed class SubjectWriter<TState>(SubjectTable<TState> table)
     where TState : class
 {
     /// <summary>
-    /// Smaller batches always look up their keys first. That is cheap, and PostgreSQL logs each failed COPY as an
-    /// error.
+    /// Smaller batches always look up their keys first. The lookup is cheap, and it avoids a failed COPY, which
+    /// PostgreSQL would log as an error.
     /// </summary>
     const int LargeBatchSize = 500;
 
@@ -138,9 +138,7 @@ sealed class SubjectWriter<TState>(SubjectTable<TState> table)
         return Array.ConvertAll(indexes, i => events[i]);
     }
 
-    /// <summary>
-    /// Applies the events to the existing or new states, and returns one state per key, in key order.
-    /// </summary>
+    /// <summary>Applies the events to existing or new states. Returns one state per key, in key order.</summary>
     List<(SubjectKey Key, TState State)> ApplyEvents(
         (SubjectKey Key, EventRow Row)[] events,
         Dictionary<SubjectKey, TState> existing

@@ -11,7 +11,7 @@ interface IDataStep;
 /// </summary>
 sealed class DataCatalog(IEnumerable<TableDeclaration> tables, IReadOnlyList<IDataStep> steps)
 {
-    /// <summary>The weekly tables of <c>events</c> share its declaration.</summary>
+    /// <summary>Skips the weekly partitions of <c>events</c>, which need no declaration of their own.</summary>
     const string SelectUndeclared = """
         SELECT format('%I.%I', nspname, relname) FROM pg_class JOIN pg_namespace n ON n.oid = relnamespace
         WHERE nspname ~ '^(control|rev_\d+)$' AND relkind IN ('r', 'p')
@@ -26,14 +26,14 @@ sealed class DataCatalog(IEnumerable<TableDeclaration> tables, IReadOnlyList<IDa
     public IEnumerable<T> Steps<T>()
         where T : IDataStep => steps.OfType<T>();
 
-    /// <summary>Each project declares its tables as properties of one partial class, in files named Tables.cs.</summary>
+    /// <summary>Returns the tables that these partial classes declare as properties in Tables.cs files.</summary>
     public static IEnumerable<TableDeclaration> DeclaredIn(params Type[] classes) =>
         from type in classes
         from property in type.GetProperties(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic)
         where property.PropertyType == typeof(TableDeclaration)
         select (TableDeclaration)property.GetValue(null)!;
 
-    /// <summary>An undeclared table may hold personal data that an erasure would miss, or a restore bring back.</summary>
+    /// <summary>Finds undeclared tables, whose personal data could survive an erasure or be restored.</summary>
     /// <returns>A message that names the undeclared tables, or null if there are none.</returns>
     public async Task<string?> CheckDeclaredAsync(NpgsqlConnection session, CancellationToken cancellationToken)
     {

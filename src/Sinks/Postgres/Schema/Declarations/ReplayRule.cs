@@ -1,9 +1,9 @@
 namespace Pipeline.Sinks.Postgres.Schema.Declarations;
 
 /// <summary>
-/// A replay fills a revision's tables from the events. This says how a table gets the earlier days, whose events
-/// retention has dropped. In the SQL, <c>{live}</c> is the live revision's table, <c>{columns}</c> lists the columns,
-/// and <c>{cutoff}</c> is the end of those days.
+/// Defines how a replay fills a table for the days that it can't rebuild because their events have expired. In the SQL,
+/// <c>{live}</c> is the live revision's table, <c>{columns}</c> lists the columns, and <c>{cutoff}</c> is the end of
+/// those days.
 /// </summary>
 sealed record ReplayRule(string Description, string? Sql = null) : TableRule(Description, Sql)
 {
@@ -13,10 +13,10 @@ sealed record ReplayRule(string Description, string? Sql = null) : TableRule(Des
     /// <summary>The table needs nothing from the live revision.</summary>
     public static ReplayRule Rebuild { get; } = new("Rebuilt");
 
-    /// <summary>The table is emptied, and its worker fills it again from the copied rows.</summary>
+    /// <summary>The table is emptied, and a background worker rebuilds it from other tables.</summary>
     public static ReplayRule Clear { get; } = new("Rebuilt from other tables", "DELETE FROM {table}");
 
-    /// <summary>For a table with <c>tenant</c>, <c>project_id</c> and <c>task_id</c>.</summary>
+    /// <summary>Copies earlier tasks' rows by <c>tenant</c>, <c>project_id</c> and <c>task_id</c>.</summary>
     public static ReplayRule CopyWithTask { get; } =
         Copy(
             "Earlier tasks are copied",
@@ -36,13 +36,13 @@ sealed record ReplayRule(string Description, string? Sql = null) : TableRule(Des
             """
         );
 
-    /// <param name="onConflict">What follows <c>ON CONFLICT</c>. The replay's row is <c>t</c>.</param>
+    /// <param name="onConflict">The SQL after <c>ON CONFLICT</c>. The replay's row has the alias <c>t</c>.</param>
     public static ReplayRule Merge(string onConflict = "DO NOTHING") =>
         new(
             "Live rows are merged in",
             $"INSERT INTO {{table}} AS t ({{columns}}) SELECT {{columns}} FROM {{live}} ON CONFLICT {onConflict}"
         );
 
-    /// <summary>The replay has its own code for this table, or a feature registers an <c>IReplayStep</c>.</summary>
+    /// <summary>Declares that the replay's own code or an <c>IReplayStep</c> handles the table.</summary>
     public static ReplayRule InCode(string description) => new(description);
 }

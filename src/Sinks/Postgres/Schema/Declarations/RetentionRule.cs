@@ -1,6 +1,6 @@
 namespace Pipeline.Sinks.Postgres.Schema.Declarations;
 
-/// <summary>When rows expire. In the SQL, <c>$1</c> is the time before which events have expired.</summary>
+/// <summary>Defines when rows expire. In the SQL, <c>$1</c> is the retention cutoff for events.</summary>
 sealed record RetentionRule(string Description, string? Sql = null) : TableRule(Description, Sql)
 {
     /// <summary>Rows are kept as long as raw events.</summary>

@@ -1,6 +1,6 @@
 namespace Pipeline.Sinks.Postgres.Schema.Declarations;
 
-/// <summary>What one operation does with a table. A rule without a statement is only a description.</summary>
+/// <summary>Defines how an operation treats a table. A rule without SQL serves only as documentation.</summary>
 /// <param name="Description">A few words for docs/tables.md.</param>
 /// <param name="Sql">The statement to run. <c>{table}</c> stands for the table's qualified name.</param>
 record TableRule(string Description, string? Sql = null)

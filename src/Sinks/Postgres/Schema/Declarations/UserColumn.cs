@@ -1,10 +1,8 @@
 namespace Pipeline.Sinks.Postgres.Schema.Declarations;
 
-/// <summary>A column with user ids. For a column of type text, its name is enough.</summary>
+/// <summary>A column with user ids. The name of a plain text column converts to this type implicitly.</summary>
 /// <param name="Ids">An SQL expression that returns the id, or the set of ids, in a row.</param>
-/// <param name="Matches">
-/// True if the row names the user <c>$2</c>. <c>{0}</c> stands for the table's schema and a dot.
-/// </param>
+/// <param name="Matches">An SQL condition for rows with user <c>$2</c>. <c>{0}</c> is the schema prefix.</param>
 sealed record UserColumn(string Name, string Ids, string Matches)
 {
     public static implicit operator UserColumn(string name) => new(name, name, $"{name} = $2");
